@@ -5,6 +5,7 @@
 
 mod leases;
 mod random;
+mod records;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -33,6 +34,7 @@ use crate::model::time::Time;
 
 pub use leases::{Fence, FileLock, Lease, LeaseCheck, LeaseHolder, Leases, NoLease, Renewed, Wakes};
 pub use random::random_hex;
+pub use records::Records;
 
 /// Proxmox VE, through its HTTP API.
 #[async_trait]

@@ -151,6 +151,7 @@ impl Stage {
             cluster: None,
             store: Arc::new(store.clone()),
             archive: Arc::new(store.clone()),
+            records: Arc::new(store.clone()),
             shown: reconciler.shown(),
             looker: reconciler.clone(),
             clock: clock.clone(),

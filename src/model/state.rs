@@ -7,10 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::case::Case;
 use super::fault::{Fault, FaultKey, Unplaced};
 use super::ids::{CaseId, NodeName, Person, RequestId};
+use super::maintenance::Maintenance;
 use super::note::Note;
 use super::notice::{ChannelName, Notice, NoticeId, Silent};
 use super::plan::Plan;
 use super::rates::Rates;
+use super::record::RecordWrite;
 use super::request::{Reply, Request};
 use super::rules::ProofCheck;
 use super::shared::Place;
@@ -45,6 +47,9 @@ pub struct State {
     /// How fast guests move here.
     #[serde(default)]
     pub rates: Rates,
+    /// What people outside know of the open cases.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub maintenances: Vec<Maintenance>,
 }
 
 /// What is remembered of a closed case.
@@ -95,6 +100,8 @@ pub struct Decision {
     /// Written with the notes, each id once; delivered afterwards.
     #[serde(default)]
     pub notices: Vec<Notice>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub records: Vec<RecordWrite>,
     /// In the order in which they are to be taken.
     pub steps: Vec<Step>,
     pub replies: BTreeMap<RequestId, Reply>,

@@ -356,6 +356,7 @@ fn nothing_to_write(decision: &Decision) -> bool {
     decision.cases.is_empty()
         && decision.notes.is_empty()
         && decision.notices.is_empty()
+        && decision.records.is_empty()
         && decision.steps.is_empty()
         && decision.replies.is_empty()
         && decision.pause.is_none()

@@ -320,6 +320,7 @@ impl ClusterContext {
             cluster: self.cluster.clone(),
             store: self.stored.store.clone(),
             archive: self.stored.archive.clone(),
+            records: self.stored.records.clone(),
             shown: leadership.shown(),
             looker: leadership.clone(),
             clock: self.clock.clone(),

@@ -13,7 +13,7 @@ use crate::config::{Config, Database};
 use crate::model::ids::ClusterName;
 use crate::net::tls::Trust;
 use crate::ports::{
-    Archive, Clock, FileLock, Fleet, Inbox, LeaseCheck, NoLease, Outbox, Store, Tickets, random_hex,
+    Archive, Clock, FileLock, Fleet, Inbox, LeaseCheck, NoLease, Outbox, Records, Store, Tickets, random_hex,
 };
 
 /// Of which cluster alerts are that lead to none. No cluster can have this name.
@@ -26,6 +26,7 @@ pub struct Stored {
     pub inbox: Arc<dyn Inbox>,
     pub outbox: Arc<dyn Outbox>,
     pub archive: Arc<dyn Archive>,
+    pub records: Arc<dyn Records>,
     /// The built-in ticket system.
     pub board: Arc<dyn Tickets>,
     /// Budgets that count over several clusters, where there are others.
@@ -35,7 +36,7 @@ pub struct Stored {
 
 impl Stored {
     /// One store behind all of its ports.
-    fn of<S: Store + Inbox + Outbox + Archive + Clone + 'static>(
+    fn of<S: Store + Inbox + Outbox + Archive + Records + Clone + 'static>(
         store: &S,
         board: Arc<dyn Tickets>,
         fleet: Option<Arc<dyn Fleet>>,
@@ -46,6 +47,7 @@ impl Stored {
             inbox: Arc::new(store.clone()),
             outbox: Arc::new(store.clone()),
             archive: Arc::new(store.clone()),
+            records: Arc::new(store.clone()),
             board,
             fleet,
             lease,

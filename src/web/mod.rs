@@ -39,7 +39,7 @@ use crate::model::ids::ClusterName;
 use crate::model::jobs::Jobs;
 use crate::model::rules::Rules;
 use crate::model::shown::Shown;
-use crate::ports::{Archive, Clock, Configuration, Looker, Store};
+use crate::ports::{Archive, Clock, Configuration, Looker, Records, Store};
 
 pub use auth::{Access, Who};
 pub use clients::Clients;
@@ -63,6 +63,7 @@ pub struct App {
     pub cluster: Option<ClusterName>,
     pub store: Arc<dyn Store>,
     pub archive: Arc<dyn Archive>,
+    pub records: Arc<dyn Records>,
     pub shown: watch::Receiver<Arc<Shown>>,
     pub looker: Arc<dyn Looker>,
     pub clock: Arc<dyn Clock>,

@@ -84,6 +84,7 @@ fn app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) 
         cluster: None,
         store: Arc::new(store.clone()),
         archive: Arc::new(store.clone()),
+        records: Arc::new(store.clone()),
         shown: reconciler.shown(),
         looker: reconciler,
         clock,

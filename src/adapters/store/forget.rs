@@ -10,7 +10,7 @@ use super::error::StoreError;
 use super::meta::Meta;
 use super::patience::Patience;
 use super::sql::{Query, Transaction, query};
-use super::{journal, notices};
+use super::{journal, notices, records};
 use crate::model::state::EARLIER_MAX;
 use crate::model::time::{Time, after};
 
@@ -82,6 +82,7 @@ pub fn forget(tx: &mut dyn Transaction, keep: Keep, now: Time) -> Result<(), Sto
     let mut gone: Vec<Query> = OLD.iter().map(|(_, delete)| query!(delete, &horizon, AT_ONCE)).collect();
     gone.extend(notices::forget(&horizon, AT_ONCE));
     if patient(&mut meta, now) {
+        gone.push(records::forget(&before(now, EARLIER_MAX.0)));
         more |= let_go(tx, &mut meta, keep, now, &mut gone)?;
     }
     if !more {

@@ -10,7 +10,7 @@ use super::chain::Head;
 use super::documents::from_json;
 use super::error::StoreError;
 use super::sql::{Query, Row, Transaction, query};
-use super::{cases, episodes, journal, notices, requests, state, steps, unreadable, work_orders};
+use super::{cases, episodes, journal, notices, records, requests, state, steps, unreadable, work_orders};
 use crate::model::note::Note;
 use crate::model::notice::Notice;
 use crate::model::request::{Reply, Request};
@@ -55,6 +55,7 @@ pub fn inspect(tx: &mut dyn Transaction) -> Result<Inspected, StoreError> {
     let deliveries = "SELECT notice, outcome FROM deliveries WHERE cluster = ?1";
     each::<Outcome>(tx, "the delivery of", query!(deliveries))?;
     notices::undelivered(tx)?;
+    records::verify(tx)?;
     Ok(Inspected {
         commits: None,
         cases: cases.len(),

@@ -19,6 +19,7 @@ mod patience;
 mod places;
 mod postgres;
 mod rates;
+mod records;
 mod requests;
 mod seal;
 mod sql;

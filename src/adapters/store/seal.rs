@@ -5,7 +5,7 @@
 //! is no protection against somebody who knows how to make one. A row from before there were seals has none, and is
 //! believed.
 //!
-//! Sealed are cases, steps, requests, alerts and the store's own record. Notices, work orders and measurements are not: no decision is
+//! Sealed are cases, steps, requests, alerts, records and the store's own record. Notices, work orders and measurements are not: no decision is
 //! made from them.
 
 use sha2::{Digest, Sha256};

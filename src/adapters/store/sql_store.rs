@@ -12,20 +12,21 @@ use super::inspect::{self, Inspected};
 use super::rates::RatesCache;
 use super::sql::{Access, Database, Transaction};
 use super::work_orders::Board;
-use super::{episodes, journal, measured, notices, requests, state, steps, unreadable};
+use super::{episodes, journal, measured, notices, records, requests, state, steps, unreadable};
 use crate::model::alert::{Episode, EpisodeKey, Episodes, Listed};
 use crate::model::case::Case;
 use crate::model::ids::{CaseId, RequestId};
 use crate::model::note::Note;
 use crate::model::notice::{ChannelName, NoticeId, Undelivered};
 use crate::model::rates::{Measured, Rates};
+use crate::model::record::{RecordWrite, Select};
 use crate::model::request::{Reply, Request};
 use crate::model::seen::Trouble;
 use crate::model::shown::Unreadable;
 use crate::model::state::{Decision, State};
 use crate::model::step::{Attempt, Outcome, StepId};
 use crate::model::time::Time;
-use crate::ports::{Archive, Clock, Ingested, Outbox, Store, Uncommitted};
+use crate::ports::{Archive, Clock, Ingested, Outbox, Records, Store, Uncommitted};
 
 /// Cheap to clone.
 pub struct SqlStore<D> {
@@ -168,6 +169,7 @@ impl<D: Database> Store for SqlStore<D> {
             cases: decision.cases.clone(),
             notes: decision.notes.clone(),
             notices: decision.notices.clone(),
+            records: decision.records.clone(),
             steps: decision.steps.clone(),
             replies: decision.replies.clone(),
             pause: decision.pause.clone(),
@@ -253,6 +255,19 @@ impl<D: Database> Outbox for SqlStore<D> {
         let (id, channel, sent) = (id.clone(), channel.clone(), sent.clone());
         let write = move |tx: &mut dyn Transaction| notices::delivered(tx, &id, &channel, at, &sent);
         Ok(self.run(Access::Decide, "recording a delivery", write).await?)
+    }
+}
+
+#[async_trait]
+impl<D: Database> Records for SqlStore<D> {
+    async fn documents(&self, kind: &'static str, select: Select) -> Result<Vec<String>, Trouble> {
+        let read = move |tx: &mut dyn Transaction| records::documents(tx, kind, &select);
+        Ok(self.run(Access::Read, "reading records", read).await?)
+    }
+
+    async fn write(&self, writes: Vec<RecordWrite>) -> Result<(), Trouble> {
+        let write = move |tx: &mut dyn Transaction| records::write(tx, &writes);
+        Ok(self.run(Access::TakeIn, "writing records", write).await?)
     }
 }
 

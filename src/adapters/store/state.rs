@@ -9,7 +9,7 @@ use super::documents::{MEMORY, before, from_json, instant, to_json};
 use super::error::StoreError;
 use super::meta::Meta;
 use super::sql::{Row, Transaction, query};
-use super::{cases, journal, notices, requests, steps};
+use super::{cases, journal, notices, records, requests, steps};
 use crate::model::case::{Case, Phase};
 use crate::model::fault::FaultKey;
 use crate::model::ids::CaseId;
@@ -29,6 +29,7 @@ pub fn commit(tx: &mut dyn Transaction, decision: &Decision, at: Time) -> Result
     steps::owe(tx, &decision.steps, at)?;
     journal::append(tx, &mut meta, &decision.notes)?;
     notices::write(tx, &decision.notices)?;
+    records::write(tx, &decision.records)?;
     requests::answer(tx, &decision.replies, at)?;
     if let Some(pause) = &decision.pause {
         meta.set(PAUSE, pause.as_ref().map(|pause| to_json("the pause", pause)).transpose()?);
@@ -56,8 +57,9 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         steps::of_open_cases(),
         notices::known_since(&memory),
         notices::failing(),
+        records::of_open_cases(),
     ])?;
-    let [meta, open, closed, earlier, unanswered, steps, known, failing] = &answers[..] else {
+    let [meta, open, closed, earlier, unanswered, steps, known, failing, records] = &answers[..] else {
         return Err(StoreError::Gone);
     };
     let meta = Meta::read(meta)?;
@@ -72,6 +74,7 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         told: notices::read_known(known)?,
         silent: notices::read_failing(failing)?,
         rates: Rates::default(),
+        maintenances: records::read(records)?,
     };
     Ok((state, meta))
 }

@@ -446,6 +446,7 @@ pub fn parts() -> Parts {
         cluster: None,
         store: world.clone(),
         archive: world.clone(),
+        records: Arc::new(crate::adapters::store::MemoryStore::in_memory(clock.clone())),
         shown,
         looker: Arc::new(Judge),
         clock: clock.clone(),

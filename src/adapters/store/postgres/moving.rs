@@ -37,7 +37,7 @@ macro_rules! table {
 }
 
 /// In an order in which no row names one that is not there yet.
-const TABLES: [(&str, &str); 11] = [
+const TABLES: [(&str, &str); 12] = [
     table!(
         "cases",
         "id, node, phase, revision, drained_at, closed_at, doc, seal",
@@ -57,6 +57,7 @@ const TABLES: [(&str, &str); 11] = [
     table!("notices", "id, seq, case_id, at, doc", "?2, ?3, CAST(?4 AS BIGINT), ?5, ?6"),
     table!("deliveries", "notice, channel, tries, at, outcome, done", "?2, ?3, ?4, ?5, ?6, ?7 <> 0"),
     table!("measured", "task, ended, doc", "?2, ?3, ?4"),
+    table!("records", "kind, key, case_id, pending, doc, seal", "?2, ?3, CAST(?4 AS BIGINT), ?5, ?6, ?7"),
 ];
 
 /// What a file keeps of itself alone: the count of its commits, its own seal.

@@ -18,7 +18,10 @@ struct Change {
 }
 
 /// The schema's history, in order. Never edit one that was released: add the next.
-const CHANGES: [Change; 1] = [Change { statements: include_str!("schema/0001_begin.sql"), oldest_reader: 1 }];
+const CHANGES: [Change; 2] = [
+    Change { statements: include_str!("schema/0001_begin.sql"), oldest_reader: 1 },
+    Change { statements: include_str!("schema/0002_records.sql"), oldest_reader: 1 },
+];
 
 /// What this pitlane knows.
 pub(super) const KNOWN: i64 = CHANGES.len() as i64;

@@ -28,17 +28,21 @@ const BUSY: Duration = Duration::from_secs(5);
 const STATEMENTS: usize = 64;
 
 /// The schema's history, in order. Never edit one that was released: add the next.
-pub(super) const MIGRATIONS: [&str; 6] = [
+pub(super) const MIGRATIONS: [&str; 7] = [
     include_str!("schema/0001_begin.sql"),
     include_str!("schema/0002_notices.sql"),
     include_str!("schema/0003_measured.sql"),
     include_str!("schema/0004_seals.sql"),
     include_str!("schema/0005_arrivals.sql"),
     include_str!("schema/0006_keep.sql"),
+    include_str!("schema/0007_records.sql"),
 ];
 
 /// Since this schema a database counts its commits. A note of commits beside an older one is another file's.
 const COUNTS_COMMITS: i64 = 4;
+
+/// This schema lacks only the table `records`. Commands that change nothing read it as it is.
+const WITHOUT_RECORDS: i64 = 6;
 
 /// The one connection that writes, and the lock that makes it the only one. The lock ends with the process, however
 /// it dies.
@@ -104,7 +108,6 @@ pub(super) fn readable(dir: &Path) -> Result<Connection, StoreError> {
         Err(rustix::io::Errno::ROFS) => connect_unwritable(&file)?,
         _ => connect(&file, OpenFlags::SQLITE_OPEN_READ_WRITE)?,
     };
-    conn.pragma_update(None, "query_only", true).map_err(|e| explain(&file, e))?;
     refuse_foreign(&conn, &file)?;
     match version(&conn, &file)? {
         0 => mark::reached(dir, &file, || Ok(0))?,
@@ -113,6 +116,7 @@ pub(super) fn readable(dir: &Path) -> Result<Connection, StoreError> {
         _ => mark::reached(dir, &file, || mark::commits(&conn))?,
     }
     current(&conn, &file)?;
+    conn.pragma_update(None, "query_only", true).map_err(|e| explain(&file, e))?;
     Ok(conn)
 }
 
@@ -152,11 +156,15 @@ pub(super) fn connect_read_only(file: &Path) -> Result<Connection, StoreError> {
     Connection::open_with_flags(file, flags).map_err(|e| explain(file, e))
 }
 
-/// Ours, and of our version.
+/// Ours, and of a version that our statements can read.
 pub(super) fn current(conn: &Connection, file: &Path) -> Result<(), StoreError> {
     refuse_foreign(conn, file)?;
     let file = PathBuf::from(file);
     let (found, known) = (version(conn, &file)?, MIGRATIONS.len() as i64);
+    if found == WITHOUT_RECORDS {
+        let empty = "CREATE TEMP TABLE IF NOT EXISTS records (kind, key, case_id, pending, doc, seal)";
+        return conn.execute_batch(empty).map_err(|e| explain(&file, e));
+    }
     if found < known {
         return Err(StoreError::Older { file, found, known });
     }
