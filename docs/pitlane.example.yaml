@@ -82,6 +82,17 @@ mapping:                            # from an alert's labels to a node
   # clusters: [lab]                 # further values of the label `cluster` that mean this cluster, beside `name`
   # domains: [example.org]          # further domains of the members, beside those of proxmox.endpoints
 
+# public:                           # the status page and the customers' pages; off without this section
+#   provider: Example Hosting
+#   url: https://status.example.org # where customers reach the listener
+#   mail: help@example.org
+#   phone: +44 1632 960 100
+#   listen: 127.0.0.1:9691
+#   tls: {cert: status.pem, key: status.key}   # not needed behind a proxy
+#   zone: Europe/Berlin             # default: UTC
+#   language: en                    # en, fr, de, or one of `texts`
+#   texts: texts                    # a directory with your changes to the texts
+
 budgets:                            # they stop new drains, never the way back
   nodes_out_max: 1                  # nodes out at once, for any reason; more than 1 with HA: see ACCESS.md#helper
   drains_per_day_max: 2

@@ -15,6 +15,7 @@ use super::mapping::MappingSettings;
 use super::mistakes::Mistakes;
 use super::notify::NotifySettings;
 use super::own::OwnPlace;
+use super::public::{self, PublicSettings};
 use super::reader::Document;
 use super::section::Section;
 use super::store::{StoreSettings, state_dir};
@@ -66,6 +67,7 @@ pub struct ConfigFile {
     pub bmc: BmcSettings,
     #[serde(default)]
     pub http: HttpSettings,
+    pub public: Option<PublicSettings>,
     #[serde(default)]
     pub jobs: JobSettings,
     #[serde(default)]
@@ -140,6 +142,7 @@ pub fn check(document: &Document, mistakes: &mut Mistakes) {
         ("tickets", tickets::check),
         ("bmc", bmc::check),
         ("http", http::check),
+        ("public", public::check),
     ] {
         if let Some(mut section) = file.within(key) {
             check(&mut section);

@@ -138,6 +138,7 @@ fn fleet(document: Document, mistakes: &mut Mistakes) -> Option<Service> {
         clusters.extend(config.map(|config| (name, file.as_path(), config)));
     }
     check_endpoints(&clusters, mistakes);
+    check_public(&clusters, mistakes);
     let front = front?;
     let clusters = clusters.into_iter().map(|(name, _, mut config)| {
         config.rules.shared = shared(name, &budgets);
@@ -248,6 +249,20 @@ fn check_endpoints(clusters: &[(&ClusterName, &Path, Config)], mistakes: &mut Mi
                     endpoint.url
                 );
                 mistakes.add(Place::START, text);
+            }
+        }
+    }
+}
+
+/// Each cluster has its own status page.
+fn check_public(clusters: &[(&ClusterName, &Path, Config)], mistakes: &mut Mistakes) {
+    let mut known = BTreeMap::new();
+    for (name, file, config) in clusters {
+        let Some(public) = &config.public else { continue };
+        for (key, value) in [("listen", public.listen.to_string()), ("url", public.provider().url)] {
+            if let Some(other) = known.insert(value.clone(), name) {
+                let text = format!("public.{key}: cluster {other} has {value} as well; give each its own");
+                mistakes.within(file, |mistakes| mistakes.add(Place::START, text));
             }
         }
     }

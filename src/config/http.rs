@@ -93,12 +93,7 @@ pub fn check(http: &mut Section) {
         );
     }
     let Some(mut tls) = http.within("tls") else { return };
-    if let (Some(cert), Some(key)) = (tls.text("cert"), tls.text("key"))
-        && let (Ok(cert), Ok(key)) = (files::pem_in(Path::new(cert)), files::pem_in(Path::new(key)))
-        && let Err(why) = pem::fit(&cert, &key)
-    {
-        tls.wrong("key", why);
-    }
+    check_key(&mut tls);
     let named = ["alert_clients", "clients"].into_iter().find(|key| tls.has(key));
     match (tls.written("client_ca"), named) {
         (false, Some(key)) => tls.wrong(key, "nobody could tell whose certificates these are; add client_ca"),
@@ -118,5 +113,15 @@ pub fn check(http: &mut Section) {
         if !known.insert(name.clone()) {
             tls.wrong(&key, format!("{name} is there twice; which of the two roles should count?"));
         }
+    }
+}
+
+/// The key belongs to the certificate.
+pub fn check_key(tls: &mut Section) {
+    if let (Some(cert), Some(key)) = (tls.text("cert"), tls.text("key"))
+        && let (Ok(cert), Ok(key)) = (files::pem_in(Path::new(cert)), files::pem_in(Path::new(key)))
+        && let Err(why) = pem::fit(&cert, &key)
+    {
+        tls.wrong("key", why);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::file::{self, ConfigFile};
 use super::mistakes::{Mistake, Mistakes, Place};
@@ -9,10 +10,11 @@ use super::reader::{Document, read_in};
 use super::section::Section;
 use super::tickets::{self, TicketKind};
 use super::tokens::read_tokens;
-use super::{files, machines, notify, own, policy};
+use super::{files, machines, notify, own, policy, texts};
 use crate::model::access::KnownToken;
 use crate::model::calendar::Calendar;
 use crate::model::rules::{AlarmsSetup, HelperSetup, Policy, RecoveryLimits, Required, Rules};
+use crate::model::texts::Texts;
 
 /// The configuration of a cluster. Each setting is where the file has it.
 #[derive(Clone, Debug)]
@@ -20,6 +22,8 @@ pub struct Config {
     pub file: ConfigFile,
     /// What decisions need of it.
     pub rules: Rules,
+    /// What customers read.
+    pub texts: Arc<Texts>,
     /// Who may ask what.
     pub tokens: Vec<KnownToken>,
     /// All that lie beside the configured policies, named by one of them or not.
@@ -98,6 +102,7 @@ pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config>
             .ok()?;
         Some(mistakes.within(&file, |mistakes| machines::read(&text, mistakes)))
     });
+    let texts = Section::of(&document, mistakes).within("public").map(|mut public| texts::load(&mut public));
     let mut file: Option<ConfigFile> = document.value(mistakes);
     let policies_dir = named("/policies");
     let (policies, mut calendars) = policy::load_all(policies_dir.as_deref(), mistakes);
@@ -115,6 +120,7 @@ pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config>
     }
     file.map(|file| Config {
         rules: rules(&file, policies),
+        texts: texts.unwrap_or_else(texts::shipped),
         tokens: tokens.unwrap_or_default(),
         calendars,
         kill_files: vec![file.kill_file.clone()],

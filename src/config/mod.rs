@@ -26,6 +26,7 @@ pub mod policy_test;
 mod query;
 pub mod shipped;
 mod template_text;
+pub mod texts;
 mod ticket_template;
 mod tokens;
 
@@ -43,6 +44,7 @@ mod mapping;
 mod notice_template;
 mod notify;
 mod own;
+mod public;
 mod store;
 mod tickets;
 
@@ -64,6 +66,7 @@ pub use load::{Config, load};
 pub use mail::MailSettings;
 pub use mistakes::{Mistake, Mistakes, Place};
 pub use notify::ChannelSettings;
+pub use public::PublicSettings;
 pub use reader::{read, schema_of};
 pub use store::{Backup, Database, Keep};
 pub use tickets::{TicketKind, TicketSettings};

@@ -13,6 +13,7 @@ mod lease_watch;
 mod notify;
 mod outside;
 mod program;
+mod public;
 mod reload;
 mod rights;
 mod running;
@@ -315,8 +316,11 @@ impl ClusterContext {
 
     /// The operators' surface and the webhook, as this configuration wants them.
     pub fn surface(&self, config: &Config, hook: axum::Router, leadership: &Arc<Leadership>) -> axum::Router {
-        let alerts = alerts(config, self);
-        let app = App {
+        web::router(self.app(config, leadership), alerts(config, self).merge(hook))
+    }
+
+    fn app(&self, config: &Config, leadership: &Arc<Leadership>) -> App {
+        App {
             cluster: self.cluster.clone(),
             store: self.stored.store.clone(),
             archive: self.stored.archive.clone(),
@@ -332,8 +336,7 @@ impl ClusterContext {
             configuration: self.configuration.clone(),
             jobs: Arc::new(jobs(config, self.cluster.as_ref())),
             needed_rights: &crate::decide::NEEDED_PRIVILEGES,
-        };
-        web::router(app, alerts.merge(hook))
+        }
     }
 }
 

@@ -28,6 +28,7 @@ use crate::model::time::Time;
 use crate::model::words::list;
 use crate::ports::{Clock, Configuration};
 use crate::reconcile::delivery::Channels;
+use crate::service::public::{PublicListener, PublicSurface};
 use crate::service::systemd;
 use crate::service::telemetry::Metrics;
 use crate::service::{self, FleetParts, Outside, Unit};
@@ -45,6 +46,8 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 pub struct FixedSettings {
     listen: SocketAddr,
     speaks_tls: bool,
+    /// Of each cluster: where its public pages listen, and whether with TLS.
+    public: Vec<Option<(SocketAddr, bool)>>,
     state: PathBuf,
     log: LogFormat,
     backup: Option<Backup>,
@@ -58,9 +61,12 @@ impl FixedSettings {
     pub fn of(service: &Service) -> Self {
         let front = service.front();
         let names = || service.clusters().iter().filter_map(|config| config.cluster.clone()).collect();
+        let public =
+            |config: &Config| config.public.as_ref().map(|public| (public.listen, public.tls.is_some()));
         Self {
             listen: front.http.listen,
             speaks_tls: front.http.tls.is_some(),
+            public: service.clusters().iter().map(public).collect(),
             state: front.state.clone(),
             log: front.log,
             backup: front.store.backup.clone(),
@@ -75,6 +81,7 @@ impl FixedSettings {
         [
             ("http.listen", self.listen != new.listen),
             ("http.tls (with or without it)", self.speaks_tls != new.speaks_tls),
+            ("public (its listener, or TLS on it)", self.public != new.public),
             ("state", self.state != new.state),
             ("log", self.log != new.log),
             ("store.backup", self.backup != new.backup),
@@ -183,6 +190,8 @@ pub struct Reload {
     pub clock: Arc<dyn Clock>,
     pub replace: Replace,
     pub renewal: Renewal,
+    /// In the order of the units.
+    pub public: Vec<Option<PublicListener>>,
 }
 
 /// Everything that a new configuration needs, ready to be used.
@@ -198,6 +207,7 @@ struct NewUnit {
     config: Config,
     outside: Outside,
     channels: Channels,
+    public: PublicSurface,
 }
 
 impl Reload {
@@ -284,7 +294,8 @@ impl Reload {
             let outside = service::outside(&config, &unit.context).map_err(mistake)?;
             let channels = service::channels(&config, unit.name.as_ref()).map_err(mistake)?;
             hooks.push(outside.hook());
-            units.push(NewUnit { config, outside, channels });
+            let public = PublicSurface::of(&config, unit).map_err(mistake)?;
+            units.push(NewUnit { config, outside, channels, public });
         }
         let tls = service::tls(service.front()).map_err(mistake)?;
         let surface =
@@ -297,7 +308,10 @@ impl Reload {
         for hint in config::hints_of(&built.service) {
             tracing::warn!("{hint}");
         }
-        for (unit, new) in self.units.iter().zip(built.units) {
+        for ((unit, new), public) in self.units.iter().zip(built.units).zip(&self.public) {
+            if let Some(public) = public {
+                public.show(new.public);
+            }
             *unit.cluster() = Cluster::of(&new.config);
             unit.leadership.replace(new.outside, new.config.rules, new.channels);
         }

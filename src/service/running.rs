@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::lease_watch::LeaseWatch;
 use super::stored::{self, Stored};
 use super::unit::{Common, Unit};
-use super::{SystemClock, failed, fleet, tls, unserved, usage, wakes};
+use super::{SystemClock, failed, fleet, public, tls, unserved, usage, wakes};
 use crate::adapters::store::{self, SqliteFleet};
 use crate::cli::{Exit, Stop};
 use crate::config::{Config, Service};
@@ -109,13 +109,16 @@ impl Running {
                 unserved::gone(&service, fleet_parts, &**places, common.database.is_none()).await;
             }
         }
+        // `drain --standalone` has no file to read again, and serves no public pages.
+        let public = if path.is_some() { public::listen(&service, &units, &stop).await? } else { Vec::new() };
         let mut tasks: Vec<JoinSet<()>> = units.iter().map(|unit| unit.begin(&stop)).collect();
         if let Some((database, _)) = common.database {
             tokio::spawn(wakes::listen(database, units.clone(), stop.clone()));
         }
         if let Some(path) = path {
             let (fixed, renewal) = (FixedSettings::of(&service), listening.renewal());
-            let reload = Reload { path, fixed, units: units.clone(), fleet_parts, clock, replace, renewal };
+            let reload =
+                Reload { path, fixed, units: units.clone(), fleet_parts, clock, replace, renewal, public };
             tokio::spawn(reload.run(polling, stop.clone()));
         }
         let mut serving = JoinSet::new();

@@ -17,6 +17,7 @@ mod judgements;
 mod pace;
 mod patient;
 mod photos;
+pub mod public;
 mod reports;
 mod requests;
 mod serve;

@@ -88,6 +88,11 @@ impl Renewal {
 }
 
 impl Listening {
+    /// Moves it from the runtime that bound it to the current one.
+    pub(super) fn on_this_runtime(self) -> std::io::Result<Self> {
+        Ok(Self { listener: TcpListener::from_std(self.listener.into_std()?)?, ..self })
+    }
+
     pub fn renewal(&self) -> Renewal {
         Renewal(self.speaks.clone())
     }

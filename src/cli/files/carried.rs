@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::config::calendar_test::CalendarTests;
 use crate::config::policy_test::PolicyTests;
 use crate::config::shipped::{CALENDAR_TESTS, CALENDARS, NOTICES, POLICIES, POLICY_TESTS, TICKETS};
-use crate::config::{ConfigFile, TokensFile, schema_of};
+use crate::config::{ConfigFile, TokensFile, schema_of, texts};
 use crate::model::calendar::Calendar;
 use crate::model::rules::Policy;
 
@@ -78,6 +78,7 @@ pub fn all() -> Vec<Carried> {
     all.push(file("grafana/pitlane.json", "A dashboard for Grafana", DASHBOARD));
     all.extend(NOTICES.into_iter().map(template("notices")));
     all.extend(TICKETS.into_iter().map(template("tickets")));
+    all.extend(texts::FILES.iter().copied().map(template("texts")));
     all.extend([
         schema::<ConfigFile>("pitlane", "the configuration"),
         schema::<TokensFile>("tokens", "the tokens' file"),
@@ -117,7 +118,9 @@ mod tests {
     fn nothing_that_the_documents_offer_is_left_out() {
         let carried: BTreeSet<String> = all().into_iter().map(|file| file.path).collect();
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        for directory in ["policies", "docs/prometheus", "docs/grafana", "docs/notices", "docs/tickets"] {
+        for directory in
+            ["policies", "docs/prometheus", "docs/grafana", "docs/notices", "docs/tickets", "docs/texts"]
+        {
             for entry in std::fs::read_dir(root.join(directory)).expect("it is there") {
                 let name = entry.expect("readable").file_name().into_string().expect("text");
                 let path = format!("{}/{name}", directory.trim_start_matches("docs/"));

@@ -92,6 +92,14 @@ pub struct Zone(pub(super) TimeZone);
 const NO_PLACES: [&str; 4] = ["localtime", "factory", "etc/unknown", "posixrules"];
 
 impl Zone {
+    pub fn utc() -> Self {
+        Self(TimeZone::UTC)
+    }
+
+    pub fn time_zone(&self) -> &TimeZone {
+        &self.0
+    }
+
     /// What the clocks there show.
     pub fn wall(&self, at: Time) -> civil::DateTime {
         self.0.to_datetime(at)

@@ -1,0 +1,76 @@
+//! The pages for customers, on a listener of their own. They have no login, no cookie and no script.
+
+mod frame;
+mod listener;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{OriginalUri, State};
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::middleware::{from_fn_with_state, map_response};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use maud::html;
+use tower_http::catch_panic::CatchPanicLayer;
+
+use super::{App, console, error};
+use crate::model::public::Provider;
+use crate::model::texts::Texts;
+
+pub use frame::Frame;
+pub use listener::serve;
+
+/// What the handlers share. It is made anew when the configuration is read again.
+pub struct Public {
+    pub app: App,
+    pub provider: Provider,
+    pub texts: Arc<Texts>,
+}
+
+/// The pages of one customer, behind a token. They may use the store; `Extension<Peer>` is the visitor's address.
+fn customer_routes() -> Router<Arc<Public>> {
+    Router::new()
+}
+
+/// To be called within the service's own runtime.
+pub fn router(public: Public) -> Router {
+    customer_routes()
+        .layer(from_fn_with_state(listener::MainRuntime::current(), listener::on_main_runtime))
+        .route("/style.css", get(console::style))
+        .fallback(missing)
+        .layer(CatchPanicLayer::custom(error::broken))
+        .layer(map_response(harden))
+        .with_state(Arc::new(public))
+}
+
+async fn missing(State(public): State<Arc<Public>>, OriginalUri(uri): OriginalUri) -> Response {
+    public.refusal(uri.path(), StatusCode::NOT_FOUND, "status.missing")
+}
+
+impl Public {
+    /// A page at `path` that says only the text of this key.
+    pub fn refusal(&self, path: &str, status: StatusCode, key: &str) -> Response {
+        let (provider, language) = (&self.provider, self.texts.language(&self.provider.language));
+        let root = "../".repeat(path.matches('/').count().clamp(1, 9) - 1);
+        let frame = Frame { provider, language, zone: provider.zone.time_zone(), root: &root };
+        (status, frame.page(language.text(key), html! { h1 { (language.text(key)) } })).into_response()
+    }
+}
+
+/// Headers of every answer that has not set them itself.
+async fn harden(mut response: Response) -> Response {
+    const HEADERS: [(header::HeaderName, &str); 4] = [
+        (
+            header::CONTENT_SECURITY_POLICY,
+            "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+        ),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::REFERRER_POLICY, "no-referrer"),
+        (header::CACHE_CONTROL, "no-store"),
+    ];
+    for (name, value) in HEADERS {
+        response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
+    }
+    response
+}
