@@ -100,6 +100,35 @@ paths:
       responses:
         "200": {description: The newest, content: {application/json: {schema: {$ref: "#/components/schemas/Unreadable"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/news:
+    get:
+      summary: The status page, the shifts and the copy
+      responses:
+        "200": {description: As it is stored now, content: {application/json: {schema: {$ref: "#/components/schemas/News"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/news/posts:
+    post:
+      summary: Open an incident on the status page, or update one
+      parameters: [{name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 200}}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PostDraft"}}}}
+      responses:
+        "200": {description: Stored, content: {application/json: {schema: {$ref: "#/components/schemas/Post"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/news/shifts:
+    post:
+      summary: Hand the shift over
+      parameters: [{name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 200}}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ShiftDraft"}}}}
+      responses:
+        "200": {description: Stored, content: {application/json: {schema: {$ref: "#/components/schemas/Shift"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/news/merge:
+    post:
+      summary: Store the posts of a copy that are new
+      requestBody: {required: true, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Post"}}}}}
+      responses:
+        "200": {description: Stored, content: {application/json: {schema: {type: object, properties: {added: {type: integer}}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/reload:
     post:
       summary: Read configuration and policies again
@@ -545,6 +574,62 @@ components:
         call: {type: boolean}
         part: {type: string}
         guest: {type: [integer, "null"]}
+    News:
+      type: object
+      required: [site, shifts, copy]
+      properties:
+        site:
+          description: The same as state.json on the status page
+          type: object
+          properties:
+            settings: {type: object, description: "Provider, services and texts"}
+            maintenances: {type: array, items: {type: object}}
+            posts: {type: array, description: Oldest first, items: {$ref: "#/components/schemas/Post"}}
+            shift: {type: [array, "null"], description: "When the last shift began, and its lead", items: {type: string}}
+        shifts: {type: array, description: Newest first, items: {$ref: "#/components/schemas/Shift"}}
+        copy:
+          description: Null if no copy is configured
+          type: [object, "null"]
+          properties: {good_at: {type: [string, "null"], format: date-time}, failing_since: {type: [string, "null"], format: date-time}, error: {type: [string, "null"]}}
+    PostDraft:
+      description: It needs `say` or `text`. STATUS-PAGE.md explains the fields as options of `pitlane post`
+      type: object
+      properties:
+        incident: {type: string, description: "An id, or `new`"}
+        corrects: {type: string}
+        say: {enum: [known, found, no-news, watching, resolved, post-mortem]}
+        text: {type: string, maxLength: 4000}
+        title: {type: string, maxLength: 100}
+        impact: {enum: [slow, partial, down]}
+        services: {type: array, items: {type: string}}
+        eta: {type: string, examples: [2h, "16:30", unknown]}
+        next: {type: string, examples: [15m, "14:20"]}
+        lead: {type: string, maxLength: 100}
+        allow_names: {type: boolean}
+    Post:
+      type: object
+      required: [id, incident, at, order, progress, impact, services, text]
+      properties:
+        id: {type: string}
+        incident: {type: string}
+        at: {$ref: "#/components/schemas/Time"}
+        order: {$ref: "#/components/schemas/Time"}
+        title: {type: [string, "null"]}
+        progress: {enum: [investigating, identified, monitoring, resolved, postmortem]}
+        impact: {enum: [slow, partial, down]}
+        services: {type: array, description: Empty means all, items: {type: string}}
+        say: {type: [string, "null"]}
+        text: {type: string}
+        ends: {type: [string, "null"], format: date-time}
+        next: {type: [string, "null"], format: date-time}
+        lead: {type: [string, "null"]}
+        corrects: {type: [string, "null"]}
+        by: {type: string}
+    ShiftDraft: {type: object, required: [lead], properties: {lead: {type: string, maxLength: 100}, note: {type: string, maxLength: 4000}}}
+    Shift:
+      type: object
+      required: [id, at, lead, note, by]
+      properties: {id: {type: string}, at: {$ref: "#/components/schemas/Time"}, lead: {type: string}, note: {type: string}, by: {type: string}}
     Receipt: {type: object, required: [request], properties: {request: {type: string}}}
     Answered:
       type: object

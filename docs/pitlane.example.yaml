@@ -92,6 +92,13 @@ mapping:                            # from an alert's labels to a node
 #   zone: Europe/Berlin             # default: UTC
 #   language: en                    # en, fr, de, or one of `texts`
 #   texts: texts                    # a directory with your changes to the texts
+#   other_languages: [fr, de]
+#   services: [Virtual servers, Storage, Network]
+#   copy:                           # static files at another site: see STATUS-PAGE.md
+#     url: https://status.example.net
+#     pull: rsync -rc status.example.net:/srv/status/ .
+#     push: rsync -rc --delay-updates . status.example.net:/srv/status/
+#     timeout: 1m
 
 budgets:                            # they stop new drains, never the way back
   nodes_out_max: 1                  # nodes out at once, for any reason; more than 1 with HA: see ACCESS.md#helper

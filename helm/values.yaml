@@ -57,6 +57,11 @@ service:
   port: 9690
   annotations: {}
 
+# The status page and the customers' pages; it exists if config has a section public.
+publicService:
+  type: ClusterIP
+  port: 9691
+
 ingress:
   enabled: false
   className: ""

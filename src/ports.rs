@@ -4,6 +4,7 @@
 //! what a person needs to know, without the library that it came from.
 
 mod leases;
+mod news;
 mod random;
 mod records;
 

@@ -69,9 +69,13 @@ def promises(path):
             # PyYAML reads 0440 as YAML 1.1 does: octal.
             assert volume["secret"]["defaultMode"] == 0o440, volume
     assert one(path, "ServiceAccount")["automountServiceAccountToken"] is False
-    service = one(path, "Service")["spec"]
-    assert service["publishNotReadyAddresses"] is True
-    assert service["selector"].items() <= state["template"]["metadata"]["labels"].items()
+    services = [document["spec"] for document in documents(path) if document["kind"] == "Service"]
+    # One service for each port: a public one must not lead to the console.
+    targets = sorted([port["targetPort"] for port in service["ports"]] for service in services)
+    assert targets == [[port["name"]] for port in container["ports"]], targets
+    for service in services:
+        assert service["publishNotReadyAddresses"] is True
+        assert service["selector"].items() <= state["template"]["metadata"]["labels"].items()
     assert not [d for d in documents(path) if d["kind"] in ("Secret", "Role", "ClusterRole", "RoleBinding")]
 
 
@@ -98,6 +102,9 @@ def configuration(path, schema):
             assert any(value == at or value.startswith(at + "/") for at in mounted), f"{value} is not mounted"
 
     walk(config)
+    for port in container["ports"]:
+        section = {"https": "http", "public": "public"}[port["name"]]
+        assert config[section]["listen"] == f"0.0.0.0:{port['containerPort']}"
     # A volume's root belongs to everybody's group; the state wants a directory of its own.
     assert config["state"] == "/var/lib/pitlane/state"
 

@@ -29,6 +29,7 @@ status.unavailable: Diese Seite ist nicht verfügbar. Versuchen Sie es in einer 
 # The first page
 status.all.works: Alles funktioniert
 status.all.maintenance: Eine Wartung unterbricht einige Server
+status.all.watching: Es funktioniert wieder. Wir beobachten es.
 status.all.slow: Einige Dienste sind langsam
 status.all.partial: Einige Dienste funktionieren nicht
 status.all.down: Wir haben einen großen Ausfall
@@ -44,6 +45,7 @@ status.days_good: Keine Störung gemeldet
 status.days_bad: "Störungen: {days}"
 status.service.works: Funktioniert
 status.service.maintenance: Wartung
+status.service.watching: Funktioniert wieder
 status.service.slow: Langsam
 status.service.partial: Teilweise ausgefallen
 status.service.down: Ausgefallen

@@ -29,6 +29,7 @@ status.unavailable: This page is not available. Try again in a minute.
 # The first page
 status.all.works: Everything works
 status.all.maintenance: Maintenance interrupts some servers
+status.all.watching: It works again. We are watching it.
 status.all.slow: Some services are slow
 status.all.partial: Some services do not work
 status.all.down: We have a major outage
@@ -44,6 +45,7 @@ status.days_good: No incident reported
 status.days_bad: "Incidents: {days}"
 status.service.works: Works
 status.service.maintenance: Maintenance
+status.service.watching: Works again
 status.service.slow: Slow
 status.service.partial: Partly down
 status.service.down: Down

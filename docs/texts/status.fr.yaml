@@ -29,6 +29,7 @@ status.unavailable: Cette page est indisponible. Réessayez dans une minute.
 # The first page
 status.all.works: Tout fonctionne
 status.all.maintenance: Une maintenance interrompt certains serveurs
+status.all.watching: Le service est rétabli et sous surveillance
 status.all.slow: Certains services sont ralentis
 status.all.partial: Certains services ne fonctionnent pas
 status.all.down: Nous subissons une panne majeure
@@ -44,6 +45,7 @@ status.days_good: Aucun incident signalé
 status.days_bad: "Incidents : {days}"
 status.service.works: Fonctionne
 status.service.maintenance: Maintenance
+status.service.watching: Rétabli
 status.service.slow: Ralenti
 status.service.partial: Panne partielle
 status.service.down: En panne

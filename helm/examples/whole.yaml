@@ -23,6 +23,7 @@ config:
     client: {conf: /etc/pitlane/files/ceph.conf, keyring: /etc/pitlane/secrets/ceph.client.pitlane.keyring}
   prometheus: {url: "http://prometheus.monitoring.svc:9090"}
   alertmanager: {urls: ["http://alertmanager.monitoring.svc:9093"]}
+  public: {provider: Example Hosting, url: "https://status.example.org", mail: help@example.org}
   notify:
     channels:
       oncall: {webhook: "https://oncall.example.org/pitlane"}
@@ -51,6 +52,7 @@ tls: {existingSecret: pitlane-cert}
 log: {format: text, level: debug}
 persistence: {size: 5Gi, storageClass: fast, accessModes: [ReadWriteOncePod], annotations: {backup: daily}}
 service: {type: LoadBalancer, port: 443, annotations: {team: platform}}
+publicService: {type: LoadBalancer, port: 80}
 ingress:
   enabled: true
   className: nginx

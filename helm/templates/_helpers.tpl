@@ -39,5 +39,6 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $tls := dict "cert" "/etc/pitlane/tls/tls.crt" "key" "/etc/pitlane/tls/tls.key" -}}
 {{- $tokens := printf "/etc/pitlane/secrets/%s" .Values.secrets.tokensKey -}}
 {{- $_ := set $own "http" (dict "listen" "0.0.0.0:9690" "tls" $tls "tokens_file" $tokens) -}}
+{{- if .Values.config.public }}{{ $_ := set $own "public" (dict "listen" "0.0.0.0:9691") }}{{ end -}}
 {{ toYaml (merge $own .Values.config) }}
 {{- end }}

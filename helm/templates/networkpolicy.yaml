@@ -11,6 +11,10 @@ spec:
       {{- include "pitlane.selector" . | nindent 6 }}
   policyTypes: [Ingress{{ if .Values.networkPolicy.egress }}, Egress{{ end }}]
   ingress:
+    {{- if .Values.config.public }}
+    - ports:
+        - {port: public, protocol: TCP}
+    {{- end }}
     - ports:
         - {port: https, protocol: TCP}
       {{- with .Values.networkPolicy.from }}
@@ -29,6 +33,6 @@ spec:
   {{- with .Values.networkPolicy.egress }}
   egress:
     {{- toYaml . | nindent 4 }}
-    {{- include "pitlane.egress" $.Values.config | nindent 4 }}
+    {{- include "pitlane.egress" (omit $.Values.config "public") | nindent 4 }}
   {{- end }}
 {{- end }}

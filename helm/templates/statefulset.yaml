@@ -65,6 +65,11 @@ spec:
             - name: https
               containerPort: 9690
               protocol: TCP
+            {{- if .Values.config.public }}
+            - name: public
+              containerPort: 9691
+              protocol: TCP
+            {{- end }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

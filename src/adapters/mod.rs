@@ -8,6 +8,7 @@ pub mod helper;
 pub mod notify;
 pub mod pve;
 pub mod sensors;
+pub mod site_copy;
 pub mod smtp;
 pub mod store;
 mod template;
@@ -27,6 +28,7 @@ pub fn statement() -> Vec<Call> {
         alertmanager::ApiCall::statement(),
         tickets::statement(),
         notify::statement(),
+        site_copy::statement(),
     ]
     .concat();
     all.sort();

@@ -208,6 +208,8 @@ pub enum Command {
     },
     /// Release the kill switch.
     Resume,
+    #[command(flatten)]
+    News(super::news::NewsCommand),
     /// What is taken from the cluster, and the plain shell that gives it back without pitlane.
     Owed {
         /// Read the database of the configuration instead of asking the service.

@@ -22,6 +22,7 @@ mod input;
 mod journal_lines;
 mod local;
 mod meant;
+mod news;
 mod planner;
 mod policy_test;
 mod progress;
@@ -49,6 +50,7 @@ pub use args::{
 pub use complete::answer_the_shell;
 pub use discover::{Ceph, Discovered};
 pub use exit::{Ended, Exit, Stop};
+pub use news::SiteCopy;
 
 use crate::config::{self, Config, Whereabouts};
 use crate::model::coverage::Coverage;
@@ -117,6 +119,9 @@ pub trait Local: Send + Sync {
 
     /// Looks at the configured cluster once, in this process, and judges one node or all of them.
     async fn judge(&self, config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop>;
+
+    /// The files of a status page in this directory.
+    fn site_copy(&self, dir: &std::path::Path) -> Box<dyn SiteCopy>;
 
     /// Everything that this program can say to other systems.
     fn calls(&self) -> Vec<crate::model::reach::Call>;
@@ -324,6 +329,7 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
             ask::ask(&client()?, &Ask::Resume, None, say).await?;
             Ok(Exit::Done)
         }
+        Command::News(command) => news::run(global, command, local, say).await,
         Command::Owed { offline } => owed(global, *offline, local, say).await,
         Command::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
             resolve::run(file, &against(global, members.as_deref()).await?, say)

@@ -66,7 +66,7 @@ pub use load::{Config, load};
 pub use mail::MailSettings;
 pub use mistakes::{Mistake, Mistakes, Place};
 pub use notify::ChannelSettings;
-pub use public::PublicSettings;
+pub use public::{CopySettings, PublicSettings};
 pub use reader::{read, schema_of};
 pub use store::{Backup, Database, Keep};
 pub use tickets::{TicketKind, TicketSettings};

@@ -10,7 +10,10 @@ use super::formats::{MailAddress, in_the_clear};
 use super::section::Section;
 use super::{http, texts};
 use crate::model::calendar::Zone;
+use crate::model::news::PageSettings;
 use crate::model::public::Provider;
+use crate::model::texts::Texts;
+use crate::model::time::Period;
 
 /// The status page and the customers' pages, on a listener of their own.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -41,6 +44,34 @@ pub struct PublicSettings {
     /// A directory of files such as `status.de.yaml`, which change texts or add a language.
     #[schemars(extend("format" = "path"))]
     pub texts: Option<PathBuf>,
+    /// The status page is also shown in these, below `/fr/` and the like.
+    #[serde(default)]
+    #[schemars(extend("uniqueItems" = true))]
+    pub other_languages: Vec<String>,
+    /// What customers buy. Maintenances count for the first one. Default: "Virtual servers".
+    #[serde(default)]
+    #[schemars(length(max = 30), extend("uniqueItems" = true))]
+    pub services: Vec<String>,
+    pub copy: Option<CopySettings>,
+}
+
+/// A static copy of the status page at another site.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CopySettings {
+    /// Where visitors find it. The page and its feeds link to it.
+    #[schemars(extend("format" = "url", "examples" = ["https://status.example.net"]))]
+    pub url: Option<String>,
+    /// A shell command that fetches the copy into its working directory. It runs before each push, and once a minute.
+    #[schemars(extend("examples" = ["rsync -rc status.example.net:/srv/status/ ."]))]
+    pub pull: String,
+    /// A shell command that sends its working directory to the copy. It must not delete files there.
+    #[schemars(extend("examples" = ["rsync -rc --delay-updates . status.example.net:/srv/status/"]))]
+    pub push: String,
+    /// A command that takes longer is ended.
+    #[serde(default = "one_minute")]
+    #[schemars(extend("formatMinimum" = "1s", "formatMaximum" = "10m"))]
+    pub timeout: Period,
 }
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -56,11 +87,24 @@ fn loopback() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 9691))
 }
 
+fn one_minute() -> Period {
+    Period::mins(1)
+}
+
 fn english() -> String {
     texts::ENGLISH.to_owned()
 }
 
 impl PublicSettings {
+    pub fn page(&self, texts: &Texts) -> PageSettings {
+        let copy_url =
+            self.copy.as_ref().and_then(|copy| Some(copy.url.as_ref()?.trim_end_matches('/').to_owned()));
+        PageSettings {
+            copy_url,
+            ..PageSettings::new(self.provider(), texts, &self.other_languages, &self.services)
+        }
+    }
+
     pub fn provider(&self) -> Provider {
         let Self { provider, url, mail, phone, zone, language, .. } = self.clone();
         Provider { name: provider, url: url.trim_end_matches('/').to_owned(), mail, phone, zone, language }
@@ -69,11 +113,19 @@ impl PublicSettings {
 
 /// What the section may not say.
 pub fn check(public: &mut Section) {
-    if public.text("provider").is_some_and(|name| name.trim().is_empty()) {
-        public.wrong("provider", "it is empty; write the company's name");
+    let services = (0..public.list("services").len()).map(|i| format!("services.{i}"));
+    for key in services.chain(["provider", "copy.pull", "copy.push"].map(str::to_owned)) {
+        if public.text(&key).is_some_and(|text| text.trim().is_empty()) {
+            public.wrong(&key, "it is empty; write a text");
+        }
     }
-    if public.text("url").is_some_and(|url| url.contains(['?', '#'])) {
-        public.wrong("url", "paths are added to it; write it without ? and #");
+    for key in ["url", "copy.url"] {
+        if public.text(key).is_some_and(|url| url.contains(['?', '#'])) {
+            public.wrong(key, "paths are added to it; write it without ? and #");
+        }
+    }
+    if public.text("copy.push").is_some_and(|command| command.contains("--delete")) {
+        public.note("copy.push", "--delete can remove a post that a laptop has just pushed; leave it out");
     }
     if public.text("url").is_some_and(in_the_clear) {
         public.note("url", "the customers' secret links travel in the clear; write https://");

@@ -5,6 +5,7 @@
 
 mod people;
 mod scene;
+mod status_page;
 mod telling;
 
 use std::cell::Cell;
@@ -80,7 +81,7 @@ pub async fn run(options: DemoOptions) -> anyhow::Result<()> {
     let ended = stage.tell(&mut teller).await;
     let ended = match (ended, options.serve) {
         (Ok(()), true) if !teller.closed() => {
-            teller.serving(stage.address, OPERATOR, &stage.token);
+            teller.serving(stage.address, stage.status_page, OPERATOR, &stage.token);
             stage.serve().await
         }
         (ended, _) => ended,
@@ -105,6 +106,7 @@ struct Stage {
     reconciler: Arc<Reconciler>,
     wake: Arc<Notify>,
     address: SocketAddr,
+    status_page: SocketAddr,
     stop: CancellationToken,
     token: PathBuf,
 }
@@ -162,6 +164,7 @@ impl Stage {
             pace: Arc::default(),
             configuration: None,
             jobs: Arc::new(jobs),
+            status_page: Arc::default(),
             needed_rights: &crate::decide::NEEDED_PRIVILEGES,
         };
         let alerts = alertmanager::router(Receiver {
@@ -173,6 +176,7 @@ impl Stage {
             on_answer: Arc::new(|_| {}),
         });
         let stop = CancellationToken::new();
+        let status_page = status_page::serve(app.clone(), &stop).await?;
         tokio::spawn(web::serve(listening, web::router(app, alerts), stop.clone()));
         let token = scene::write_token(dir, OPERATOR)?;
         Ok(Self {
@@ -185,6 +189,7 @@ impl Stage {
             reconciler,
             wake,
             address,
+            status_page,
             stop,
             token,
         })

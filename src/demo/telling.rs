@@ -176,21 +176,26 @@ impl Teller {
     }
 
     /// How to go on by hand.
-    pub fn serving(&self, address: SocketAddr, secret: &str, token: &Path) {
+    pub fn serving(&self, address: SocketAddr, status_page: SocketAddr, secret: &str, token: &Path) {
         if self.json {
             out!(
                 self,
                 "{}",
-                json!({"who": "serving", "url": format!("http://{address}"), "token_file": token})
+                json!({
+                    "who": "serving", "url": format!("http://{address}"), "token_file": token,
+                    "status_page": format!("http://{status_page}"),
+                })
             );
             return;
         }
         let token = token.display();
         out!(self, "\nThe cluster lives on. The pages are at http://{address}/ (log in with: {secret})");
+        out!(self, "The status page for customers is at http://{status_page}/");
         out!(self, "From another shell:\n");
         out!(self, "  export PITLANE_URL=http://{address} PITLANE_TOKEN_FILE={token}");
         out!(self, "  pitlane check pve4");
         out!(self, "  pitlane drain pve4 --reason 'new firmware' --yes --wait");
+        out!(self, "  pitlane post --say known --service Network --next 2h");
         out!(self, "  pitlane cases; pitlane show CASE; pitlane done CASE; pitlane owed\n");
         out!(self, "Ctrl-C ends it.");
     }

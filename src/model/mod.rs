@@ -18,6 +18,7 @@ pub mod labels;
 pub mod mail;
 pub mod maintenance;
 pub mod matcher;
+pub mod news;
 pub mod note;
 pub mod notice;
 pub mod notice_template;

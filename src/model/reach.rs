@@ -41,6 +41,8 @@ pub enum System {
     Mail,
     /// A webhook that takes notices.
     Notify,
+    /// The static copy of the status page.
+    StatusCopy,
 }
 
 /// What it does over there.
@@ -68,6 +70,7 @@ impl fmt::Display for System {
             Self::TicketTemplate => "ticket-template",
             Self::Mail => "mail",
             Self::Notify => "notify",
+            Self::StatusCopy => "status-copy",
         })
     }
 }

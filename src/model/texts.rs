@@ -51,6 +51,13 @@ impl Language {
         &self.code
     }
 
+    /// Without the texts of letters, which are not published.
+    pub fn of_the_status_page(&self) -> Self {
+        let mut language = self.clone();
+        language.texts.retain(|key, _| key.starts_with("status.") || key.starts_with("time."));
+        language
+    }
+
     /// A text as it is written. An unknown key is a mistake in this program, and is shown as it is.
     pub fn text<'a>(&'a self, key: &'a str) -> &'a str {
         debug_assert!(self.texts.contains_key(key), "there is no text {key}");

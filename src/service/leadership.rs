@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
+use super::public::Leader;
 use super::stored::Stored;
 use super::{ClusterContext, Outside, notify};
 use crate::model::ids::NodeName;
@@ -107,6 +108,17 @@ impl Leadership {
     /// Is the cluster looked after here? Then, how often it had been woken before.
     pub fn leads(&self) -> Option<u64> {
         self.current().term.as_ref().map(|term| term.wakes)
+    }
+
+    /// `None` without the lease, and in mode observe.
+    pub fn leader(&self) -> Option<Leader> {
+        let current = self.current();
+        let term = current.term.as_ref().filter(|_| current.rules.mode != Mode::Observe)?;
+        Some(Leader {
+            store: term.stored.store.clone(),
+            notify: current.rules.notify.clone(),
+            delivery: term.reconciler.delivery(),
+        })
     }
 
     /// The channels that page people; none in mode observe.

@@ -13,7 +13,7 @@ mod lease_watch;
 mod notify;
 mod outside;
 mod program;
-mod public;
+pub mod public;
 mod reload;
 mod rights;
 mod running;
@@ -166,6 +166,10 @@ impl Local for LocalState {
         standalone::judge(config, only).await
     }
 
+    fn site_copy(&self, dir: &std::path::Path) -> Box<dyn cli::SiteCopy> {
+        Box::new(public::LocalCopy::open(dir))
+    }
+
     fn calls(&self) -> Vec<crate::model::reach::Call> {
         crate::adapters::statement()
     }
@@ -302,6 +306,7 @@ pub struct ClusterContext {
     /// Alertmanager left alerts out of a delivery: the next poll is due at once.
     pub alerts_missed: Arc<AtomicBool>,
     pub pace: Arc<web::Pace>,
+    pub status_page: Arc<web::public::StatusPage>,
     pub configuration: Option<Arc<dyn Configuration>>,
 }
 
@@ -335,6 +340,7 @@ impl ClusterContext {
             pace: self.pace.clone(),
             configuration: self.configuration.clone(),
             jobs: Arc::new(jobs(config, self.cluster.as_ref())),
+            status_page: self.status_page.clone(),
             needed_rights: &crate::decide::NEEDED_PRIVILEGES,
         }
     }

@@ -48,6 +48,7 @@ pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judge
         meter,
         wake: Arc::default(),
         alerts_missed: Arc::default(),
+        status_page: Arc::default(),
         pace: Arc::default(),
         configuration: None,
     };

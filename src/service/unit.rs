@@ -99,6 +99,7 @@ impl Unit {
             wake: Arc::new(Notify::new()),
             alerts_missed: Arc::default(),
             pace: common.pace.clone(),
+            status_page: Arc::default(),
             configuration: common.configuration.clone(),
         };
         let outside = outside(config, &context)?;

@@ -48,7 +48,7 @@ impl Gate {
 }
 
 /// Every address, as the router spells it.
-pub const ENTRIES: [(&str, &str, Entry); 44] = [
+pub const ENTRIES: [(&str, &str, Entry); 51] = [
     ("GET", "/livez", Open),
     ("GET", "/readyz", Open),
     ("POST", "/alerts/alertmanager", Api(Deliver)),
@@ -71,6 +71,10 @@ pub const ENTRIES: [(&str, &str, Entry); 44] = [
     // What is asked there needs its own right.
     ("POST", "/api/v1/requests", Api(See)),
     ("POST", "/api/v1/reload", Api(Operate)),
+    ("GET", "/api/v1/news", Api(See)),
+    ("POST", "/api/v1/news/posts", Api(Operate)),
+    ("POST", "/api/v1/news/shifts", Api(Operate)),
+    ("POST", "/api/v1/news/merge", Api(Operate)),
     ("GET", "/style.css", Open),
     ("GET", "/live.js", Open),
     ("GET", "/login", Open),
@@ -89,6 +93,9 @@ pub const ENTRIES: [(&str, &str, Entry); 44] = [
     ("POST", "/pause", Page(Operate)),
     ("POST", "/resume", Page(Operate)),
     ("POST", "/reload", Page(Operate)),
+    ("GET", "/news", Page(See)),
+    ("POST", "/news/post", Page(Operate)),
+    ("POST", "/news/shift", Page(Operate)),
     // Their secret is the way in; whoever answers there compares it.
     ("GET", "/job/{code}", Open),
     ("POST", "/job/{code}/{what}", Open),

@@ -14,6 +14,7 @@ mod extract;
 mod fleet;
 mod health;
 mod judgements;
+mod news;
 mod pace;
 mod patient;
 mod photos;
@@ -79,6 +80,7 @@ pub struct App {
     pub configuration: Option<Arc<dyn Configuration>>,
     /// The technicians' sheets.
     pub jobs: Arc<Jobs>,
+    pub status_page: Arc<public::StatusPage>,
     /// Privilege and path of what the checks of the verdict need at Proxmox.
     pub needed_rights: &'static [(&'static str, &'static str)],
 }
@@ -136,6 +138,10 @@ pub fn router(app: App, brought: Router) -> Router {
         .route("/api/v1/owed", get(api::owed))
         .route("/api/v1/observed", get(api::observed))
         .route("/api/v1/alerts/unreadable", get(api::unreadable))
+        .route("/api/v1/news", get(news::news))
+        .route("/api/v1/news/posts", post(news::post))
+        .route("/api/v1/news/shifts", post(news::shift))
+        .route("/api/v1/news/merge", post(news::merge))
         .route("/api/v1/reload", post(requests::reload))
         .route("/api/v1/requests", post(requests::ask))
         .route("/api/v1/requests/{request}", get(requests::answered))
@@ -180,5 +186,7 @@ mod tests;
 mod tests_entries;
 #[cfg(test)]
 mod tests_job;
+#[cfg(test)]
+mod tests_news;
 #[cfg(test)]
 mod tests_words;

@@ -41,15 +41,17 @@ pub async fn ask(
              \"fan\", \"yes\": false}}"
         ))
     })?;
-    let key = match headers.get("idempotency-key") {
-        None => None,
-        Some(key) => match key.to_str() {
-            Ok(key) if (1..=KEY_MAX).contains(&key.len()) => Some(key),
-            _ => return Err(Refusal::Malformed("Idempotency-Key: write 1 to 200 plain characters".into())),
-        },
-    };
+    let key = idempotency_key(&headers)?;
     let receipt = submit(&shared, &who, ask, key).await?;
     Ok((StatusCode::ACCEPTED, Json(receipt)))
+}
+
+pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, Refusal> {
+    match headers.get("idempotency-key").map(|key| key.to_str()) {
+        None => Ok(None),
+        Some(Ok(key)) if (1..=KEY_MAX).contains(&key.len()) => Ok(Some(key)),
+        Some(_) => Err(Refusal::Malformed("Idempotency-Key: write 1 to 200 plain characters".into())),
+    }
 }
 
 /// In a fleet not for those who may see some clusters only: it counts for all, and tells the mistakes of all files.

@@ -95,6 +95,7 @@ fn app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) 
         pace: Arc::default(),
         configuration: None,
         jobs: Arc::default(),
+        status_page: Arc::default(),
         needed_rights: &[],
     }
 }

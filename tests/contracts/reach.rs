@@ -180,6 +180,7 @@ fn programs_are_run_by_those_who_tell_their_words() {
         "src/adapters/child.rs",
         "src/adapters/helper/error.rs", // reads what was said
         "src/adapters/helper/ssh.rs",
+        "src/adapters/site_copy/mod.rs",
         "src/cli/init/mod.rs", // once, when a person sets pitlane up, with that person's own login
     ];
     let strange: Vec<_> = runners.difference(&set(&wanted)).cloned().collect();

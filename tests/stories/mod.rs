@@ -9,6 +9,7 @@ mod crash;
 mod deadly;
 mod estate;
 mod events;
+mod fire;
 mod giving_back;
 mod ha_words;
 mod happens;

@@ -23,6 +23,8 @@ mod lane;
 mod login;
 mod marks;
 mod moves;
+mod news;
+mod news_forms;
 mod node;
 mod overview;
 mod paused;
@@ -53,7 +55,7 @@ use tower_http::timeout::TimeoutLayer;
 use super::{Shared, photos};
 
 const UPLOADED_WITHIN: Duration = Duration::from_secs(600);
-const STYLE: &str = include_str!("style.css");
+pub const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("live.js");
 
 pub fn routes() -> Router<Shared> {
@@ -75,6 +77,9 @@ pub fn routes() -> Router<Shared> {
         .route("/pause", post(forms::pause))
         .route("/resume", post(forms::resume))
         .route("/reload", post(forms::reload))
+        .route("/news", get(news::show))
+        .route("/news/post", post(news::post))
+        .route("/news/shift", post(news::hand_over))
         .route("/job/{code}", get(job::sheet))
         .route("/job/{code}/{what}", post(job_said::said))
 }

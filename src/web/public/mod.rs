@@ -1,12 +1,14 @@
 //! The pages for customers, on a listener of their own. They have no login, no cookie and no script.
 
+mod edition;
 mod frame;
 mod listener;
+mod site;
 
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{OriginalUri, State};
+use axum::extract::{Request, State};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
@@ -14,12 +16,14 @@ use axum::routing::get;
 use maud::html;
 use tower_http::catch_panic::CatchPanicLayer;
 
-use super::{App, console, error};
+use super::{App, error};
 use crate::model::public::Provider;
 use crate::model::texts::Texts;
 
+pub use edition::{Edition, StatusPage};
 pub use frame::Frame;
 pub use listener::serve;
+pub use site::render;
 
 /// What the handlers share. It is made anew when the configuration is read again.
 pub struct Public {
@@ -37,15 +41,19 @@ fn customer_routes() -> Router<Arc<Public>> {
 pub fn router(public: Public) -> Router {
     customer_routes()
         .layer(from_fn_with_state(listener::MainRuntime::current(), listener::on_main_runtime))
-        .route("/style.css", get(console::style))
-        .fallback(missing)
+        .fallback(get(status_page))
         .layer(CatchPanicLayer::custom(error::broken))
         .layer(map_response(harden))
         .with_state(Arc::new(public))
 }
 
-async fn missing(State(public): State<Arc<Public>>, OriginalUri(uri): OriginalUri) -> Response {
-    public.refusal(uri.path(), StatusCode::NOT_FOUND, "status.missing")
+async fn status_page(State(public): State<Arc<Public>>, request: Request) -> Response {
+    let path = request.uri().path();
+    let Some(edition) = public.app.status_page.edition.borrow().clone() else {
+        return public.refusal(path, StatusCode::SERVICE_UNAVAILABLE, "status.unavailable");
+    };
+    let answer = edition.answer(path, request.headers());
+    answer.unwrap_or_else(|| public.refusal(path, StatusCode::NOT_FOUND, "status.missing"))
 }
 
 impl Public {

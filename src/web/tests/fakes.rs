@@ -457,6 +457,7 @@ pub fn parts() -> Parts {
         pace: Arc::default(),
         configuration: Some(Arc::new(Wrong)),
         jobs: Arc::new(Jobs::new("secret", None)),
+        status_page: Arc::default(),
         needed_rights: &[("VM.Audit", "/vms")],
     };
     Parts { app, world, clock, shown: sender }

@@ -1,0 +1,98 @@
+//! The commands for the status page, and their help.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+
+use crate::model::news::{Draft, Impact, Sentence};
+
+#[derive(Debug, Subcommand)]
+pub enum NewsCommand {
+    /// Publish news on the status page: open an incident, or update the open one.
+    Post(Box<PostArgs>),
+    /// Name the lead of the next shift, and leave a hand-over note.
+    Shift {
+        /// The name that customers see.
+        lead: String,
+        /// What the next shift has to know. It is not published.
+        #[arg(long, default_value = "")]
+        note: String,
+    },
+    /// What the status page says: incidents, the next promised update, the shift, the copy.
+    News {
+        /// Read this copy of the page instead of asking the service.
+        #[arg(long, value_name = "DIR")]
+        copy: Option<PathBuf>,
+        #[command(subcommand)]
+        transfer: Option<Transfer>,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Transfer {
+    /// Write the whole status page as static files. Posts that are in the directory already stay.
+    Export { dir: PathBuf },
+    /// Give the service the posts that were written into a copy.
+    Merge { dir: PathBuf },
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct PostArgs {
+    /// Your own words. Everybody can read them.
+    #[arg(required_unless_present = "say")]
+    text: Option<String>,
+    /// A prepared sentence, which also says how far the incident is: known, found, no-news, watching, resolved, post-mortem.
+    #[arg(long, value_name = "NAME")]
+    say: Option<Sentence>,
+    /// When the next update comes: 30m, or 14:20 in the time zone of the page. Default: 15m.
+    #[arg(long, value_name = "TIME")]
+    next: Option<String>,
+    /// The expected end: 2h, 16:30 or unknown. Default: as before.
+    #[arg(long, value_name = "TIME")]
+    eta: Option<String>,
+    /// The incident's title. Default: as before, or the names of the services.
+    #[arg(long)]
+    title: Option<String>,
+    /// slow, partial or down. Default: as before, or partial.
+    #[arg(long)]
+    impact: Option<Impact>,
+    /// An affected service; may be repeated. Default: as before, or all.
+    #[arg(long = "service", value_name = "NAME")]
+    services: Vec<String>,
+    /// Which incident. Default: the only open one, or a new one if none is open.
+    #[arg(long, value_name = "ID|new")]
+    incident: Option<String>,
+    /// Replace the text of this post.
+    #[arg(long, value_name = "ID", conflicts_with = "incident")]
+    corrects: Option<String>,
+    /// Who leads the shift from this post on.
+    #[arg(long, value_name = "NAME")]
+    lead: Option<String>,
+    /// Publish it although it contains the name of a node, a guest or a customer.
+    #[arg(long)]
+    allow_names: bool,
+    /// Write into this copy of the page. Needs no service, configuration or network.
+    #[arg(long, value_name = "DIR")]
+    pub copy: Option<PathBuf>,
+}
+
+impl PostArgs {
+    pub fn draft(&self) -> Draft {
+        let Self {
+            text, say, next, eta, title, impact, services, incident, corrects, lead, allow_names, ..
+        } = self.clone();
+        Draft {
+            text: text.unwrap_or_default(),
+            say,
+            next,
+            eta,
+            title,
+            impact,
+            services,
+            incident,
+            corrects,
+            lead,
+            allow_names,
+        }
+    }
+}

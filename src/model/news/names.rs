@@ -1,0 +1,27 @@
+//! Finds names that must not be published in what a person wrote.
+
+use std::collections::BTreeSet;
+
+/// Those of the names that stand in the text as whole words, in any case.
+pub fn names_in<'a>(text: &str, names: impl IntoIterator<Item = &'a str>) -> BTreeSet<&'a str> {
+    let words = |text: &str| {
+        let words: Vec<_> =
+            text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+        format!(" {} ", words.join(" ").to_lowercase())
+    };
+    let text = words(text);
+    names
+        .into_iter()
+        .filter(|name| name.contains(char::is_alphabetic) && text.contains(&words(name)))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_whole_words_count() {
+        let names = ["pve1", "pve12", "db", "shop-4", "Müller & Co", "", "15"];
+        let found = super::names_in("PVE12.example.org, Shop-4 (MÜLLER & CO): feedback in 15 min", names);
+        assert_eq!(found, ["pve12", "shop-4", "Müller & Co"].into());
+    }
+}

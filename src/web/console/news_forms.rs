@@ -1,0 +1,121 @@
+//! The forms for posts and shifts, and how they are read.
+
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use crate::model::news::{Draft, Impact, NAME_MAX, Post, Sentence, Site, TEXT_MAX};
+use crate::ports::random_hex;
+
+/// As pairs, because a field for each ticked service has the same name.
+#[derive(Deserialize)]
+#[serde(transparent)]
+pub struct Fields(Vec<(String, String)>);
+
+impl Fields {
+    fn all(&self, name: &str) -> Vec<String> {
+        let filled = self.0.iter().filter(|(field, value)| field == name && !value.trim().is_empty());
+        filled.map(|(_, value)| value.trim().to_owned()).collect()
+    }
+
+    pub fn get(&self, name: &str) -> Option<String> {
+        self.all(name).pop()
+    }
+
+    pub fn draft(&self) -> Result<Draft, String> {
+        Ok(Draft {
+            incident: self.get("incident"),
+            corrects: self.get("corrects"),
+            say: self.get("say").map(|name| name.parse()).transpose()?,
+            text: self.get("text").unwrap_or_default(),
+            title: self.get("title"),
+            impact: self.get("impact").map(|name| name.parse()).transpose()?,
+            services: self.all("service"),
+            eta: self.get("eta"),
+            next: self.get("next"),
+            lead: None,
+            allow_names: self.get("allow_names").is_some(),
+        })
+    }
+}
+
+/// It can be sent as it is: the first message must not wait for words.
+pub fn first_draft() -> Draft {
+    Draft {
+        incident: Some("new".to_owned()),
+        say: Some(Sentence::Known),
+        impact: Some(Impact::Partial),
+        ..Draft::default()
+    }
+}
+
+pub fn next_draft(latest: &Post) -> Draft {
+    let Post { incident, title, impact, services, .. } = latest.clone();
+    let say = (!latest.open()).then_some(Sentence::PostMortem);
+    Draft { incident: Some(incident), say, title, impact: Some(impact), services, ..Draft::default() }
+}
+
+pub fn post(base: &str, site: &Site, draft: &Draft) -> Markup {
+    form(base, site, draft, html! {})
+}
+
+/// After a refusal, the author may insist on a name.
+pub fn refused(base: &str, site: &Site, draft: &Draft) -> Markup {
+    let allow = html! { label.pick {
+        input type="checkbox" name="allow_names" checked[draft.allow_names];
+        span { "Allow names of nodes, guests and customers" }
+    } };
+    form(base, site, draft, allow)
+}
+
+fn form(base: &str, site: &Site, draft: &Draft, more: Markup) -> Markup {
+    let (words, new) = (site.settings.wording(), draft.incident.as_deref() == Some("new"));
+    let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
+    html! { form method="post" action={ (base) "/news/post" } {
+        input type="hidden" name="key" value=(random_hex::<16>());
+        input type="hidden" name="incident" value=[&draft.incident];
+        input type="hidden" name="corrects" value=[&draft.corrects];
+        label { "Prepared sentence" select name="say" {
+            option value="" { "None, only my own words" }
+            @for one in sentences { option value=(one.name()) selected[draft.say == Some(*one)] { (words.sentence(*one, "…")) } }
+        } }
+        label { "Your own words " small { "Everybody can read them." } textarea name="text" rows="3" maxlength=(TEXT_MAX) { (draft.text) } }
+        label { "Next update " small { "30m, or 14:20 (" (site.settings.provider.zone) "). Empty: in 15 minutes." } input name="next" value=[&draft.next]; }
+        label { "Expected end " small { "2h, 16:30 or unknown." @if !new { " Empty: as before." } } input name="eta" value=[&draft.eta]; }
+        @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (scope(site, draft)) } }
+        (more)
+        button.btn.main { @if new { "Publish the incident" } @else { "Publish the update" } }
+    } }
+}
+
+fn scope(site: &Site, draft: &Draft) -> Markup {
+    let impacts = [(Impact::Slow, "Slow"), (Impact::Partial, "Partly down"), (Impact::Down, "Down")];
+    html! {
+        label { "Title " small { "Without one, it names the services." } input name="title" maxlength=(NAME_MAX) value=[&draft.title]; }
+        br;
+        fieldset { legend { "Impact" } div.row { @for (impact, name) in impacts { label.pick {
+            input type="radio" name="impact" value=(impact.name()) checked[draft.impact == Some(impact)]; span { (name) }
+        } } } }
+        fieldset { legend { "Services" } div.row { @for name in &site.settings.services { label.pick {
+            input type="checkbox" name="service" value=(name) checked[draft.services.is_empty() || draft.services.contains(name)];
+            span.whole { (name) }
+        } } } }
+    }
+}
+
+pub fn correction(base: &str, post: &Post) -> Markup {
+    html! { form method="post" action={ (base) "/news/post" } {
+        input type="hidden" name="key" value=(random_hex::<16>());
+        input type="hidden" name="corrects" value=(post.id);
+        label { "Your own words" textarea name="text" maxlength=(TEXT_MAX) { (post.text) } }
+        button.btn { "Replace the text" }
+    } }
+}
+
+pub fn shift(base: &str) -> Markup {
+    html! { form method="post" action={ (base) "/news/shift" } {
+        input type="hidden" name="key" value=(random_hex::<16>());
+        label { "Next lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }
+        label { "Hand-over note " small { "It is not published." } textarea name="note" rows="3" maxlength=(TEXT_MAX) {} }
+        button.btn { "Hand the shift over" }
+    } }
+}
