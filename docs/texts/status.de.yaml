@@ -54,6 +54,11 @@ status.none_planned: Es sind keine Arbeiten geplant.
 status.before: Zuvor
 status.none_before: Es gibt nichts zu berichten.
 
+# The names in `public.services`. Add a line for each of yours.
+status.name.Storage: Speicher
+status.name.Backups: Sicherungen
+status.name.Network: Netzwerk
+
 # Maintenances and incidents
 status.when: Wann
 status.you_notice: Auswirkung
@@ -85,7 +90,7 @@ status.work.cancelled: Die Arbeiten sind abgesagt.
 status.work.moved: Die Arbeiten haben einen neuen Termin.
 status.work.effect: Die Auswirkung auf die Server hat sich geändert.
 status.work.late: Die Arbeiten dauern länger als geplant.
-status.harm.nothing: Alle Server laufen weiter.
+status.harm.nothing: Kein Server muss dafür anhalten.
 status.harm.restart: Einige Server starten zweimal neu.
 status.harm.off: Einige Server sind während der Arbeiten aus.
 status.harmed.nothing: Kein Server musste dafür anhalten.

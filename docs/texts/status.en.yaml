@@ -54,6 +54,11 @@ status.none_planned: No work is planned.
 status.before: Before
 status.none_before: There is nothing to report.
 
+# The names in `public.services`. Add a line for each of yours.
+status.name.Storage: Storage
+status.name.Backups: Backups
+status.name.Network: Network
+
 # Maintenances and incidents
 status.when: When
 status.you_notice: You notice
@@ -85,7 +90,7 @@ status.work.cancelled: The work is cancelled.
 status.work.moved: The work has a new date.
 status.work.effect: The effect on servers has changed.
 status.work.late: The work takes longer than planned.
-status.harm.nothing: All servers keep running.
+status.harm.nothing: No server has to stop for it.
 status.harm.restart: Some servers restart twice.
 status.harm.off: Some servers are off during the work.
 status.harmed.nothing: No server had to stop for it.

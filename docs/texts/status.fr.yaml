@@ -54,6 +54,11 @@ status.none_planned: Aucune intervention n’est prévue.
 status.before: Précédemment
 status.none_before: Il n’y a rien à signaler.
 
+# The names in `public.services`. Add a line for each of yours.
+status.name.Storage: Stockage
+status.name.Backups: Sauvegardes
+status.name.Network: Réseau
+
 # Maintenances and incidents
 status.when: Quand
 status.you_notice: Effet pour vous
@@ -85,7 +90,7 @@ status.work.cancelled: L’intervention est annulée.
 status.work.moved: L’intervention a une nouvelle date.
 status.work.effect: L’effet sur les serveurs a changé.
 status.work.late: L’intervention dure plus longtemps que prévu.
-status.harm.nothing: Tous les serveurs restent en marche.
+status.harm.nothing: Aucun serveur ne doit être arrêté pour cela.
 status.harm.restart: Certains serveurs redémarrent deux fois.
 status.harm.off: Certains serveurs sont arrêtés pendant l’intervention.
 status.harmed.nothing: Aucun serveur n’a dû être arrêté.

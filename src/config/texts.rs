@@ -8,7 +8,7 @@ use super::files;
 use super::mistakes::{Mistakes, Place, meant};
 use super::section::Section;
 use super::tree::{Entry, Kind, parse};
-use crate::model::texts::{Language, Texts, is_language_code, placeholders};
+use crate::model::texts::{Language, SERVICE_NAME, Texts, is_language_code, placeholders};
 use crate::model::words::list;
 
 macro_rules! files {
@@ -111,7 +111,7 @@ fn read(text: &str, english: Option<&Language>, mistakes: &mut Mistakes) -> BTre
     for entry @ Entry { key, key_place, value } in entries {
         match &value.kind {
             Kind::Scalar { text, .. } if !value.empty() => {
-                if let Some(english) = english {
+                if let Some(english) = english.filter(|_| !key.starts_with(SERVICE_NAME)) {
                     check(entry, text, english, mistakes);
                 }
                 if texts.insert(key.clone(), text.clone()).is_some() {

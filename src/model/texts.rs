@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::time::Time;
 
+/// Keys that begin so translate a service of the status page. The operator may add any.
+pub const SERVICE_NAME: &str = "status.name.";
+
 /// All languages. Each has every key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Texts {

@@ -4,7 +4,7 @@
 usage: status.py PITLANE [PICTURES]    the program, and a directory for a picture of each page
 """
 
-# mypy: ignore-missing-imports
+# mypy: disable-error-code="import-untyped, import-not-found"
 
 import gzip
 import json
@@ -89,7 +89,7 @@ def the_listener_serves_the_page_and_nothing_else(lab: Lab) -> None:
     assert gzip.decompress(packed) == fetch(page, {"Accept-Encoding": "gzip;q=0"})[2] == fetch(f"{lab.copy}/history/")[2]
     assert fetch(page, {"Accept-Encoding": "gzip", "If-None-Match": headers["etag"]})[0] == 304
     assert "set-cookie" not in headers and "stale-if-error" in headers["cache-control"]
-    assert "Alles funktioniert" in text(f"{lab.public}/de")
+    assert "Alles funktioniert" in text(f"{lab.public}/de") and "Netzwerk" in text(f"{lab.public}/de/")
     for path in ["/metrics", "/api/v1/news", "/news", "/login", "/../pitlane.yaml"]:
         assert fetch(lab.public + path, {"Authorization": f"Bearer {TOKEN}"})[0] == 404, path
     for name in files(lab.web):
@@ -140,6 +140,8 @@ def in_a_browser(lab: Lab) -> None:
         page.fill("li textarea", "A switch has failed.")
         page.click("text=Replace the text")
         until("the correction", lambda: "A switch" in text(lab.public) and "swich" not in text(lab.public))
+        page.goto(lab.console)
+        expect(page.locator("header")).to_contain_text("Status update due by")
         walk.look("news", "/news")
         walk.faults += walk.description.judge("/api/v1/news", walk.description.spec["paths"]["/api/v1/news"]["get"])
         walk.base = lab.public

@@ -1,6 +1,6 @@
 """The feeds of the status page, read by other people's libraries."""
 
-# mypy: ignore-missing-imports
+# mypy: disable-error-code="import-untyped, import-not-found"
 
 import importlib
 import json

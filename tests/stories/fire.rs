@@ -264,6 +264,22 @@ fn a_laptop_whose_clock_is_behind_still_writes_the_newest_post() {
 }
 
 #[test]
+fn a_maintenance_that_stands_still_does_not_hide_the_promise_of_the_shift_lead() {
+    let mut site = empty_site();
+    let latest = json!({
+        "at": minute(0), "begins": minute(0), "ends": minute(10), "change": "stage", "stage": "working", "eta": "on-time",
+        "harm": "nothing", "emergency": false,
+    });
+    site.maintenances.push(
+        serde_json::from_value(json!({"case": 1, "earlier": [], "latest": latest})).expect("a maintenance"),
+    );
+    assert!(render(&site, minute(30))["index.html"].contains("promised by 00:10 UTC is late"));
+    add(&mut site, json!({"say": "known"}), minute(30));
+    let page = &render(&site, minute(30))["index.html"];
+    assert!(page.contains("Next update by 00:45") && !page.contains("On time"), "{page}");
+}
+
+#[test]
 fn the_end_is_on_time_late_or_unknown() {
     let mut site = empty_site();
     for (eta, sign) in [("unknown", Eta::Unknown), ("1h", Eta::OnTime), ("02:00", Eta::Late)] {

@@ -154,7 +154,7 @@ fn posted(site: &Site, post: &Post) -> String {
 fn overview(NewsView { site, shifts, copy }: &NewsView, now: Time) -> String {
     let words = site.settings.wording();
     let mut lines = vec![format!("{}: {}", site.settings.provider.url, words.headline(site.level(None)))];
-    lines.extend(site.promises(now).first().map(|promise| words.promise(*promise, now)));
+    lines.extend(site.next_update(now).map(|promise| words.promise(promise, now)));
     lines.extend(site.lead(now).map(|lead| words.lead(lead)));
     if let Some(shift) = shifts.iter().find(|shift| !shift.note.is_empty()) {
         lines.push(format!("Hand-over note by {}, {}:", shift.by, words.time(shift.at, now)));

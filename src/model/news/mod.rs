@@ -173,13 +173,21 @@ impl Site {
         (age(now, at) < SHIFT_MAX).then_some(lead)
     }
 
-    /// The updates that are owed: late ones first, then the nearest.
+    /// The nearest update that a person has to write.
+    pub fn next_post(&self, now: Time) -> Option<Promise> {
+        self.open_incidents().filter_map(|incident| incident.promise(now)).min_by_key(|promise| promise.by)
+    }
+
+    /// The update that the first page promises. Incidents come first: while pitlane is gone, people still keep their
+    /// promises, and a maintenance stands still.
+    pub fn next_update(&self, now: Time) -> Option<Promise> {
+        self.next_post(now).or_else(|| self.promises(now).into_iter().min_by_key(|promise| promise.by))
+    }
+
+    /// All updates that are owed.
     pub fn promises(&self, now: Time) -> Vec<Promise> {
         let of_incidents = self.open_incidents().filter_map(|incident| incident.promise(now));
-        let mut all: Vec<_> =
-            of_incidents.chain(self.under_way().filter_map(|work| Promise::of(work, now))).collect();
-        all.sort_by_key(|promise| (!promise.late, promise.by));
-        all
+        of_incidents.chain(self.under_way().filter_map(|work| Promise::of(work, now))).collect()
     }
 }
 

@@ -4,7 +4,7 @@ use jiff::tz::TimeZone;
 
 use super::{Level, PageSettings, Post, Progress, Promise, Sentence};
 use crate::model::maintenance::{Change, Eta, Harm, Maintenance, Stage, Update};
-use crate::model::texts::{Language, clock};
+use crate::model::texts::{Language, SERVICE_NAME, clock};
 use crate::model::time::Time;
 
 #[derive(Clone, Copy)]
@@ -34,12 +34,14 @@ impl<'a> Wording<'a> {
         self.of("incident", progress.name())
     }
 
-    /// Only the default service has translations.
+    /// As it is configured, unless the language has a name for it.
     pub fn service(&self, name: &'a str) -> &'a str {
-        if name == self.settings.language.text("status.servers") {
-            self.language.text("status.servers")
-        } else {
-            name
+        match self.language.texts.get(&format!("{SERVICE_NAME}{name}")) {
+            Some(translated) => translated,
+            None if name == self.settings.language.text("status.servers") => {
+                self.language.text("status.servers")
+            }
+            None => name,
         }
     }
 

@@ -45,7 +45,7 @@ pub fn page(shared: &Shared, who: &Who, page: &Page<'_>, main: Markup) -> Markup
                 (tab(Tab::Overview, "/", "Overview")) (tab(Tab::Cases, "/cases", "Cases")) (tab(Tab::Reports, "/reports", "Reports"))
                 @if shared.status_page.settings.borrow().is_some() { (tab(Tab::News, "/news", "Status page")) }
             }
-            div.gauge data-live="gauge" { (gauge(shared, &shown, now)) }
+            div.gauge data-live="gauge" { (gauge(shared, &shown, now)) @if page.tab != Tab::News { (super::news::due(shared, now)) } }
             @if who.role.may(Right::Operate) && shown.state.paused.is_none() { (pause(&base)) }
         } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }

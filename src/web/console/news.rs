@@ -88,10 +88,18 @@ async fn again(shared: &Shared, who: &Who, draft: &Draft, mistakes: &str) -> Res
     Ok((StatusCode::BAD_REQUEST, page(shared, who, &about, main)).into_response())
 }
 
+/// For the head of every page, while an incident is open.
+pub fn due(shared: &Shared, now: Time) -> Markup {
+    let promise =
+        shared.status_page.edition.borrow().as_ref().and_then(|edition| edition.site.next_post(now));
+    let Some(promise) = promise else { return html! {} };
+    let (mark, words) = if promise.late { (Mark::Stop, "late since") } else { (Mark::Person, "due by") };
+    html! { span class=(mark.class()) { (mark.icon()) " " b { "Status update" } " " (words) " " (when::clock(now, promise.by)) } }
+}
+
 fn banner(site: &Site, now: Time) -> Markup {
     let words = site.settings.wording();
-    let promise = site.open_incidents().filter_map(|one| one.promise(now)).min_by_key(|promise| promise.by);
-    let (mark, headline) = match promise {
+    let (mark, headline) = match site.next_post(now) {
         Some(late) if late.late => {
             (Mark::Stop, format!("Your update is late since {}", words.time(late.by, now)))
         }

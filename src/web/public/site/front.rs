@@ -23,7 +23,7 @@ pub fn page(view: &View) -> File {
             @if let (None, Some(work)) = (site.open_incidents().next(), site.under_way().next()) {
                 p { (words.stage(work.latest.stage)) }
             }
-            (view.freshness(site.promises(now).first().copied()))
+            (view.freshness(site.next_update(now)))
         } }
         @for incident in site.open_incidents() { section.card {
             div.head { h2 { a href=(incident_path(&incident)) { (words.title(incident.latest)) } } (view.incident_tag(&incident)) }

@@ -28,7 +28,7 @@ impl View<'_> {
         html! {
             @match promise {
                 Some(late) if late.late => { p { b { (self.words.promise(late, self.now)) } } p.dim { (updated) } }
-                Some(next) => { p.dim { (updated) " " (self.words.promise(next, self.now)) } }
+                Some(next) => { p { (self.words.promise(next, self.now)) } p.dim { (updated) } }
                 None => { p.dim { (updated) " " (self.text("status.hourly")) } }
             }
         }
