@@ -23,6 +23,7 @@ mod journal_lines;
 mod local;
 mod meant;
 mod news;
+mod owed;
 mod planner;
 mod policy_test;
 mod progress;
@@ -62,9 +63,7 @@ use crate::model::report::{PostMortem, Report, Reports};
 use crate::model::request::Ask;
 use crate::model::rights::{CephRights, TokenRights};
 use crate::model::seen::Trouble;
-use crate::model::shown::{
-    CaseLine, CaseView, ClusterLine, InForce, Judged, OwedView, Recorded, Status, Unreadable,
-};
+use crate::model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, Recorded, Status, Unreadable};
 use crate::model::time::Time;
 use crate::ports::Archive;
 
@@ -330,7 +329,7 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
             Ok(Exit::Done)
         }
         Command::News(command) => news::run(global, command, local, say).await,
-        Command::Owed { offline } => owed(global, *offline, local, say).await,
+        Command::Owed { offline } => owed::run(global, *offline, local, say).await,
         Command::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
             resolve::run(file, &against(global, members.as_deref()).await?, say)
         }
@@ -396,38 +395,6 @@ async fn against(global: &Global, members: Option<&str>) -> Result<resolve::Agai
         ceph: recorded.observed.ceph.any_age().cloned(),
         rules: recorded.rules,
     })
-}
-
-/// From the service; from its database when the service is dead, which is when this is needed most.
-async fn owed(global: &Global, offline: bool, local: &dyn Local, say: Say) -> Ended {
-    let asked = if offline {
-        None
-    } else {
-        let asked = match Client::new(global) {
-            Ok(client) => client.get::<Vec<OwedView>>("/api/v1/owed").await,
-            // No token at hand at three in the morning must not hide what the database knows.
-            Err(stop) => Err(stop),
-        };
-        match asked {
-            Ok(all) => Some(all),
-            Err(stop) if matches!(stop.exit, Exit::Unseen | Exit::Usage) && state_dir(global).is_ok() => {
-                say.hint(&format!("{stop}. Reading its database instead."));
-                None
-            }
-            Err(stop) => return Err(stop),
-        }
-    };
-    let all = match asked {
-        Some(all) => all,
-        None => {
-            let unseen = |trouble: Trouble| Stop::new(Exit::Unseen, trouble.to_string());
-            let archive = local.archive(&state_dir(global)?).await.map_err(unseen)?;
-            let cases = archive.cases(CASES_MAX).await.map_err(unseen)?;
-            cases.iter().filter_map(OwedView::of).collect()
-        }
-    };
-    say.print(&all, || text::owed(&all));
-    Ok(Exit::Done)
 }
 
 /// Where the configuration keeps the state, without reading anything that it names but what a database needs.

@@ -1,12 +1,13 @@
 //! Where the service of a configuration file listens, and where a cluster's file, policies and state are: for the command line,
 //! which need not be able to read secrets. What is wrong in the file is told by `config check`.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use super::file::ConfigFile;
 use super::files;
-use super::fleet::{only_one, state_of};
+use super::fleet::{by_name, only_one, state_of};
 use super::formats::cluster_name;
 use super::http::loopback;
 use super::mapping::MappingSettings;
@@ -148,6 +149,30 @@ pub fn whereabouts(path: &Path, cluster: Option<&str>) -> Result<Whereabouts, St
         "" => Err("which cluster? Write --cluster NAME".to_owned()),
         name => Ok(Whereabouts::Database { database, cluster: ClusterName::from(name), dir }),
     }
+}
+
+/// The same for every cluster of a fleet; empty if the file is not a fleet's. A cluster whose file was removed counts as long as its
+/// directory is there: something may still be owed to it.
+///
+/// # Errors
+/// As [`whereabouts`]; or the clusters cannot be listed.
+pub fn fleet_whereabouts(path: &Path) -> Result<Vec<(ClusterName, Whereabouts)>, String> {
+    let document = names_in(path, &mut Mistakes::default());
+    let dir = document.and_then(|document| Some(directory(path).join(document.json["clusters"].as_str()?)));
+    let Some(dir) = dir else { return Ok(Vec::new()) };
+    let list = |dir: &Path| files::list(dir).map_err(|why| format!("cannot read {}: {why}", dir.display()));
+    let mut all = BTreeMap::new();
+    for (name, _) in by_name(list(&dir)?) {
+        let state = whereabouts(path, Some(name.as_str()))?;
+        all.insert(name, state);
+    }
+    if let Some(Whereabouts::Dir(first)) = all.values().next() {
+        for state in list(directory(first))?.into_iter().filter(|state| state.is_dir()) {
+            let name = ClusterName(state.file_name().unwrap_or_default().to_string_lossy().into_owned());
+            all.entry(name).or_insert(Whereabouts::Dir(state));
+        }
+    }
+    Ok(all.into_iter().collect())
 }
 
 /// What the file says, with names as names.

@@ -148,7 +148,7 @@ fn fleet(document: Document, mistakes: &mut Mistakes) -> Option<Service> {
 }
 
 /// The clusters' files, each with its cluster's name.
-fn by_name(mut paths: Vec<PathBuf>) -> Vec<(ClusterName, PathBuf)> {
+pub(super) fn by_name(mut paths: Vec<PathBuf>) -> Vec<(ClusterName, PathBuf)> {
     paths.retain(|path| files::is_yaml(path));
     let name = |path: &PathBuf| Some(ClusterName(path.file_stem()?.to_str()?.to_owned()));
     let mut named: Vec<_> = paths.into_iter().filter_map(|path| Some((name(&path)?, path))).collect();

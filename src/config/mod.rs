@@ -54,7 +54,9 @@ mod fleet;
 mod hints;
 mod load;
 
-pub use address::{PolicySettings, ServiceAddress, Whereabouts, cluster_file, whereabouts};
+pub use address::{
+    PolicySettings, ServiceAddress, Whereabouts, cluster_file, fleet_whereabouts, whereabouts,
+};
 pub use bmc::BmcNode;
 pub use cluster::{HelperMember, ProxmoxSettings};
 pub use file::{ConfigFile, LogFormat};

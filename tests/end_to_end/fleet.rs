@@ -148,10 +148,20 @@ async fn two_clusters_share_a_process_and_a_technician_and_nothing_else() {
     assert_eq!(house.get("paris", "/cases/1").await.expect("known")["case"]["phase"]["phase"], "preparing");
     assert!(house.paris.strays().is_empty(), "nobody moved in paris: {:?}", house.paris.strays());
 
+    let owed = house.berlin.said("bob", &["owed", "--offline"]).await;
+    assert!(owed.code == 0 && owed.out.starts_with("# cluster berlin\n# case 1, pve1"), "{owed:?}");
+
     // Back in berlin, the place is free: paris goes by itself, once, and comes home.
     house.serviced("berlin").await;
     house.killed_and_back().await;
     house.serviced("paris").await;
+
+    // What the package asks before a purge. A state that cannot be read is not "nothing", also if no file names its cluster.
+    let owed = house.berlin.said("bob", &["owed", "--offline", "--json"]).await;
+    assert_eq!((owed.code, owed.out.trim()), (0, "[]"), "{owed:?}");
+    house.berlin.put("state/clusters/rome/pitlane.db", "damaged");
+    let owed = house.berlin.said("bob", &["owed", "--offline"]).await;
+    assert!(owed.code != 0 && owed.out.is_empty() && owed.err.contains("cluster rome"), "{owed:?}");
 
     for (cluster, site) in [("berlin", &house.berlin), ("paris", &house.paris)] {
         assert_eq!(site.api.violation(), None, "{cluster}");
