@@ -379,7 +379,10 @@ pub struct InitArgs {
     /// The address of its API, where it is not port 8006 of the member.
     #[arg(long, value_name = "URL")]
     pub endpoint: Option<String>,
-    /// Do not ask before the script runs.
+    /// Where pitlane itself runs: outside, the ID of a guest, or the name of a member. Asked if not given.
+    #[arg(long, value_name = "PLACE", conflicts_with_all = ["print", "undo"])]
+    pub runs_on: Option<String>,
+    /// Ask nothing.
     #[arg(long)]
     pub yes: bool,
     /// Take back what `init` made on the members. Configuration and state stay.

@@ -11,6 +11,7 @@ use serde_json::json;
 use super::Say;
 use super::args::DiscoverArgs;
 use crate::model::ids::NodeName;
+use crate::model::rules::Declared;
 
 /// What was found, in words that need no Proxmox.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -52,6 +53,8 @@ pub struct Ready {
     pub policies: bool,
     /// Of members whose certificate the cluster's authority does not vouch for.
     pub fingerprints: BTreeMap<String, String>,
+    /// Where pitlane itself runs.
+    pub runs_on: Declared,
 }
 
 /// Prints the configuration; with `--json` what was found.
@@ -88,7 +91,12 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
     line("");
     line("mode: observe                 # touches nothing; approve and act come later");
     line("# Where pitlane itself runs: {outside: true}, {vmid: N} or {node: NAME}. Mode act needs it.");
-    line("# self: {outside: true}");
+    line(&match &ready.runs_on {
+        Declared::Unset => "# self: {outside: true}".to_owned(),
+        Declared::Outside => "self: {outside: true}".to_owned(),
+        Declared::Guest(id) => format!("self: {{vmid: {id}}}"),
+        Declared::Node(node) => format!("self: {{node: {node}}}"),
+    });
     if ready.policies {
         line("policies: policies            # which alarms count, and what happens then");
     }

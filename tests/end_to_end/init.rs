@@ -4,7 +4,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Output};
 
 use pitlane::model::ids::NodeName;
 
@@ -37,12 +37,16 @@ pub fn member(root: &Path, authority: &str) {
 
 /// Runs the printed script there, as root would; its answer.
 pub fn on_member(root: &Path, script: &str) -> String {
+    String::from_utf8(run_script(root, script).stdout).expect("text")
+}
+
+fn run_script(root: &Path, script: &str) -> Output {
     let path = format!("{}:{}", root.join("bin").display(), std::env::var("PATH").expect("a path"));
     let mut sh = Command::new("sh");
     let out =
         sh.args(["-c", script]).env("PATH", path).env("PITLANE_INIT_ROOT", root).output().expect("a shell");
     assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
-    String::from_utf8(out.stdout).expect("text")
+    out
 }
 
 async fn init_of(site: &Site, words: &[&str]) -> (Option<i32>, String, String) {
@@ -75,7 +79,9 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     let (code, _, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(2) && err.contains("not whole"), "{err}");
     site.put("answer", &on_member(&root, &script));
-    let (code, out, err) = init(&["--answer", "answer"]).await;
+    let (code, _, err) = init(&["--answer", "answer", "--runs-on", "pve9"]).await;
+    assert!(code == Some(2) && err.contains("--runs-on: write outside"), "{err}");
+    let (code, out, err) = init(&["--answer", "answer", "--runs-on", "pve3"]).await;
     assert_eq!(code, Some(0), "{out}{err}");
     for node in ["pve1", "pve2", "pve3"] {
         assert!(out.lines().any(|line| line.starts_with(node)), "{out}{err}");
@@ -115,10 +121,14 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
         "{err}"
     );
     let file = fs::read_to_string(site.path("new/pitlane.yaml")).expect("there");
+    assert!(file.contains("\nself: {node: pve3}\n"), "{file}");
     site.put("new/pitlane.yaml", &format!("# Ours.\n{file}"));
     let (code, _, err) = init(&["--answer", "answer"]).await;
+    assert!(code == Some(0) && !site.path("new/pitlane.yaml.new").exists(), "{err}");
+    site.put("new/pitlane.yaml", &file.replace("127.0.0.9", "127.0.0.8"));
+    let (code, _, err) = init(&["--answer", "answer"]).await;
     assert!(
-        code == Some(0) && err.contains("counts, in mode observe") && err.contains("pitlane.yaml.new"),
+        code == Some(0) && err.contains("counts, in mode observe") && err.contains("It differs in hand."),
         "{err}"
     );
 
@@ -147,4 +157,27 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     site.put("answer", &on_member(&root, &script));
     let (code, out, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(0) && out.contains("pve1"), "{out}{err}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
+    let site = Site::open(small(1), 1.0).await;
+    let root = site.path("member");
+    member(&root, &site.api.ca_pem);
+    site.put("member/etc/pve/ceph.conf", "[global]\n");
+    let (_, script, _) = init_of(&site, &["--print"]).await;
+    for (versions, warned) in [
+        ("18.2.7", Some("18.2.7")),
+        ("19.2.5 19.2.6 20.2.3", Some("19.2.5 and 20.2.3")),
+        ("19.2.10 20.2.4 21.1.0", None),
+    ] {
+        site.put(
+            "member/bin/ceph",
+            &format!("#!/bin/sh\nprintf '\"ceph version %s (6b0e)\": 3\\n' {versions}\n"),
+        );
+        fs::set_permissions(root.join("bin/ceph"), PermissionsExt::from_mode(0o755)).expect("ours");
+        let said = String::from_utf8(run_script(&root, &script).stderr).expect("text");
+        let named = said.split_once("WARNING: in Ceph ").and_then(|(_, rest)| rest.split(" any key").next());
+        assert_eq!(named, warned, "{said}");
+    }
 }

@@ -43,6 +43,14 @@ answer pve-root-ca.pem <"$PVE/pve-root-ca.pem"
 
 # Its complaints go to $why, for a mistake to be told by the last of them.
 ceph_does() { why=$(timeout 60 ceph "$@" 2>&1 >/dev/null); }
+# The running versions in which a key can do more than its rights say: CVE-2025-30156 and CVE-2026-50152.
+unsafe_ceph_versions() {
+    timeout 60 ceph versions 2>/dev/null | perl -ne '
+        while (/ceph version ((\d+)\.(\d+)\.(\d+))/g) {
+            $unsafe{$1} = 1 if sprintf("%d%02d%02d", $2, $3, $4) < ($2 < 20 ? 190206 : 200204);
+        }
+        END { print join " and ", sort keys %unsafe }'
+}
 if [ -e "$PVE/ceph.conf" ]; then
     say "Ceph key client.pitlane"
     mon='allow r, allow command "osd set-group" with flags=noout, allow command "osd unset-group" with flags=noout, allow command "mgr fail"'
@@ -50,6 +58,9 @@ if [ -e "$PVE/ceph.conf" ]; then
         keyring=$(timeout 60 ceph auth get client.pitlane 2>/dev/null); then
         printf '%s\n' "$keyring" | answer ceph.client.pitlane.keyring
         answer ceph.conf <"$PVE/ceph.conf"
+        unsafe=$(unsafe_ceph_versions)
+        [ -z "$unsafe" ] || say "WARNING: in Ceph $unsafe any key can read Ceph's stored secrets. Protect pitlane's key like the" \
+            "admin's until you have updated to 19.2.6, 20.2.4 or newer: docs/ACCESS.md#ceph"
     else
         why=$(printf '%s\n' "$why" | grep . | tail -n 1)
         say "WARNING: no Ceph key, so no node with OSDs can be drained: ${why:-Ceph does not answer}; run pitlane init again when it does"

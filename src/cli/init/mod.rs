@@ -3,8 +3,10 @@
 //! interrupted goes on.
 
 mod answer;
+mod news;
 mod person;
 mod place;
+mod runs_on;
 mod undo;
 mod written;
 
@@ -32,7 +34,8 @@ const CLUSTER_SCRIPT: &str = include_str!("cluster.sh");
 const QUESTION: &str = "as root, pitlane will make:
   two roles, the user pitlane@pve and an API token: it can read settings and states (not the guests' data), move guests, and
     switch them off and on
-  a Ceph key: it can read, set noout for single hosts, and have another manager take over
+  a Ceph key: it can read, set noout for single hosts, and have another manager take over. Before Ceph 19.2.6 and 20.2.4 a
+    thief can do much more with any key: docs/ACCESS.md#ceph
   /usr/local/sbin/pitlane-hand on every member, and an SSH key that can run this alone: it sets HA maintenance and takes it back
 It begins in mode observe, in which pitlane uses these to read, and changes nothing.
 Every command of it: pitlane init --print";
@@ -121,6 +124,7 @@ async fn make(global: &Global, args: &InitArgs, place: &Place, local: &dyn Local
         tokens: place.has("tokens.yaml"),
         policies: true,
         fingerprints: pairs(&parts, "fingerprints"),
+        runs_on: runs_on::find(global, args, &found.nodes.keys().collect::<Vec<_>>()).await?,
     };
     let written = written::configuration(global, place, &yaml(&found, &in_file, &ready))?;
     say.hint(&format!("\n{}\n", written.text));
@@ -312,6 +316,10 @@ mod tests {
         let more = more.expect("the second role").trim_end_matches('"').split(',');
         let drain: Vec<&str> = audit.iter().copied().chain(more).collect();
         assert_eq!(found(&audit, &drain), TokenRights::default());
+        for role in [&audit, &drain] {
+            let by_hand = format!("--privs \"{}\"", role.join(","));
+            assert!(include_str!("../../../docs/ACCESS.md").contains(&by_hand), "ACCESS.md lacks {by_hand}");
+        }
         for privilege in &drain {
             let without = |all: &[&'static str]| -> Vec<&str> {
                 all.iter().copied().filter(|one| one != privilege).collect()

@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
-use super::Global;
 use super::place::Place;
+use super::{Global, news};
 use crate::cli::exit::Stop;
 use crate::config;
+use crate::model::words::list;
 
 pub struct Written {
     /// What was found now.
@@ -19,19 +20,22 @@ pub fn configuration(global: &Global, place: &Place, text: &str) -> Result<Writt
     let name = name.map_or_else(|| "pitlane.yaml".into(), |name| name.to_string_lossy().into_owned());
     let file = place.path(&name);
     let shown = file.display();
-    if std::fs::read_to_string(&file).is_ok_and(|there| there == text) {
-        let text = format!("{shown} says all this already, and is unchanged.");
-        return Ok(Written { file, text });
-    }
     if !place.has(&name) {
         place.write(&name, text, false)?;
         let text = format!("{shown} is written, in mode observe: pitlane changes nothing in the cluster.");
         return Ok(Written { file, text });
     }
+    let existing = std::fs::read_to_string(&file).unwrap_or_default();
+    let news = news::keys(&existing, text);
+    if existing == text || news.is_empty() && config::serve(&global.config).is_ok() {
+        let text = format!("{shown} says all this already, and is unchanged.");
+        return Ok(Written { file, text });
+    }
+    let differs = if news.is_empty() { String::new() } else { format!(" It differs in {}.", list(news)) };
     let beside = format!("{name}.new");
     place.write(&beside, text, false)?;
     let text = format!(
-        "{shown} is unchanged, and counts{}. What was found now lies beside it, in {beside}: take over what you want.",
+        "{shown} is unchanged, and counts{}. What was found now lies beside it, in {beside}: take over what you want.{differs}",
         how_it_stands(global)
     );
     Ok(Written { file: place.path(&beside), text })

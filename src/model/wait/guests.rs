@@ -57,11 +57,11 @@ macro_rules! guests {
     ContainerRestarts { guest: GuestId }
         about("{guest}")
         says("container {guest} has to restart to move")
-        help("approve the plan, or set containers: restart in the policy");
+        help("know this before you approve a drain, or set containers: restart in the policy");
     ShutsDown { guest: GuestId }
         about("{guest}")
         says("guest {guest} cannot move and will be shut down for the time of the work")
-        help("approve the plan, or set immovable: block in the policy");
+        help("know this before you approve a drain, or set immovable: block in the policy");
     /// On storage that the nodes do not share, and our rights do not show whether others have it.
     HookscriptNeeded { script: String, guests: Vec<GuestId> }
         about("{script}/{guests:?}")

@@ -14,7 +14,7 @@ macro_rules! moves {
     /// A canary is asked for, and no guest is fit to be one.
     NoCanary
         says("there is no canary: no running guest outside of HA moves live")
-        help("approve the plan as it is, or set canary: false in the policy");
+        help("know this before you approve a drain, or set canary: false in the policy");
     GuestsAboard { guests: Vec<GuestId> }
         about("{guests:?}")
         says("still aboard: {}", words::guests(guests));
