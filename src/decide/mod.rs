@@ -92,6 +92,7 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
     for turn in &mut turns {
         turn.begun = begun;
         effects::observe_guests(turn);
+        effects::observe_arrivals(turn, paused.is_some());
         match &paused {
             Some(by) => {
                 phases::interrupt(&mut turn.case);

@@ -1,9 +1,10 @@
 //! Guests that left: have they arrived, have they come back, do they run?
 
 use super::guest::{MOVE_SETTLES, set, settled};
-use super::{alike, ill, missing, rise, tries};
+use super::{alike, home, ill, missing, rise, tries};
 use crate::decide::faults::whole_seconds;
 use crate::decide::turn::Turn;
+use crate::model::case::Phase;
 use crate::model::ids::GuestId;
 use crate::model::note::Noted;
 use crate::model::observed::Guest;
@@ -43,31 +44,56 @@ pub fn follow(turn: &mut Turn) -> Result<(), Wait> {
         {
             set(turn, id, Whereabouts::Away { node: guest.node.clone() });
         }
-        let arrived = match &debt.at {
-            Whereabouts::Leaving { since, .. } if arrived(turn, id, guest) => {
-                Some(age(turn.view.now, *since))
-            }
-            // HA was faster than our look; its move began with the maintenance.
-            Whereabouts::Aboard if arrived(turn, id, guest) => {
-                let since =
-                    turn.case.owed.maintenance.as_ref().map_or(turn.case.phase.since(), |debt| debt.since);
-                Some(age(turn.view.now, since))
-            }
-            _ => None,
-        };
-        if let Some(took) = arrived {
-            let (name, to) = (debt.name.clone(), guest.node.clone());
-            turn.note(match &debt.at {
-                Whereabouts::Aboard if !debt.ha => Noted::MovedByOthers { guest: id, name, node: to.clone() },
-                _ => Noted::Arrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },
-            });
-            set(turn, id, Whereabouts::Away { node: to });
-        }
+        note_arrival(turn, id, guest, &debt);
         // The drain does not wait for it: `ill::observe` notifies people.
         let _ = ill::awake(turn, id, guest);
         rise::where_it_went(turn, id, guest, &debt);
     }
     Ok(())
+}
+
+/// Moves that are under way end although pitlane is paused or the drain is called off. This takes no step, and journals each arrival
+/// when it happens: the report counts a guest as locked or restarting until then.
+pub fn observe(turn: &mut Turn, paused: bool) {
+    let Ok(cluster) = turn.view.cluster() else { return };
+    let draining = matches!(turn.case.phase, Phase::Draining { .. });
+    let giving_back = matches!(turn.case.phase, Phase::GivingBack { .. });
+    if !(giving_back || draining && paused) {
+        return;
+    }
+    for (id, debt) in turn.case.owed.guests.clone() {
+        let Some(guest) = cluster.guests.get(&id) else { continue };
+        match (&debt.at, guest.node == debt.home) {
+            (Whereabouts::Leaving { to: Some(_), .. }, false) => note_arrival(turn, id, guest, &debt),
+            (_, false) if draining => note_arrival(turn, id, guest, &debt),
+            (Whereabouts::Returning { .. }, true) if giving_back && paused => {
+                home::observe(turn, id, guest, &debt)
+            }
+            _ => {}
+        }
+    }
+}
+
+/// For a guest that is listed on another node than its home.
+fn note_arrival(turn: &mut Turn, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    let arrived = match &debt.at {
+        Whereabouts::Leaving { since, .. } if arrived(turn, id, guest) => Some(age(turn.view.now, *since)),
+        // HA was faster than our look; its move began with the maintenance.
+        Whereabouts::Aboard if arrived(turn, id, guest) => {
+            let since =
+                turn.case.owed.maintenance.as_ref().map_or(turn.case.phase.since(), |debt| debt.since);
+            Some(age(turn.view.now, since))
+        }
+        _ => None,
+    };
+    if let Some(took) = arrived {
+        let (name, to) = (debt.name.clone(), guest.node.clone());
+        turn.note(match &debt.at {
+            Whereabouts::Aboard if !debt.ha => Noted::MovedByOthers { guest: id, name, node: to.clone() },
+            _ => Noted::Arrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },
+        });
+        set(turn, id, Whereabouts::Away { node: to });
+    }
 }
 
 /// On another node, unlocked, and for HA's guests also in HA's own words: a task's OK is no arrival.

@@ -7,7 +7,7 @@ use super::cycle;
 use super::guest::{
     HOME_LOST, MOVE_SETTLES, cancel_if_overdue, known_to_be_there, left_there, locked, moving, set, stays,
 };
-use super::ill::awake;
+use super::ill::{awake, needs_no_start};
 use super::stopped;
 use super::tries::{self, MoveResult};
 use super::way_home::{KEPT_OUT, WayHome, in_the_way, send_home};
@@ -125,6 +125,14 @@ fn track_offline_nodes(turn: &mut Turn, owed: &[(GuestId, GuestDebt)]) {
     before.retain(|node, _| silent.contains(node));
     for node in silent {
         before.entry(node).or_insert(now);
+    }
+}
+
+/// Journals that a guest is home, if it needs no step for that: it is neither to be woken nor to be started.
+pub(super) fn observe(turn: &mut Turn, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    if turn.case.owed.maintenance.is_none() && needs_no_start(turn, id, guest, debt) {
+        // What cannot be seen now is looked at again in the next turn.
+        let _ = at_home(turn, id, guest, debt);
     }
 }
 

@@ -149,6 +149,15 @@ fn condition(turn: &Turn, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Condi
     }
 }
 
+/// It runs well, or it was off before it moved.
+pub(super) fn needs_no_start(turn: &Turn, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    match condition(turn, id, guest, debt) {
+        Condition::Well => true,
+        Condition::Meant => debt.was == Power::Stopped && !was_frozen(turn, id),
+        Condition::Unclear | Condition::Ill(_) => false,
+    }
+}
+
 /// QEMU is there and does nothing, by the doing of a migration: on its source it broke off at the last moment, or its target has
 /// taken the guest over and cannot let it go on. One that its owner has paused moves well, and stays so.
 fn stands_still(turn: &Turn, id: GuestId, guest: &Guest) -> bool {

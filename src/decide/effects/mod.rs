@@ -30,7 +30,7 @@ mod work_order;
 mod work_order_warning;
 
 pub(super) use alike::ha_may_bring_home;
-pub(super) use arrivals::follow;
+pub(super) use arrivals::{follow, observe as observe_arrivals};
 pub(super) use away::{ahead, away, ha_still_fits, owe_all};
 pub(super) use flags::{
     give_maintenance_back, give_noout_back, hold, hold_maintenance, hold_noout, move_mgr,
