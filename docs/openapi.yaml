@@ -256,6 +256,7 @@ components:
       properties:
         name: {type: string}
         state: {enum: [in-service, needs-person, out, disk-change, not-seen, waits, watched]}
+        out: {type: boolean, description: "Its case has taken it out of service, also if a person is needed"}
         case: {type: [integer, "null"]}
         phase: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Phase"}], description: Where its case is}
         load:
@@ -339,6 +340,7 @@ components:
         noout: {type: [string, "null"]}
         moves: {type: array, items: {$ref: "#/components/schemas/Move"}}
         ha: {type: object, description: Guest → nodes that HA may choose, additionalProperties: {type: array, items: {type: string}}}
+        ha_expected: {type: object, description: Guest → when HA is expected to move it, additionalProperties: {$ref: "#/components/schemas/Expected"}}
         stops: {type: object, description: Guest → why it is shut down, additionalProperties: {type: string}}
         stays: {type: object, description: Guest → why it stays, additionalProperties: {type: string}}
         in_place: {type: array, items: {type: integer}}
@@ -356,7 +358,8 @@ components:
         how: {enum: [live, live-with-disks, offline, restart, to-replica, restart-with-disks]}
         from: {type: string}
         after: {type: array, items: {type: integer}}
-        expected: {type: object, description: Seconds from the beginning of the drain, properties: {begins: {type: integer}, ends: {type: integer}}}
+        expected: {$ref: "#/components/schemas/Expected"}
+    Expected: {type: object, description: Seconds from the beginning of the drain, properties: {begins: {type: integer}, ends: {type: integer}}}
     Forecast:
       type: object
       properties:

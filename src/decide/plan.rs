@@ -49,6 +49,7 @@ pub fn empty(node: &NodeName) -> Plan {
         noout: None,
         moves: Vec::new(),
         ha: BTreeMap::new(),
+        ha_expected: BTreeMap::new(),
         stops: BTreeMap::new(),
         stays: BTreeMap::new(),
         in_place: BTreeSet::new(),
@@ -155,6 +156,8 @@ fn make(
         unplaced.push(overfilled.unwrap_or(Wait::NoTarget { guest, blockers }));
     }
     plan.moves = moves(&placement.hops, &request, cluster, view.rates());
+    let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
+    plan.ha_expected = by_ha.map(|hop| (hop.guest, expected(hop, view.rates()))).collect();
     plan.canary = placement.canary;
     if request.canary && plan.canary.is_none() {
         warnings.push(Wait::NoCanary);
@@ -292,10 +295,14 @@ fn moves(hops: &[Hop], request: &PlacementRequest, cluster: &Opinion, rates: &Ra
             how: how(&hop.guest)?,
             from: hop.resident.then(|| guest.node.clone()),
             after: hop.after.iter().copied().filter(|other| how(other).is_some()).collect(),
-            expected: Some(Expected { begins: rates.promised(hop.starts), ends: rates.promised(hop.ends) }),
+            expected: Some(expected(hop, rates)),
         })
     });
     ours.collect()
+}
+
+fn expected(hop: &Hop, rates: &Rates) -> Expected {
+    Expected { begins: rates.promised(hop.starts), ends: rates.promised(hop.ends) }
 }
 
 /// The list loses a guest's size when its node is silent for long. No guest can be placed by a size of zero.

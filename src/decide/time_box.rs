@@ -89,12 +89,24 @@ pub(super) fn of(case: &Case, view: &View) -> Option<TimeBox> {
             Phase::Draining { .. } if !stuck => {
                 let aboard =
                     |at: &Whereabouts| matches!(at, Whereabouts::Aboard | Whereabouts::Leaving { .. });
-                Some(after(now, moving(view, case, aboard, Way::Away)))
+                empty_as_planned(case, now)
+                    .or_else(|| Some(after(now, moving(view, case, aboard, Way::Away))))
             }
             _ => None,
         },
         basis: view.rates().basis(),
     })
+}
+
+/// The forecast that people approved, later by as much as a guest is late in setting out. `None`: there is none, or it has passed.
+fn empty_as_planned(case: &Case, now: Time) -> Option<Time> {
+    let Phase::Draining { since, clearance, .. } = &case.phase else { return None };
+    let plan = clearance.plan();
+    let began = case.took.map(|took| took.since).filter(|began| began >= since).unwrap_or(now);
+    let at = |secs| after(began, Duration::from_secs(secs));
+    let aboard = case.owed.guests.iter().filter(|(_, debt)| debt.at == Whereabouts::Aboard);
+    let late = aboard.filter_map(|(id, _)| Some(age(now, at(plan.expected(*id)?.begins)))).max();
+    Some(after(at(plan.forecast?.secs), late.unwrap_or_default())).filter(|empty| *empty > now)
 }
 
 /// A drain that would be called off as soon as it begins is not begun.
@@ -245,4 +257,43 @@ pub(super) fn clock_agrees(view: &View) -> bool {
     let read = view.seen.pve.nodes.iter().filter(|(node, _)| !repaired(node));
     let read = read.filter_map(|(_, seen)| seen.any_age());
     read.map(|detail| detail.clock_ahead).all(|ahead| ahead.abs() <= CLOCK_OFF_MAX_SECS) && !set
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::fixture::{at, case, draining, plan};
+    use crate::model::owed::GuestDebt;
+    use crate::model::plan::Expected;
+    use crate::model::rates::{Basis, DrainTimes, Forecast};
+
+    #[test]
+    fn the_node_is_empty_when_the_plan_said_unless_a_guest_is_late() {
+        let forecast = Some(Forecast { secs: 300, stream: 1, basis: Basis::Default });
+        let ha_expected = [(GuestId(7), Expected { begins: 100, ends: 300 })].into();
+        let mut case = case(draining(0, Plan { forecast, ha_expected, ..plan() }));
+        case.took = Some(DrainTimes { since: at(20), until: None, planned: forecast });
+        let leaving = Whereabouts::Leaving { to: None, since: at(120) };
+        for (whereabouts, now, empty) in [
+            (Whereabouts::Aboard, 60, Some(320)),
+            (Whereabouts::Aboard, 180, Some(380)),
+            (leaving.clone(), 310, Some(320)),
+            (leaving, 330, None),
+        ] {
+            let debt = GuestDebt {
+                name: "shop".into(),
+                kind: GuestKind::Qemu,
+                home: "pve2".into(),
+                was: Power::Running,
+                ha: true,
+                native: false,
+                no_failback: false,
+                first_home: None,
+                at: whereabouts,
+                missing: None,
+            };
+            case.owed.guests.insert(GuestId(7), debt);
+            assert_eq!(empty_as_planned(&case, at(now)), empty.map(at), "at {now}");
+        }
+    }
 }

@@ -163,7 +163,8 @@ impl<'a> Turn<'a> {
             self.note(Noted::Waits { wait: wait.clone() });
         }
         // The words may hold readings; keep the first ones while the subject is the same, or each turn would be a commit.
-        if !known {
+        // The number of failures changes seldom, and people watch it.
+        if !known || matches!(wait, Wait::Unconfirmed { .. }) {
             self.case.wait = Some(wait);
         }
     }

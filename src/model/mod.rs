@@ -25,6 +25,7 @@ pub mod notice_template;
 pub mod observed;
 pub mod owed;
 pub mod parts;
+mod person_needed;
 pub mod plain;
 pub mod plan;
 pub mod proof;

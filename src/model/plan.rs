@@ -27,6 +27,9 @@ pub struct Plan {
     pub moves: Vec<Move>,
     /// HA's to move: guest → the nodes that HA may choose.
     pub ha: BTreeMap<GuestId, BTreeSet<NodeName>>,
+    /// When HA is expected to move each of them; no part of what is approved.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ha_expected: BTreeMap<GuestId, Expected>,
     /// Cannot move: shut down for the time of the work, and started again.
     pub stops: BTreeMap<GuestId, String>,
     /// Left behind on purpose: stopped, and bound to the node.
@@ -65,6 +68,12 @@ impl Plan {
     /// Our targets. An approval covers moving any of the plan's guests to any of these.
     pub fn targets(&self) -> BTreeSet<&NodeName> {
         self.moves.iter().map(|m| &m.to).collect()
+    }
+
+    /// When a guest is expected to move, by us or by HA.
+    pub fn expected(&self, guest: GuestId) -> Option<Expected> {
+        let ours = self.moves.iter().find(|m| m.guest == guest);
+        ours.and_then(|m| m.expected).or_else(|| self.ha_expected.get(&guest).copied())
     }
 
     /// How one of its guests moves, and what is special about it.

@@ -61,6 +61,9 @@ pub struct ClosedCase {
     pub closed_at: Time,
     /// When it began to drain, if it did: the daily budget counts these.
     pub drained_at: Option<Time>,
+    /// Its faults open no new case, but nothing was repaired.
+    #[serde(default)]
+    pub called_off: bool,
 }
 
 /// What is remembered of a machine's cases for long: a part that comes back has a history.

@@ -16,11 +16,11 @@ use prometheus::{
     Registry,
 };
 
-use crate::model::case::{Case, PhaseName};
+use crate::model::case::PhaseName;
 use crate::model::seen::Trouble;
 use crate::model::shown::{InForce, Shown};
 use crate::model::step::{Action, Outcome};
-use crate::model::wait::{Source, Wait};
+use crate::model::wait::Source;
 use crate::ports::{Ingested, Meter};
 
 pub use backups::Backups;
@@ -253,7 +253,7 @@ impl Metrics {
             if case.holds_the_node() {
                 out.insert(case.node.as_str());
             }
-            if needs_a_person(case) {
+            if case.needs_a_person() {
                 person_needed.insert(case.node.as_str());
             }
         }
@@ -350,13 +350,6 @@ impl Meter for Metrics {
         };
         self.steps.with_label_values(&[action.name(), outcome]).inc();
     }
-}
-
-/// A technician's work does not count: it has the time box.
-fn needs_a_person(case: &Case) -> bool {
-    use Wait::{DisksWithTechnician, ObserveOnly, Technician};
-    let expected = |wait: &Wait| matches!(wait, ObserveOnly | Technician | DisksWithTechnician { .. });
-    case.wait.as_ref().is_some_and(|wait| wait.needs_a_person() && !expected(wait))
 }
 
 /// Sets a gauge's series to exactly these.

@@ -207,7 +207,7 @@ async fn page(State(front): State<Front>, Visitor(who): Visitor) -> Markup {
         None => front.archive.unreadable(0).await.map(|all| all.count).unwrap_or(0),
         Some(_) => 0,
     };
-    let ill = lines.iter().filter(|line| !line.well).count();
+    let ill = lines.iter().filter(|line| !line.well || !line.person_needed.is_empty()).count();
     let (mark, title) = match ill {
         0 => (Mark::Good, format!("All {} clusters are looked after", lines.len())),
         _ => (Mark::Person, format!("{} of {} clusters need you", ill, lines.len())),
@@ -219,7 +219,8 @@ async fn page(State(front): State<Front>, Visitor(who): Visitor) -> Markup {
             tbody { @for line in &lines {
                 @let mark = if line.well { Mark::Good } else { Mark::Person };
                 tr { th scope="row" { a href={ "/clusters/" (line.name) "/" } { (line.name) } } td { (mark.say(&line.text)) }
-                    td { (line.cases) } td { (line.mode) } }
+                    td { (line.cases) @for node in &line.person_needed { " " (Mark::Person.tag(&format!("{node} needs you"))) } }
+                    td { (line.mode) } }
             } }
         } }
         @if unreadable > 0 {

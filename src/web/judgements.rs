@@ -37,7 +37,7 @@ impl Judgements {
 pub fn renew(shared: &Shared, nodes: &[NodeLine]) {
     let now = shared.clock.now();
     let old = |line: &&NodeLine| line.verdict.as_ref().is_none_or(|verdict| age(now, verdict.at) > OLD);
-    let there = |line: &&NodeLine| !matches!(line.state, NodeState::Out | NodeState::NotSeen);
+    let there = |line: &&NodeLine| !line.out && line.state != NodeState::NotSeen;
     let mut due: Vec<&NodeLine> = nodes.iter().filter(old).filter(there).collect();
     due.sort_by_key(|line| line.verdict.as_ref().map(|verdict| verdict.at));
     let due: Vec<NodeName> = due.into_iter().take(AT_ONCE_MAX).map(|line| line.name.clone()).collect();

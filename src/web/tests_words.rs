@@ -9,6 +9,9 @@ use super::tests::{send, text};
 use crate::model::case::{Claim, ClaimPlace, Ending, Handover, Phase};
 use crate::model::ids::{CaseId, PlanHash};
 use crate::model::request::Ask;
+use crate::model::rules::Mode;
+use crate::model::shown::ClusterLine;
+use crate::model::wait::Wait;
 
 const PAGES: [&str; 7] =
     ["/", "/nodes/pve1", "/nodes/pve2", "/cases", "/cases/7", "/cases/7/report", "/reports?since=30d"];
@@ -146,4 +149,28 @@ fn every_route_for_programs_is_described() {
         assert!(described.contains(path), "{path} is not described");
     }
     assert_eq!(described.len(), programs.len(), "{described:?}");
+}
+
+#[tokio::test]
+async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
+    let verdict = |reasons: &[&Wait]| Wait::Verdict { reasons: reasons.iter().copied().cloned().collect() };
+    let backup = Wait::BackupRunning { node: "pve2".into() };
+    let budget = Wait::NodesOut { out: ["pve3".into()].into(), max: 1 };
+    let quorum = Wait::QuorumAfter { votes_left: 1, votes_total: 3 };
+    for (wait, needed) in [
+        (verdict(&[&quorum]), true),
+        (verdict(&[&quorum, &budget]), false),
+        (verdict(&[&backup]), false),
+        (verdict(&[&backup, &Wait::HaDisarmed]), true),
+        (Wait::ObserveOnly, false),
+    ] {
+        let parts = parts();
+        parts.turn_to(Phase::preparing(at(0)));
+        parts.wait_for(wait.clone());
+        for path in ["/", "/cases/7"] {
+            assert_eq!(page(&parts, path).await.contains("pve2 needs you"), needed, "{path}: {wait}");
+        }
+        let line = ClusterLine::of("lab".into(), Mode::Approve, &parts.app.shown.borrow(), at(0));
+        assert_eq!(line.person_needed.len(), usize::from(needed), "{wait}");
+    }
 }

@@ -10,7 +10,7 @@ use super::error::StoreError;
 use super::meta::Meta;
 use super::sql::{Row, Transaction, query};
 use super::{cases, journal, notices, records, requests, steps};
-use crate::model::case::{Case, Phase};
+use crate::model::case::{self, Case, Phase};
 use crate::model::fault::FaultKey;
 use crate::model::ids::CaseId;
 use crate::model::rates::Rates;
@@ -93,9 +93,10 @@ pub fn case(tx: &mut dyn Transaction, id: CaseId) -> Result<Option<Case>, StoreE
 fn past(rows: &[Row]) -> Result<Vec<ClosedCase>, StoreError> {
     let mut past = Vec::with_capacity(rows.len());
     for (case, drained_at) in cases::read(rows)? {
-        if let Phase::Closed { at, .. } = case.phase {
+        if let Phase::Closed { at, ref ending, .. } = case.phase {
+            let called_off = matches!(ending, case::Ending::Aborted { .. });
             let Case { id, node, faults, .. } = case;
-            past.push(ClosedCase { case: id, node, faults, closed_at: at, drained_at });
+            past.push(ClosedCase { case: id, node, faults, closed_at: at, drained_at, called_off });
         }
     }
     Ok(past)

@@ -98,6 +98,7 @@ mod tests {
             faults: Default::default(),
             closed_at: at(NOW),
             drained_at: Some(at(NOW - ago)),
+            called_off: false,
         };
         let today = |ago: &[u64]| {
             let state = State { past: ago.iter().map(|ago| drained(*ago)).collect(), ..State::default() };

@@ -45,6 +45,15 @@ pub struct Summary {
 }
 
 impl Summary {
+    /// Stands wherever both times are shown.
+    pub const TWO_TIMES: &str = "“Took” is the whole case, with confirming the alarm and waiting for approval. \
+        “Held for” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
+
+    /// From its opening to its end, or to `now`.
+    pub fn took(&self, now: Time) -> Period {
+        super::span(self.opened_at.unwrap_or(now), self.closed_at.unwrap_or(now))
+    }
+
     /// `now`: the end, for what is still held.
     pub fn of(report: &Report, now: Time) -> Self {
         let first = report.held.iter().map(|held| held.since).min();
@@ -97,20 +106,22 @@ impl fmt::Display for Reports {
         if self.cases.is_empty() {
             return Ok(());
         }
-        writeln!(f, "| case | node | opened | ended | held for | kept | moved |")?;
-        writeln!(f, "|---|---|---|---|---|---|---|")?;
+        writeln!(f, "| case | node | opened | ended | took | held for | kept | moved |")?;
+        writeln!(f, "|---|---|---|---|---|---|---|---|")?;
         for one in &self.cases {
             let opened = one.opened_at.map_or_else(|| "-".to_owned(), to_the_second);
             let ending = if one.closed_at.is_none() { "open still" } else { &one.ending };
             // An ending may hold what a person wrote.
             let ending = in_markdown(ending).replace('|', "\\|");
+            let took = one.took(self.until);
             let (case, node, held, kept, all) = (one.case, &one.node, one.held_for, one.kept, one.promised);
             writeln!(
                 f,
-                "| {case} | {node} | {opened} | {ending} | {held} | {kept} of {all} | {} |",
+                "| {case} | {node} | {opened} | {ending} | {took} | {held} | {kept} of {all} | {} |",
                 one.moved
             )?;
         }
+        writeln!(f, "\n{}", Summary::TWO_TIMES)?;
         let broken: Vec<_> = self.cases.iter().filter(|one| !one.broken.is_empty()).collect();
         if !broken.is_empty() {
             writeln!(f, "\n## Not kept\n")?;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Shown;
-use crate::model::ids::ClusterName;
+use crate::model::ids::{ClusterName, NodeName};
 use crate::model::rules::Mode;
 use crate::model::time::{Period, Time, age};
 
@@ -14,6 +14,9 @@ pub struct ClusterLine {
     pub mode: Mode,
     /// Open ones.
     pub cases: usize,
+    /// Nodes whose cases go on only when a person does something.
+    #[serde(default)]
+    pub person_needed: Vec<NodeName>,
     /// It is seen and looked after.
     pub well: bool,
     pub turn_at: Option<Time>,
@@ -52,6 +55,16 @@ impl ClusterLine {
                 None => "looked after".to_owned(),
             },
         };
-        Self { name, mode, cases: shown.state.cases.len(), well: shown.well(now), turn_at, text }
+        let waiting = shown.state.cases.iter().filter(|case| case.needs_a_person());
+        let person_needed = waiting.map(|case| case.node.clone()).collect();
+        Self {
+            name,
+            mode,
+            cases: shown.state.cases.len(),
+            person_needed,
+            well: shown.well(now),
+            turn_at,
+            text,
+        }
     }
 }

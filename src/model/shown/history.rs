@@ -15,7 +15,7 @@ pub struct PartHistory {
     pub part: FaultKey,
     /// It fails at this moment.
     pub fires: bool,
-    /// A case about it has closed, and it has not failed anew.
+    /// Its last case has closed without being called off, and it has not failed anew.
     pub dealt_with: bool,
     /// Oldest first. What two alerts saw at the same time is one failure.
     pub failed: Vec<Failure>,
@@ -38,7 +38,7 @@ impl Shown {
             let spells = fault.episodes.iter();
             failed.extend(spells.map(|episode| Failure { from: episode.starts_at, until: episode.ends_at }));
         };
-        self.show.repaired.iter().for_each(|fault| add(fault, &fault.key, true));
+        self.show.repaired.iter().for_each(|fault| add(fault, &fault.key, !self.called_off(&fault.key)));
         self.show.faults.iter().for_each(|fault| add(fault, &fault.key, false));
         let parts = parts.into_iter().map(|(part, (dealt_with, failed))| {
             let failed = joined(failed);
@@ -46,6 +46,11 @@ impl Shown {
             PartHistory { part: part.clone(), fires, dealt_with, failed }
         });
         parts.collect()
+    }
+
+    fn called_off(&self, part: &FaultKey) -> bool {
+        let cases = self.state.past.iter().filter(|case| case.faults.contains(part));
+        cases.max_by_key(|case| case.closed_at).is_some_and(|case| case.called_off)
     }
 }
 

@@ -25,6 +25,9 @@ pub struct LastSeen {
 pub struct NodeLine {
     pub name: NodeName,
     pub state: NodeState,
+    /// Its case has taken it out of service, also if `state` says that a person is needed.
+    #[serde(default)]
+    pub out: bool,
     /// Its open case.
     pub case: Option<CaseId>,
     /// Where that is.
@@ -162,6 +165,7 @@ impl Shown {
             NodeLine {
                 name: name.clone(),
                 state: state(case, seen),
+                out: case.is_some_and(|case| case.holds_the_node() && case.in_place.is_none()),
                 case: case.map(|case| case.id),
                 phase: case.map(|case| case.phase.name()),
                 load: load(cluster, name),
@@ -195,9 +199,7 @@ impl Shown {
 
 fn state(case: Option<&Case>, seen: bool) -> NodeState {
     match case {
-        Some(case) if case.asks_for_approval() || matches!(case.phase, Phase::Stranded { .. }) => {
-            NodeState::NeedsPerson
-        }
+        Some(case) if case.needs_a_person() => NodeState::NeedsPerson,
         Some(case) if case.holds_the_node() && case.in_place.is_some() => NodeState::DiskChange,
         Some(case) if case.holds_the_node() => NodeState::Out,
         _ if !seen => NodeState::NotSeen,

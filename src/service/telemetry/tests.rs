@@ -1,10 +1,11 @@
 use super::*;
-use crate::model::case::{Origin, Phase};
+use crate::model::case::{Case, Handover, Origin, Phase};
 use crate::model::ids::CaseId;
 use crate::model::observed::HelperView;
 use crate::model::owed::{Debt, Owed};
 use crate::model::seen::Seen;
 use crate::model::time::Time;
+use crate::model::wait::Wait;
 
 /// A turn at noon, with a node out.
 fn noon(wait: Wait) -> Shown {
@@ -57,7 +58,11 @@ fn what_another_instance_looks_after_is_not_counted_here() {
         assert!(text.lines().any(|l| l == line), "{line} is not in\n{text}");
     }
     // Expected while the machine is with the technician.
-    metrics.turn(Duration::from_millis(20), &noon(Wait::Technician));
+    let mut repair = noon(Wait::Technician);
+    let since = repair.turn_at;
+    std::sync::Arc::make_mut(&mut repair.state).cases[0].phase =
+        Phase::HandedOver { since, handover: Handover::Died { at: since }, claim: None, cancelled: None };
+    metrics.turn(Duration::from_millis(20), &repair);
     assert!(!metrics.text().contains("pitlane_person_needed{"));
     metrics.leads(false);
     let text = metrics.text();

@@ -23,7 +23,7 @@ pub fn why(case: &Case, story: &[StoryLine], parts: &[PartHistory], now: Time) -
     let told = |line: &&StoryLine| matches!(line.note.what, Noted::Steady { .. } | Noted::Flapping { .. });
     html! {
         section.card data-live="belief" {
-            h2 { "Why pitlane believes it" }
+            h2 { @if story.iter().any(|line| told(&line)) { "Why pitlane believes it" } @else { "When it failed" } }
             ul.gantt.day {
                 @for history in &parts {
                     @let name = if history.part.component.is_empty() { &history.part.class } else { &history.part.component };

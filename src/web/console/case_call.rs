@@ -109,7 +109,7 @@ fn state(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (Mark, String, Mark
             let second = matches!(case.wait, Some(Wait::SecondPerson { .. }));
             let forecast = plan.and_then(|plan| plan.forecast.as_ref());
             let text = html! {
-                @if let Some(forecast) = forecast { "It takes about " (when::span(forecast.secs)) "; then the technician can work on it. " }
+                @if let Some(forecast) = forecast { "It takes about " (when::rough(forecast.secs)) "; then the technician can work on it. " }
                 "Asked at " (when::since(now, case.phase.since())) ". " @if second { (wait) }
             };
             (Mark::Person, question(case, plan), text)
@@ -126,7 +126,7 @@ fn state(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (Mark, String, Mark
                 html! { "“" (words::short(call, 600)) "” A note here tells everybody that it is answered." };
             (Mark::Person, "The technician needs an answer".to_owned(), text)
         }
-        _ if waits.is_some_and(Wait::needs_a_person) => (Mark::Person, format!("{node} needs you"), wait),
+        _ if case.needs_a_person() => (Mark::Person, format!("{node} needs you"), wait),
         Phase::Confirming { .. } => {
             (Mark::Quiet, "pitlane makes sure that it is true. Nothing for you to do.".to_owned(), why)
         }

@@ -85,7 +85,7 @@ pub fn station(phase: PhaseName) -> &'static str {
 pub fn mark(case: &Case) -> Mark {
     match case.phase.name() {
         PhaseName::Stranded => Mark::Stop,
-        _ if case.asks_for_approval() || case.called_off().is_some() => Mark::Person,
+        _ if case.needs_a_person() => Mark::Person,
         PhaseName::Confirming | PhaseName::Preparing => Mark::Quiet,
         _ => Mark::Work,
     }

@@ -24,7 +24,7 @@ pub fn chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -
                     @if let Some((begins, ends)) = one.expected {
                         rect.plan x=(x(begins)) width=(width(begins, ends)) y="4" height="16" rx="4" {}
                     }
-                    @if let Some(began) = one.began {
+                    @if let Some(began) = one.began.or(one.ended) {
                         rect class=(class(one)) x=(x(began)) width=(width(began, one.ended.unwrap_or(end.min(now)))) y="4" height="16" rx="4" {}
                     }
                     @if until.is_none() { rect.now x=(x(now)) width="2" y="-5" height="34" shape-rendering="crispEdges" {} }
@@ -54,7 +54,8 @@ fn words(one: &GuestMove, now: Time) -> Markup {
                 "moves for " (took(began, now))
                 @if let Some((begins, ends)) = one.expected { ", about " (took(begins, ends)) " expected" }
             }
-            (None, _) => { @match one.expected {
+            (None, Some(_)) => "arrived",
+            (None, None) => { @match one.expected {
                 Some((begins, _)) if begins > now => { "at about " (when::clock(now, begins)) }
                 _ => "waits for its turn",
             } }

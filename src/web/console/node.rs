@@ -140,7 +140,7 @@ fn answer(base: &str, who: &Who, judged: &Judged, line: Option<&NodeLine>, now: 
                 h1 { "May " (verdict.node) " leave now? " b { (mark.icon()) (word) } }
                 p {
                     @match may {
-                        May::Yes => { @if let Some(forecast) = judged.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (when::span(forecast.secs)) ". " } }
+                        May::Yes => { @if let Some(forecast) = judged.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (when::rough(forecast.secs)) ". " } }
                         May::Unseen => "So it may not. pitlane touches nothing that it cannot see. ",
                         May::No | May::NotNow => { (words::told(&first, None, now)) ". " }
                     }

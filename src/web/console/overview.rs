@@ -130,14 +130,9 @@ fn call(
         let link = Some((to_case(case), "Look at the plan and approve"));
         return banner(Mark::Person, false, format!("{} waits for your approval", case.node), text, link);
     }
-    let stuck = |case: &&Case| {
-        matches!(
-            case.phase,
-            Phase::Stranded { .. } | Phase::HandedOver { cancelled: Some(_), claim: None, .. }
-        ) || case.holds_the_node()
-            && case.wait.as_ref().is_some_and(|wait| !wait.quiet() && wait.needs_a_person())
-    };
-    if let Some(case) = open.iter().find(stuck) {
+    // A node that is out, and its technician, come before a node that waits to leave.
+    let stuck = open.iter().filter(|case| case.needs_a_person()).min_by_key(|case| !case.holds_the_node());
+    if let Some(case) = stuck.filter(|case| case.holds_the_node() || asks.is_none()) {
         let wait = case.wait.as_ref();
         let text = html! {
             @if case.called_off().is_some() { "It was called off, and goes back as soon as nobody works on the machine. " }

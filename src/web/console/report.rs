@@ -15,7 +15,7 @@ use super::tiles::starts;
 use super::{refused, when, words};
 use crate::model::case::PhaseName;
 use crate::model::ids::CaseId;
-use crate::model::report::{GuestImpact, PhaseSpan, PostMortem, Promise, Report, Reports};
+use crate::model::report::{GuestImpact, PhaseSpan, PostMortem, Promise, Report, Reports, Summary};
 use crate::model::time::Time;
 use crate::model::words::count;
 use crate::web::Shared;
@@ -108,6 +108,7 @@ fn one(base: &str, report: &Report, now: Time) -> Markup {
         ("shut down", guests.shut_down),
         ("did not come home", guests.stay),
     ];
+    let summary = Summary::of(report, now);
     let began = report.opened_at.unwrap_or(now);
     html! {
         div.rep.narrow {
@@ -118,7 +119,9 @@ fn one(base: &str, report: &Report, now: Time) -> Markup {
             section.card { h2 { "What was done" }
                 dl.nums { @for (words, n) in numbers { @if n > 0 || words == "guests moved" { div { dt { (words) } dd.big { (n) } } } } } }
             section.card { h2 { "What anybody could notice" } (noticed(report)) }
-            section.card { h2 { "Where the time went" } (spent(&report.phases)) }
+            section.card { h2 { "Where the time went" } (spent(&report.phases))
+                p { "Took " (when::span(summary.took(now).0.as_secs())) ", held for " (when::span(summary.held_for.0.as_secs())) "."
+                    br; small { (Summary::TWO_TIMES) } } }
             @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (promises(&report.promises, now)) } }
             @let prevented: Vec<_> = report.waits.iter().filter_map(|wait| Some((wait, wait.would_have.as_ref()?))).collect();
             @if !prevented.is_empty() { section.card { h2 { "What did not go wrong" } ul.list {
@@ -185,7 +188,7 @@ fn noticed(report: &Report) -> Markup {
 const SPANS: [(&str, &str); 3] = [("7d", "a week"), ("30d", "a month"), ("1y", "a year")];
 
 fn all(base: &str, reports: &Reports, span: &str, now: Time) -> Markup {
-    let sum = |of: fn(&crate::model::report::Summary) -> usize| reports.cases.iter().map(of).sum::<usize>();
+    let sum = |of: fn(&Summary) -> usize| reports.cases.iter().map(of).sum::<usize>();
     let (promised, kept) = (sum(|case| case.promised), sum(|case| case.kept));
     html! {
         div.head { h1 { "Reports" } nav.row aria-label="Time" {
@@ -203,16 +206,18 @@ fn all(base: &str, reports: &Reports, span: &str, now: Time) -> Markup {
         section.card {
             @if reports.cases.is_empty() { p.dim { "No node was out." } }
             @else { table.stack {
-                thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Held for" } th scope="col" { "Guests" } } }
+                thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Took" } th scope="col" { "Held for" } th scope="col" { "Guests" } } }
                 tbody { @for case in &reports.cases { tr {
                     th scope="row" { a href={ (base) "/cases/" (case.case) "/report" } { (case.node) } }
                     td { (words::sentence(&case.why, 200)) }
                     td { @if case.ending.is_empty() { "Open" } @else { (words::sentence(&case.ending, 200)) } @for broken in &case.broken { br; small { "Not kept: " (when::in_text(now, broken.trim_end_matches(": NOT kept"))) } } }
                     td { @if let Some(at) = case.closed_at.or(case.opened_at) { (when::day(now, at)) } }
-                    td { (when::span(case.held_for.0.as_secs())) }
+                    td data-of="Took" { (when::span(case.took(now).0.as_secs())) }
+                    td data-of="Held for" { (when::span(case.held_for.0.as_secs())) }
                     td { (case.moved) " moved" @if case.restarted > 0 { ", " (case.restarted) " restarted" } @if case.shut_down > 0 { ", " (case.shut_down) " shut down" } }
                 } } }
-            } }
+            }
+            p { small { (Summary::TWO_TIMES) } } }
             @if reports.cut { p.dim { "There are more: ask for a shorter time." } }
             p.row.screen { a href={ (base) "/reports?since=" (span) "&as=markdown" } { "As Markdown" }
                 a href={ (base) "/reports?since=" (span) "&as=json" } { "As JSON" } }

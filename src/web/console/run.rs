@@ -103,7 +103,7 @@ fn shown(part: &Part<'_>, case: &Case, now: Time) -> Markup {
     let earlier = (part.story.len() - cut).saturating_sub(LINES_OPEN);
     html! {
         li class=(mark.class()) { (mark.icon()) details open[runs] {
-            summary { span { b { (station(part.phase)) } } span { (when::span(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (when::span(moved)) ", " } "planned " (when::span(planned.secs)) } } } }
+            summary { span { b { (station(part.phase)) } } span { (when::span(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (when::rough(moved)) ", " } "planned " (when::rough(planned.secs)) } } } }
             (moves::chart(&moves, part.since, part.until, now))
             @if earlier > 0 { details { summary { (count(earlier, "earlier line")) }
                 @if cut > 0 { p.dim { "And " (cut) " before these: " code { "pitlane show" } } }

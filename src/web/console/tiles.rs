@@ -86,7 +86,7 @@ fn tile(base: &str, line: &NodeLine, paused: bool, now: Time) -> Markup {
 }
 
 fn may(base: &str, line: &NodeLine, paused: bool, now: Time) -> Markup {
-    if line.state == NodeState::Out {
+    if line.out {
         return Mark::Work.say(out(line, "It is leaving", "It comes back", "It has left"));
     }
     if line.state == NodeState::DiskChange {

@@ -93,7 +93,7 @@ pub fn span(secs: u64) -> String {
 }
 
 /// The same for what is no more exact than its largest unit.
-fn rough(secs: u64) -> String {
+pub fn rough(secs: u64) -> String {
     const DAY: u64 = 24 * 3600;
     let words = if secs >= 2 * DAY { format!("{} days", secs / DAY) } else { Span(secs).to_string() };
     words.replace(' ', "\u{a0}")

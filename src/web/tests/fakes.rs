@@ -61,6 +61,8 @@ pub struct World {
     requests: Mutex<Vec<Request>>,
     /// Of case 7, where it is not handed over.
     phase: Mutex<Option<Phase>>,
+    /// Of case 7, where it does not follow from the phase.
+    wait: Mutex<Option<Wait>>,
     /// What strangers call everything that they may name; empty: plain words.
     called: Mutex<String>,
 }
@@ -75,9 +77,9 @@ impl World {
         let phase = self.phase.lock().expect("no test panics holding it").clone();
         let (case, called) = (case(), self.called());
         let mut case = Case { phase: phase.unwrap_or(case.phase.clone()), ..case };
-        let approval = match &case.phase {
+        let wait = match &case.phase {
             Phase::Preparing { shown: Some(hash), .. } => Some(Wait::Approval { hash: hash.clone() }),
-            _ => None,
+            _ => self.wait.lock().expect("no test panics holding it").clone(),
         };
         if !called.is_empty() {
             case.origin = Origin::Person { by: called.as_str().into(), reason: called.clone(), yes: false };
@@ -89,7 +91,7 @@ impl World {
             .into();
             case.wait = Some(Wait::CephHealth { code: called.clone(), summary: called });
         }
-        case.wait = approval.or(case.wait);
+        case.wait = wait.or(case.wait);
         case
     }
 
@@ -349,6 +351,7 @@ impl Parts {
             noout: None,
             moves: vec![step],
             ha: Default::default(),
+            ha_expected: Default::default(),
             stops: [(
                 GuestId(102),
                 if name == "web1" { "a passed-through device".into() } else { name.into() },
@@ -375,6 +378,14 @@ impl Parts {
     /// Case 7 is in this phase.
     pub fn turn_to(&self, phase: Phase) {
         *self.world.phase.lock().expect("no test panics holding it") = Some(phase);
+    }
+
+    /// Case 7 waits for this, in the store and in the last turn.
+    pub fn wait_for(&self, wait: Wait) {
+        *self.world.wait.lock().expect("no test panics holding it") = Some(wait);
+        self.shown.send_modify(|shown| {
+            Arc::make_mut(&mut Arc::make_mut(shown).state).cases = vec![self.world.case()]
+        });
     }
 
     /// Strangers call everything this: guests, faults, people, reasons, notes, places, the cluster itself.
