@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""The pages in a real browser: one drain of the demo's cluster by the pages alone, on a desktop and on a phone, light and dark, then
-once more without scripts. On every page axe-core looks for what keeps people out, and nothing may be wider than the screen.
+"""The pages in a real browser: a fan of the demo's cluster fails, and its case is followed from the first alarm to the report by the
+pages alone, on a desktop and on a phone, light and dark, then once more without scripts. On every page axe-core looks for what keeps
+people out, and nothing may be wider than the screen.
 
 usage: walk.py PITLANE [PICTURES]    the program, and a directory for a picture of each page
 """
@@ -16,16 +17,27 @@ from pathlib import Path
 
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped, import-not-found, unused-ignore]
 from described import Description
-from playwright.sync_api import Browser, FilePayload, Page, expect, sync_playwright  # type: ignore[import-untyped, import-not-found, unused-ignore]
+from fan import Fan
+from playwright.sync_api import (  # type: ignore[import-untyped, import-not-found, unused-ignore]
+    Browser,
+    Error,
+    FilePayload,
+    Page,
+    expect,
+    sync_playwright,
+)
 
 CHROMIUM = "/usr/bin/chromium"
 # Width and colours. Everybody has one of these.
 SCREENS = [("desktop", 1440, "light"), ("phone", 390, "dark")]
 NARROWEST = 320
-PATIENCE = 120_000
+PATIENCE = 300_000
 # Compressed by nothing, with the style sheet.
 SHEET_MAX = 35_000
 OVERVIEW_MAX = 60_000
+# On each node.
+GUESTS = 8
+REPAIR = "connector reseated"
 
 
 class Walk:
@@ -42,6 +54,9 @@ class Walk:
         self.faults: list[str] = []
         self.description = Description(browser.new_context().request, base, token)
         self.screens = [(screen, self.visitor(width, scheme)) for screen, width, scheme in SCREENS]
+        for _, page in self.screens:
+            # These get no news: a page that reloads itself when its case moves on would end axe-core's run.
+            page.add_init_script("window.fetch = () => new Promise(() => {})")
 
     def fault(self, text: str) -> None:
         print(f"pages: {text}", flush=True)
@@ -132,11 +147,54 @@ def wait_for(page: Page, address: str, words: str, link: str) -> str:
     """Looks again until the page says so, as somebody without scripts would; where that link leads."""
     end = time.monotonic() + PATIENCE / 1000
     while time.monotonic() < end:
-        page.goto(address)
+        try:
+            page.goto(address)
+        except Error as error:
+            # The page before reloaded itself in this moment.
+            if "interrupted by another navigation" not in error.message and "ERR_ABORTED" not in error.message:
+                raise
+            continue
         if words in page.inner_text("main"):
             return (page.get_attribute(link, "href") or "") if link else ""
-        time.sleep(1)
+        time.sleep(0.5)
     raise SystemExit(f"{address} never says {words!r}:\n{page.inner_text('main')}")
+
+
+def until_approval(walk: Walk, page: Page, fan: Fan, looks: bool) -> str:
+    """Two failures are only watched, the third is believed; the address of the case."""
+    fan.stutters(minutes_ago=9)
+    case = wait_for(page, walk.base, "is being confirmed", "ol.lane a")
+    if looks:
+        walk.look("watched", "/")
+    fan.stutters(minutes_ago=1)
+    wait_for(page, walk.base + case, "2 of 3 episodes seen", "")
+    expect(page.locator("form[action$=approve]")).to_have_count(0)
+    if looks:
+        walk.look("confirming", case)
+    fan.fails()
+    wait_for(page, walk.base, f"{fan.node} waits for your approval", "")
+    page.click("section.call a")
+    expect(page.locator("[data-live=belief]")).to_contain_text("failed 3 times")
+    return case
+
+
+def approve(page: Page, address: str) -> None:
+    """The drain shows the forecast that was approved, and all eight guests, also the three of HA."""
+    forecast = re.findall(r"It takes about ([^;]+);", page.inner_text("section.call"))[0]
+    expect(page.locator("main")).to_contain_text(f"Expected: about {forecast};")
+    page.click("form[action$=approve] button")
+    wait_for(page, address, f"planned {forecast}", "")
+    assert page.locator("[data-live=run] ul.gantt").first.locator("li b").count() == GUESTS, page.inner_text("main")
+
+
+def read_the_report(page: Page, address: str, fan: Fan) -> None:
+    wait_for(page, address, "Everything was given back", "")
+    expect(page.locator("section.call h2")).to_have_text("Back in service")
+    expect(page.locator("[data-live=run] ul.gantt li b")).to_have_count(2 * GUESTS)
+    page.click("a[href$='/report']")
+    for words in (Fan.PART, REPAIR, "held for"):
+        expect(page.locator("main")).to_contain_text(words)
+    assert fan.dealt_with()
 
 
 def with_scripts(walk: Walk) -> None:
@@ -144,25 +202,28 @@ def with_scripts(walk: Walk) -> None:
     walk.look("quiet", "/")
     walk.describe("quiet")
     walk.look("node", "/nodes/pve4")
-    walk.look("no-such-node", "/nodes/pve99")
-    walk.look("login", "/login")
     page = walk.visitor(1440, "light")
-    case = ask_for_a_drain(page, walk.base, "pve4")
+    fan = Fan(page.request, walk.base, walk.token, "pve4")
+    case = until_approval(walk, page, fan, looks=True)
     walk.look("needs-you", "/")
     walk.describe("approval")
     walk.look("approval", case)
     walk.look("cases", "/cases")
     what_is_typed_stays(page, walk.base + case)
-    page.click("form[action$=approve] button")
+    approve(page, walk.base + case)
+    walk.look("draining", case)
     wait_for(page, walk.base + case, "Safe to power off", "")
     walk.look("handed-over", case)
     walk.describe("handed over")
     walk.look("node-out", "/nodes/pve4")
-    walk.look("not-now", "/nodes/pve3")
     walk.look("overview", "/")
     walk.weigh("the overview", "/", OVERVIEW_MAX)
-    sheet(walk, page.get_attribute("a[href*='/job/']", "href") or "")
-    wait_for(page, walk.base + case, "Back in service", "")
+    sheet(walk, page.get_attribute("a[href*='/job/']", "href") or "", case, fan)
+    # These cost no time while the repair is watched.
+    walk.look("not-now", "/nodes/pve3")
+    walk.look("no-such-node", "/nodes/pve99")
+    walk.look("login", "/login")
+    read_the_report(page, walk.base + case, fan)
     walk.look("closed", case)
     page.goto(walk.base + case)
     page.wait_for_function("document.querySelector('img.photo')?.naturalWidth > 0")
@@ -190,7 +251,7 @@ def what_is_typed_stays(page: Page, address: str) -> None:
     expect(page.locator("details.fold").first).to_have_attribute("open", "")
 
 
-def sheet(walk: Walk, job: str) -> None:
+def sheet(walk: Walk, job: str, case: str, fan: Fan) -> None:
     """The technician, with a phone and the link alone."""
     context = walk.browser.new_context(viewport={"width": 390, "height": 800})
     page = context.new_page()
@@ -222,26 +283,51 @@ def sheet(walk: Walk, job: str) -> None:
     page.set_input_files("input[type=file]", [picture])
     page.click("form[action$=photo] button")
     expect(page.locator("main")).to_contain_text("1 stored")
+    repair(page, walk.base + job, fan)
+    walk.look("leave", job)
+    walk.look("proving", case)
+    context.close()
+
+
+def repair(page: Page, address: str, fan: Fan) -> None:
+    """On the sheet, until its proof lets the technician go."""
+    expect(page.locator("main")).to_contain_text("Clean the fan")
     page.check("input[name=step0]")
-    page.fill("form[action$=done] textarea", "firmware 2.1")
+    fan.recovers()
+    page.fill("form[action$=done] textarea", REPAIR)
     page.click("form[action$=done] button.main")
     page.click("text=Yes, the work is done")
-    wait_for(page, walk.base + job, "YOU CAN LEAVE", "")
-    walk.look("leave", job)
-    context.close()
+    wait_for(page, address, "YOU CAN LEAVE", "")
+    expect(page.locator("main")).to_contain_text("It is repaired")
 
 
 def without_scripts(walk: Walk) -> None:
     """The same again for another node, with nothing but links and forms."""
     page = walk.visitor(390, "light", scripts=False)
-    case = ask_for_a_drain(page, walk.base, "pve5")
-    page.goto(walk.base + case)
-    page.click("form[action$=approve] button")
-    wait_for(page, walk.base + case, "Safe to power off", "")
-    page.click("text=The technician told you that it is done?")
-    page.fill("form[action$=done] input[name=text]", "firmware 2.1")
-    page.click("form[action$=done] button")
-    wait_for(page, walk.base + case, "Back in service", "")
+    fan = Fan(page.request, walk.base, walk.token, "pve5")
+    case = walk.base + until_approval(walk, page, fan, looks=False)
+    approve(page, case)
+    job = walk.base + wait_for(page, case, "Safe to power off", "a[href*='/job/']")
+    wait_for(page, job, "SAFE TO POWER OFF", "")
+    page.fill("input[name=serial]", "4D5W")
+    page.click("form[action$=serial] button")
+    wait_for(page, job, "It is the right machine", "")
+    repair(page, job, fan)
+    read_the_report(page, case, fan)
+    walk.looked += 1
+
+
+def called_off(walk: Walk) -> None:
+    """The case of a confirmed alarm is called off: the fan is as broken as before, and a person can drain the node later."""
+    page = walk.visitor(390, "light", scripts=False)
+    fan = Fan(page.request, walk.base, walk.token, "pve1")
+    case = walk.base + until_approval(walk, page, fan, looks=False)
+    page.fill("form[action$=abort] input[name=text]", "not today")
+    page.click("form[action$=abort] button")
+    wait_for(page, case, "Everything was given back", "")
+    wait_for(page, walk.base, "Nobody is needed, and nothing is held", "")
+    assert not fan.dealt_with()
+    ask_for_a_drain(page, walk.base, "pve1")
     walk.looked += 1
 
 
@@ -254,6 +340,7 @@ def main() -> int:
         walk = Walk(browser, base, token, pictures)
         with_scripts(walk)
         without_scripts(walk)
+        called_off(walk)
         browser.close()
     print(f"pages: {walk.looked} passed, {len(walk.faults)} failed")
     return 1 if walk.faults else 0
