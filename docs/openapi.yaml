@@ -579,8 +579,9 @@ components:
         guest: {type: [integer, "null"]}
     News:
       type: object
-      required: [site, shifts, copy]
+      required: [now, site, shifts, copy]
       properties:
+        now: {$ref: "#/components/schemas/Time"}
         site:
           description: The same as state.json on the status page
           type: object

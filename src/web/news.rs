@@ -68,7 +68,7 @@ pub async fn view(shared: &Shared) -> Result<NewsView, Refusal> {
     let mut shifts: Vec<Shift> = shared.records.read(Select::All).await?;
     shifts.sort_by_key(|shift| std::cmp::Reverse(shift.at));
     shifts.truncate(SHIFTS_SHOWN);
-    Ok(NewsView { site, shifts, copy: shared.status_page.copy.borrow().clone() })
+    Ok(NewsView { now: shared.clock.now(), site, shifts, copy: shared.status_page.copy.borrow().clone() })
 }
 
 pub async fn publish(shared: &Shared, who: &Who, draft: &Draft, key: Option<&str>) -> Result<Post, Refusal> {

@@ -331,6 +331,23 @@ def called_off(walk: Walk) -> None:
     walk.looked += 1
 
 
+def no_name_is_public(walk: Walk) -> None:
+    """The status page tells of the demo's maintenances, and names none of its nodes and guests."""
+    walk.looked += 1
+    api = walk.description
+    site = api.get("/api/v1/news")["site"]
+    assert site["maintenances"], "the demo has published its work"
+    paths = ["", "history/", "feed.atom", "maintenance.ics", "state.json", "api/v2/scheduled-maintenances.json"]
+    for path in paths + [f"m/{work['case']}.html" for work in site["maintenances"]]:
+        answer = api.ask.get(f"{site['settings']['provider']['url']}/{path}")
+        names = re.findall(r"\b(?:pve|shop|mail|db|web|wiki|cache|build|archive)[1-5]\b", answer.text())
+        if names or not answer.ok:
+            walk.fault(f"the public /{path}: status {answer.status}, names {names}")
+    refusal = api.ask.post(f"{walk.base}/api/v1/news/posts", headers=api.headers, data={"text": "Shop3 on pve3 is down"})
+    if "(pve3 and shop3)" not in refusal.text():
+        walk.fault(f"a post with names is not refused: {refusal.text()}")
+
+
 def main() -> int:
     program, *rest = sys.argv[1:]
     pictures = Path(rest[0]) if rest else None
@@ -340,6 +357,7 @@ def main() -> int:
         walk = Walk(browser, base, token, pictures)
         with_scripts(walk)
         without_scripts(walk)
+        no_name_is_public(walk)
         called_off(walk)
         browser.close()
     print(f"pages: {walk.looked} passed, {len(walk.faults)} failed")

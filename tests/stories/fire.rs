@@ -277,6 +277,7 @@ fn a_maintenance_that_stands_still_does_not_hide_the_promise_of_the_shift_lead()
     add(&mut site, json!({"say": "known"}), minute(30));
     let page = &render(&site, minute(30))["index.html"];
     assert!(page.contains("Next update by 00:45") && !page.contains("On time"), "{page}");
+    assert!(page.contains("<li>Announced"), "it never was, so the step has no tick: {page}");
 }
 
 #[test]

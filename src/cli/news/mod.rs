@@ -44,12 +44,15 @@ pub async fn run(global: &Global, command: &NewsCommand, local: &dyn Local, say:
         }
         NewsCommand::News { copy, transfer: None } => {
             let view = match copy {
-                Some(dir) => {
-                    NewsView { site: read(&*local.site_copy(dir), say)?, shifts: Vec::new(), copy: None }
-                }
+                Some(dir) => NewsView {
+                    now: Time::now(),
+                    site: read(&*local.site_copy(dir), say)?,
+                    shifts: Vec::new(),
+                    copy: None,
+                },
                 None => client()?.get(NEWS).await?,
             };
-            say.print(&view, || overview(&view, Time::now()));
+            say.print(&view, || overview(&view));
         }
         NewsCommand::News { copy: Some(_), .. } => {
             return Err(Stop::new(Exit::Usage, "export and merge need the service; leave --copy out"));
@@ -115,7 +118,7 @@ fn unmerged(copy: &dyn SiteCopy, served: &Site, say: Say) -> Result<Vec<Post>, S
 }
 
 async fn export(client: &Client, copy: &dyn SiteCopy, dir: &Path, say: Say) -> Result<(), Stop> {
-    let NewsView { mut site, .. } = client.get(NEWS).await?;
+    let NewsView { now, mut site, .. } = client.get(NEWS).await?;
     if dir.join(STATE_FILE).exists() {
         site.add(unmerged(copy, &site, say)?);
     } else if dir.join("index.html").exists() {
@@ -124,7 +127,7 @@ async fn export(client: &Client, copy: &dyn SiteCopy, dir: &Path, say: Say) -> R
             format!("{} holds another site; name an empty directory", dir.display()),
         ));
     }
-    copy.write(&site, Time::now())?;
+    copy.write(&site, now)?;
     say.print(&json!({"dir": dir.to_string_lossy()}), || {
         format!("The status page is in {}.\n", dir.display())
     });
@@ -151,8 +154,8 @@ fn posted(site: &Site, post: &Post) -> String {
     format!("Post {} {what} incident {}: {}\n  {text}\n", post.id, post.incident, words.title(post))
 }
 
-fn overview(NewsView { site, shifts, copy }: &NewsView, now: Time) -> String {
-    let words = site.settings.wording();
+fn overview(NewsView { now, site, shifts, copy }: &NewsView) -> String {
+    let (words, now) = (site.settings.wording(), *now);
     let mut lines = vec![format!("{}: {}", site.settings.provider.url, words.headline(site.level(None)))];
     lines.extend(site.next_update(now).map(|promise| words.promise(promise, now)));
     lines.extend(site.lead(now).map(|lead| words.lead(lead)));

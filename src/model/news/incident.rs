@@ -19,7 +19,7 @@ impl<'a> Incident<'a> {
     }
 
     pub fn id(&self) -> &'a str {
-        &self.latest.incident
+        self.latest.incident.as_str()
     }
 
     /// A later post-mortem does not move it.

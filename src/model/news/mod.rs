@@ -63,6 +63,8 @@ pub struct PageSettings {
 /// What operators see.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NewsView {
+    /// By the service's clock.
+    pub now: Time,
     pub site: Site,
     /// Newest first.
     pub shifts: Vec<Shift>,

@@ -12,7 +12,7 @@ pub fn maintenance(view: &View, work: &Maintenance) -> File {
     let main = html! {
         div.head { h1 { (words.work_title(work)) } (view.work_tag(work)) }
         section.card {
-            (view.steps(latest.stage))
+            (view.steps(work))
             p.big { (words.stage(latest.stage)) }
             @if !latest.stage.over() { (view.freshness(Promise::of(work, view.now))) }
         }

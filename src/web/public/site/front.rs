@@ -32,7 +32,7 @@ pub fn page(view: &View) -> File {
         } }
         @for work in site.under_way() { section.card {
             div.head { h2 { a href=(work_path(work)) { (words.work_title(work)) } } (view.work_tag(work)) }
-            (view.steps(work.latest.stage))
+            (view.steps(work))
             p { (words.ends(view.work_ends(work), now)) " " (words.harm(&work.latest)) }
         } }
         (services(view))

@@ -34,10 +34,13 @@ impl View<'_> {
         }
     }
 
-    pub fn steps(&self, stage: Stage) -> Markup {
+    /// A step that was skipped gets no tick: urgent work was never announced.
+    pub fn steps(&self, work: &Maintenance) -> Markup {
+        let stage = work.latest.stage;
+        let reached = |step| work.updates().any(|update| update.stage == step);
         let here = STEPS.iter().position(|step| *step == stage);
         html! { @if let Some(here) = here { ol.five { @for (n, step) in STEPS.into_iter().enumerate() {
-            @if n < here || stage == Stage::Done { li.past { (self.words.step(step)) } }
+            @if reached(step) && (n < here || stage == Stage::Done) { li.past { (self.words.step(step)) } }
             @else if n == here { li.here aria-current="step" { (self.words.step(step)) } }
             @else { li { (self.words.step(step)) } }
         } } } }
