@@ -54,6 +54,49 @@ paths:
       responses:
         "200": {description: The report, content: {application/json: {schema: {$ref: "#/components/schemas/Report"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/customers:
+    get:
+      summary: Who gets letters about the case, and how each stands
+      parameters: [{$ref: "#/components/parameters/case"}]
+      responses:
+        "200": {description: The ledger, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerLedger"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/customers/{customer}/preview:
+    get:
+      summary: The customer's newest letter, or the draft of the first
+      parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/customer"}]
+      responses:
+        "200": {description: Its link opens nothing, content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/customers/{customer}/test:
+    post:
+      summary: Send that letter to the test recipient
+      parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/customer"}]
+      responses:
+        "200": {description: Where it went, content: {application/json: {schema: {$ref: "#/components/schemas/Route"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/customers/{customer}/answer:
+    post:
+      summary: Write down what the customer said, or that the mail came back
+      parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/customer"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecordedAnswer"}}}}
+      responses:
+        "200": {description: The ledger, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerLedger"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/customers/{customer}:
+    get:
+      summary: Everything that pitlane has of one customer
+      parameters: [{$ref: "#/components/parameters/customer"}]
+      responses:
+        "200": {description: Their data, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerData"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/customers/{customer}/forget:
+    post:
+      summary: Delete their letters, answers and links
+      parameters: [{$ref: "#/components/parameters/customer"}]
+      responses:
+        "200": {description: The number of letters, content: {application/json: {schema: {type: integer}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/reports:
     get:
       summary: A line for each case that was open in a span of time
@@ -183,6 +226,7 @@ components:
   parameters:
     node: {name: node, in: path, required: true, schema: {type: string}, example: pve1}
     case: {name: case, in: path, required: true, schema: {type: integer}}
+    customer: {name: customer, in: path, required: true, schema: {type: string}, example: acme}
     after: {name: after, in: query, description: Entries after this sequence number, schema: {type: integer, minimum: 0, default: 0}}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 1000, default: 1000}}
 
@@ -428,6 +472,55 @@ components:
         faults: {type: array, items: {$ref: "#/components/schemas/Part"}}
         phase: {type: object, required: [phase], additionalProperties: true, properties: {phase: {$ref: "#/components/schemas/Phase"}}}
         wait: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Wait"}]}
+    CustomerLedger:
+      type: object
+      required: [case, customers, undisturbed, unowned]
+      properties:
+        case: {type: integer}
+        undisturbed: {type: integer, description: Customers who need no letter; counted until the work begins}
+        unowned: {type: array, items: {type: integer}, description: Interrupted guests without a known owner}
+        unseen: {type: [string, "null"], description: Why the list of customers cannot be read}
+        customers:
+          type: array
+          items:
+            type: object
+            required: [id, name, standing, to_call, letters]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              phone: {type: [string, "null"]}
+              standing: {enum: [objected, wants-a-call, bounced, not-reached, queued, accepted, opened, answered, draft]}
+              to_call: {type: boolean}
+              answer:
+                type: [object, "null"]
+                required: [at, choice, text]
+                additionalProperties: true
+                properties: {choice: {enum: [read, later, call]}, text: {type: string}, by: {type: [string, "null"]}}
+              letters: {type: array, items: {$ref: "#/components/schemas/Letter"}}
+    Letter:
+      description: As it is stored. `delivery.tries` has the outcome on each route
+      type: object
+      required: [customer, case, number, occasion, update, guests, delivery]
+      additionalProperties: true
+      properties:
+        occasion: {enum: [announced, reminder, moved, changed, postponed, cancelled, begun, late, finished]}
+    Route: {type: object, required: [channel, address], properties: {channel: {type: string}, address: {type: string}}}
+    Preview:
+      type: object
+      required: [to, subject, body]
+      properties: {to: {type: array, items: {$ref: "#/components/schemas/Route"}}, subject: {type: string}, body: {type: string}}
+    RecordedAnswer:
+      type: object
+      required: [answer]
+      properties: {answer: {enum: [read, later, call, bounced]}, text: {type: string, maxLength: 400}}
+    CustomerData:
+      type: object
+      required: [customer, letters, answers, opened]
+      properties:
+        customer: {type: [object, "null"], description: From the list of customers}
+        letters: {type: array, items: {$ref: "#/components/schemas/Letter"}}
+        answers: {type: array, items: {type: object}}
+        opened: {type: array, items: {type: object}}
     CaseView:
       type: object
       required: [now, case, story, safe_to_power_off]
@@ -565,11 +658,14 @@ components:
       type: object
       required: [ask]
       properties:
-        ask: {enum: [drain, approve, abort, done, note, retire, accept, heal, retry, pause, resume]}
+        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, retire, accept, heal, retry, pause, resume]}
         node: {type: string}
         case: {type: integer}
         reason: {type: string, maxLength: 4000}
         "yes": {type: boolean}
+        at: {$ref: "#/components/schemas/Time"}
+        lasts: {$ref: "#/components/schemas/Span"}
+        emergency: {type: boolean}
         hash: {type: string, minLength: 12}
         note: {type: string, maxLength: 4000}
         hands_off: {type: boolean}

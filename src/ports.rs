@@ -3,6 +3,7 @@
 //! Every call ends: adapters keep their own deadlines, the loop keeps one above them. An error here is a [`Trouble`]:
 //! what a person needs to know, without the library that it came from.
 
+mod customers;
 mod leases;
 mod news;
 mod random;
@@ -33,6 +34,7 @@ use crate::model::state::{Decision, State};
 use crate::model::step::{Outcome, StepId, Switch, WorkOrder};
 use crate::model::time::Time;
 
+pub use customers::{CustomerChannel, Customers, Mailing};
 pub use leases::{Fence, FileLock, Lease, LeaseCheck, LeaseHolder, Leases, NoLease, Renewed, Wakes};
 pub use random::random_hex;
 pub use records::Records;

@@ -16,8 +16,8 @@ use std::time::{Duration, SystemTime};
 
 use lettre::Message;
 use lettre::address::Address;
-use lettre::message::Mailbox;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
+use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
@@ -153,10 +153,7 @@ impl Post {
             let text = format!("the login at {} would travel in the clear; use starttls or tls", config.host);
             return Err(SmtpError::Setup(text));
         }
-        let mailbox = |text: &String| {
-            text.parse().map_err(|e| SmtpError::Setup(format!("{text:?} is no mail address: {e}")))
-        };
-        let to = config.to.iter().map(mailbox).collect::<Result<Vec<Mailbox>, _>>()?;
+        let to = config.to.iter().map(|to| mailbox(to)).collect::<Result<Vec<Mailbox>, _>>()?;
         if to.is_empty() {
             return Err(SmtpError::Setup("there is nobody to send mail to".to_owned()));
         }
@@ -176,10 +173,33 @@ impl Post {
     /// Somebody may still get it: try again with the same key. [`SmtpError::Nobody`]: all of them refused.
     pub async fn send(&self, letter: &Letter<'_>) -> Result<Vec<Missed>, SmtpError> {
         let id = self.message_id(letter.key);
-        let mut have = self.have(&id);
         let text = self.written(letter, &id)?;
+        self.deliver(id, &self.to, text).await
+    }
+
+    /// To one other mailbox, with a calendar file after the text.
+    ///
+    /// # Errors
+    /// As [`Self::send`].
+    pub async fn send_with_calendar(
+        &self,
+        letter: &Letter<'_>,
+        to: &str,
+        reply_to: &str,
+        calendar: &str,
+    ) -> Result<(), SmtpError> {
+        let (id, to) = (self.message_id(letter.key), [mailbox(to)?]);
+        let kind = ContentType::parse("text/calendar; charset=utf-8").map_err(unwritable)?;
+        let file = Attachment::new("maintenance.ics".to_owned()).body(calendar.to_owned(), kind);
+        let parts = MultiPart::mixed().singlepart(SinglePart::plain(plain(letter.body))).singlepart(file);
+        let message = self.headers(letter, &id, &to).reply_to(mailbox(reply_to)?).multipart(parts);
+        self.deliver(id, &to, message.map_err(unwritable)?.formatted()).await.map(drop)
+    }
+
+    async fn deliver(&self, id: String, to: &[Mailbox], text: Vec<u8>) -> Result<Vec<Missed>, SmtpError> {
+        let mut have = self.have(&id);
         let recipients: Vec<Address> =
-            self.to.iter().map(|to| to.email.clone()).filter(|to| !have.contains(to)).collect();
+            to.iter().map(|to| to.email.clone()).filter(|to| !have.contains(to)).collect();
         let (mut connection, answers) = tokio::time::timeout(self.limit, self.dialogue(&recipients, &text))
             .await
             .map_err(|_| SmtpError::TooSlow(self.limit))??;
@@ -208,6 +228,11 @@ impl Post {
     }
 
     fn written(&self, letter: &Letter<'_>, id: &str) -> Result<Vec<u8>, SmtpError> {
+        let message = self.headers(letter, id, &self.to).header(ContentType::TEXT_PLAIN);
+        Ok(message.body(plain(letter.body)).map_err(unwritable)?.formatted())
+    }
+
+    fn headers(&self, letter: &Letter<'_>, id: &str, to: &[Mailbox]) -> MessageBuilder {
         // Robots that answer mail (out of office, ticket systems) know by it that nobody is there: RFC 3834.
         let automatic = raw("Auto-Submitted", "auto-generated");
         let mut message = Message::builder()
@@ -215,9 +240,8 @@ impl Post {
             .message_id(Some(id.to_owned()))
             .date(SystemTime::from(letter.at).max(SystemTime::UNIX_EPOCH))
             .subject(one_line(letter.subject, SUBJECT_MAX))
-            .raw_header(automatic)
-            .header(ContentType::TEXT_PLAIN);
-        for to in &self.to {
+            .raw_header(automatic);
+        for to in to {
             message = message.to(to.clone());
         }
         if let Some(thread) = letter.thread.filter(|thread| *thread != letter.key) {
@@ -227,8 +251,7 @@ impl Post {
         if letter.important {
             message = message.raw_header(raw("Importance", "high"));
         }
-        let written = message.body(plain(letter.body));
-        Ok(written.map_err(|e| SmtpError::Setup(format!("the letter cannot be written: {e}")))?.formatted())
+        message
     }
 
     async fn dialogue(
@@ -290,6 +313,14 @@ impl Post {
     fn forget(&self, id: &str) {
         self.shared().retain(|(known, _)| known != id);
     }
+}
+
+fn mailbox(text: &str) -> Result<Mailbox, SmtpError> {
+    text.parse().map_err(|e| SmtpError::Setup(format!("{text:?} is no mail address: {e}")))
+}
+
+fn unwritable(why: impl std::fmt::Display) -> SmtpError {
+    SmtpError::Setup(format!("the letter cannot be written: {why}"))
 }
 
 async fn log_in(connection: &mut AsyncSmtpConnection, login: &MailLogin) -> Result<(), SmtpError> {

@@ -7,6 +7,8 @@ use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
 
 use super::complete;
+use super::customers::CustomersCommand;
+use super::date::{DateArgs, ProceedArgs};
 use super::exit::HELP;
 use super::files::FilesArgs;
 use super::meant::Meant;
@@ -188,6 +190,11 @@ pub enum Command {
         #[arg(long)]
         reason: String,
     },
+    /// Let planned work go on without the customers' missing answers.
+    Proceed(ProceedArgs),
+    /// Letters to customers, their answers, and their data.
+    #[command(subcommand)]
+    Customers(CustomersCommand),
     /// Give noout back although OSDs are down, so that Ceph heals.
     Heal {
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
@@ -292,6 +299,8 @@ pub struct DrainArgs {
     /// Run the loop here instead of asking a service. Refuses while another instance holds the state.
     #[arg(long)]
     pub standalone: bool,
+    #[command(flatten)]
+    pub date: DateArgs,
     #[command(flatten)]
     pub wait: WaitArgs,
 }

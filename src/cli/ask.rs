@@ -198,6 +198,8 @@ mod tests {
         let description = include_str!("../../docs/openapi.yaml");
         let line = description.lines().find_map(|line| line.trim().strip_prefix("ask: {enum: ["));
         let names = line.expect("the list").trim_end_matches("]}").split(", ");
+        // That is `drain --at`.
+        let names = names.map(|name| if name == "schedule" { "drain" } else { name });
         let commands = crate::cli::args::Cli::command();
         let without: Vec<&str> = names.filter(|name| commands.find_subcommand(name).is_none()).collect();
         assert!(without.is_empty(), "{without:?}");

@@ -10,6 +10,8 @@ mod calls;
 mod check;
 mod client;
 mod complete;
+mod customers;
+mod date;
 mod discover;
 mod doctor;
 mod exit;
@@ -230,7 +232,12 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
             say.print(&judged, || text::plan(&judged));
             Ok(if judged.plan.is_some() { Exit::Done } else { ask::exit_of(&judged.verdict) })
         }
-        Command::Drain(args) => ask::drain(&client()?, args, say).await,
+        Command::Drain(args) => match args.date.at {
+            Some(at) => date::schedule(&client()?, args, at, say).await,
+            None => ask::drain(&client()?, args, say).await,
+        },
+        Command::Proceed(args) => date::proceed(&client()?, args, say).await,
+        Command::Customers(command) => customers::run(&client()?, command, say).await,
         Command::Status => {
             let status: Status = client()?.get("/api/v1/status").await?;
             say.print(&status, || text::status(&status));

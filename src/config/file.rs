@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::alarms::{AlertmanagerSettings, PrometheusSettings};
 use super::bmc::BmcSettings;
 use super::cluster::{CephSettings, HelperSettings, ProxmoxSettings};
+use super::customers::{self, CustomerSettings};
 use super::http::HttpSettings;
 use super::jobs::JobSettings;
 use super::mapping::MappingSettings;
@@ -80,6 +81,7 @@ pub struct ConfigFile {
     pub packing: Packing,
     #[serde(default)]
     pub notify: NotifySettings,
+    pub customers: Option<CustomerSettings>,
     #[serde(default)]
     pub store: StoreSettings,
     /// Many clusters: a directory with a file for each, `NAME.yaml`, of this same format. Then this file says only what they
@@ -136,6 +138,7 @@ pub fn check(document: &Document, mistakes: &mut Mistakes) {
     cluster::check(file);
     alarms::check(file);
     notify::check(file);
+    customers::check(file);
     store::check(file);
     for (key, check) in [
         ("self", own::check as fn(&mut Section)),

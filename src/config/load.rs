@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::customers::ListReader;
 use super::file::{self, ConfigFile};
 use super::mistakes::{Mistake, Mistakes, Place};
 use super::reader::{Document, read_in};
@@ -85,6 +86,7 @@ pub fn check_alone(document: &Document, mistakes: &mut Mistakes) {
 
 /// What the file means, with the policies, tokens and templates that it names. A value is good only where there are no mistakes.
 pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config> {
+    let own_name = mistakes.file().to_owned();
     file::check(&document, mistakes);
     tickets::read_template(&mut document, mistakes);
     notify::read_templates(&mut document, mistakes);
@@ -103,6 +105,7 @@ pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config>
         Some(mistakes.within(&file, |mistakes| machines::read(&text, mistakes)))
     });
     let texts = Section::of(&document, mistakes).within("public").map(|mut public| texts::load(&mut public));
+    let texts = texts.unwrap_or_else(texts::shipped);
     let mut file: Option<ConfigFile> = document.value(mistakes);
     let policies_dir = named("/policies");
     let (policies, mut calendars) = policy::load_all(policies_dir.as_deref(), mistakes);
@@ -116,11 +119,20 @@ pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config>
         for (node, machine) in machines.unwrap_or_default() {
             file.jobs.machines.entry(node).or_insert(machine);
         }
+        if let Some((reader, path)) = ListReader::of(file, texts.clone()).zip(named("/customers/file"))
+            && let Err(why) = reader.file(&path, mistakes)
+        {
+            mistakes.turn_to(&own_name);
+            mistakes.note(
+                document.root.at("customers.file").place,
+                format!("{why}; until then no letter leaves"),
+            );
+        }
         file.tickets = file.tickets.take().filter(|tickets| tickets.kind != TicketKind::Board);
     }
     file.map(|file| Config {
         rules: rules(&file, policies),
-        texts: texts.unwrap_or_else(texts::shipped),
+        texts,
         tokens: tokens.unwrap_or_default(),
         calendars,
         kill_files: vec![file.kill_file.clone()],
@@ -149,6 +161,8 @@ fn rules(file: &ConfigFile, policies: Vec<Policy>) -> Rules {
         silences: silences.and_then(|silences| Some(silences.rules(file.cluster.clone()?, &mapping))),
         mapping,
         shared: None,
+        public: file.public.is_some(),
+        customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
     }
 }
 

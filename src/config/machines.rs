@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use csv::{ReaderBuilder, StringRecord, Trim};
+use csv::StringRecord;
 
 use super::mistakes::{Mistakes, Place};
+use super::table::Table;
 use crate::model::ids::NodeName;
 use crate::model::jobs::Machine;
 
@@ -23,28 +24,14 @@ const PLACE: [(&[&str], &str); 8] = [
     (&["unit", "position", "u", "rack unit", "height unit"], "unit"),
     (&["slot", "bay"], "slot"),
 ];
-const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
 /// Rows of machines that are no nodes are normal: inventories know switches, too. Nothing in it is a mistake that stops the service:
 /// other programs write such tables, and a node may be held.
 pub fn read(text: &str, mistakes: &mut Mistakes) -> BTreeMap<NodeName, Machine> {
-    // Excel writes its delimiter into a line of its own.
-    let (skipped, text) = match text.split_once('\n') {
-        Some((first, rest)) if first.starts_with("sep=") => (1, rest),
-        _ => (0, text),
-    };
-    let head = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-    let times = |delimiter: &u8| head.bytes().filter(|byte| byte == delimiter).count();
-    let delimiter = DELIMITERS.into_iter().max_by_key(|delimiter| (times(delimiter), *delimiter == b','));
-    let mut rows = ReaderBuilder::new();
-    let rows = rows.delimiter(delimiter.unwrap_or(b',')).flexible(true).trim(Trim::All);
-    let mut rows = rows.from_reader(text.as_bytes());
-    let head: Vec<String> =
-        rows.headers().map(|head| head.iter().map(str::to_lowercase).collect()).unwrap_or_default();
-    let column = |names: &[&str]| names.iter().find_map(|name| head.iter().position(|head| head == name));
-    let (node, serial) = (column(&NODE), column(&SERIAL));
+    let table = Table::of_csv(text, mistakes);
+    let (node, serial) = (table.column(&NODE), table.column(&SERIAL));
     let places: Vec<(usize, &str)> =
-        PLACE.iter().filter_map(|(names, word)| Some((column(names)?, *word))).collect();
+        PLACE.iter().filter_map(|(names, word)| Some((table.column(names)?, *word))).collect();
     let Some(node) = node.filter(|_| serial.is_some() || !places.is_empty()) else {
         let known = "node, place, serial; or node, hall, rack, unit, serial";
         mistakes.note(
@@ -54,16 +41,7 @@ pub fn read(text: &str, mistakes: &mut Mistakes) -> BTreeMap<NodeName, Machine> 
         return BTreeMap::new();
     };
     let mut all = BTreeMap::new();
-    for row in rows.records() {
-        let row = match row {
-            Ok(row) => row,
-            Err(why) => {
-                let line = why.position().map_or(1, |at| at.line() as usize + skipped);
-                mistakes.note(Place::of(line, 0), "this row cannot be read; save the table anew as CSV");
-                continue;
-            }
-        };
-        let line = row.position().map_or(1, |at| at.line() as usize + skipped);
+    for (line, row) in table.rows {
         // Some write the whole name that DNS knows.
         let name = row.get(node).unwrap_or_default().split('.').next().unwrap_or_default().to_owned();
         if name.is_empty() {
@@ -75,7 +53,7 @@ pub fn read(text: &str, mistakes: &mut Mistakes) -> BTreeMap<NodeName, Machine> 
             && other != machine
         {
             mistakes.note(
-                Place::of(line, 0),
+                line,
                 format!("{name} stands in the table twice, with two places or serials; the last one counts"),
             );
         }

@@ -25,7 +25,7 @@ pub const SHIPPED: [(&str, &str); 9] = shipped!(
 /// What every notice has.
 const ALWAYS: [&str; 6] = ["title", "body", "urgency", "at", "sender", "key"];
 /// Some notices have none.
-const SOMETIMES: [&str; 3] = ["node", "case", "link"];
+const SOMETIMES: [&str; 4] = ["node", "case", "link", "to"];
 
 /// Where a text stands, the text, and what it has to be.
 type Text<'t> = (String, &'t str, Form);

@@ -124,6 +124,8 @@ pub fn rules_of(policies: Vec<Policy>) -> Rules {
         own: OwnHome::outside(),
         silences: None,
         shared: None,
+        public: false,
+        customers: None,
     }
 }
 

@@ -16,7 +16,8 @@ macro_rules! files {
 }
 
 /// The shipped files: the name without `.yaml`, and the contents.
-pub const FILES: &[(&str, &str)] = files!("status.en", "status.fr", "status.de");
+pub const FILES: &[(&str, &str)] =
+    files!("status.en", "status.fr", "status.de", "letters.en", "letters.fr", "letters.de");
 
 /// Its texts say which keys and placeholders exist.
 pub const ENGLISH: &str = "en";

@@ -62,6 +62,7 @@ pub fn rules() -> Rules {
         sensor: None,
         notify: Default::default(),
         memory: Default::default(),
+        customers: None,
         correlate: Some(Correlate { nodes: 3, within: Period::mins(10), scope: Scope::Cluster }),
     };
     Rules {
@@ -78,6 +79,8 @@ pub fn rules() -> Rules {
         own: OwnHome::outside(),
         silences: Default::default(),
         shared: None,
+        public: false,
+        customers: None,
     }
 }
 
@@ -159,6 +162,7 @@ pub fn guest(node: &str) -> Guest {
         template: false,
         memory: 1 << 30,
         memory_used: 1 << 30,
+        pool: None,
         cpus: 1,
         lock: None,
         ha: false,
@@ -181,6 +185,7 @@ pub fn case(phase: Phase) -> Case {
         owed: Default::default(),
         wait: None,
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         took: None,

@@ -4,6 +4,7 @@
 //! done it returns as steps, together with the debts and the journal that belong to them.
 
 mod correlate;
+mod customers;
 mod disks;
 mod effects;
 mod emptiness;
@@ -29,6 +30,7 @@ mod recovery;
 mod requests;
 mod residents;
 mod resolve;
+mod schedule;
 mod second_person;
 mod shared;
 mod time_box;
@@ -108,6 +110,7 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
                 }
             }
         }
+        customers::follow(turn, &mut out);
         begun = std::mem::take(&mut turn.begun);
     }
     if paused.is_none() {
@@ -120,7 +123,7 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
     notices::of_faults(&view, &mut out);
     notices::of_pitlane(&view, &mut out);
     out.places = shared::wanted(&out, &view);
-    out.pace = pace(&out, state, rules);
+    out.pace = pace(&out, &view);
     out
 }
 
@@ -287,16 +290,17 @@ fn show(turns: &mut [Turn], view: &View, out: &mut Decision) {
     out.show.safe_to_power_off = safe;
 }
 
-/// Cases that stay open after this turn.
-fn turns_open(out: &Decision, state: &State) -> usize {
-    let changed = |id: CaseId| out.cases.iter().find(|case| case.id == id);
-    let old = state.cases.iter().filter(|case| changed(case.id).is_none_or(Case::open)).count();
-    old + out.cases.iter().filter(|case| case.revision == 0 && case.open()).count()
-}
-
-/// At once when the world is about to change or a new phase needs a deeper look; else by the clock.
-fn pace(out: &Decision, state: &State, rules: &Rules) -> Period {
-    if turns_open(out, state) == 0 {
+/// At once when the world is about to change or a new phase needs a deeper look; else by the clock. Work that only waits for its
+/// date is quiet.
+fn pace(out: &Decision, view: &View) -> Period {
+    let rules = view.rules;
+    let unchanged = view.state.cases.iter().filter(|old| out.cases.iter().all(|case| case.id != old.id));
+    let rests = |case: &Case| {
+        let judged = case.wait.as_ref().is_some_and(|wait| !wait.wants_a_deeper_look());
+        let missed = matches!(case.wait, Some(Wait::DateMissed { .. }));
+        missed || (judged && schedule::time_left(case, view.now) > 2 * rules.limits.turn_quiet.0)
+    };
+    if out.cases.iter().chain(unchanged).all(|case| !case.open() || rests(case)) {
         return rules.limits.turn_quiet;
     }
     let fresh_phase =

@@ -3,6 +3,7 @@
 //!
 //! One notice for each event. An event that happens again in a case is sent again, [`SAME_MAX`] times in all.
 
+mod planned;
 mod table;
 
 use std::time::Duration;
@@ -48,7 +49,7 @@ pub(super) fn of_case(turn: &Turn, out: &mut Decision) {
         if matches!(&note.what, Noted::Waits { wait: Wait::MoveFails { tries: n, .. } } if *n > tries) {
             continue;
         }
-        if let Some(text) = of_note(&note.what, case) {
+        if let Some(text) = planned::of_note(&note.what, case).or_else(|| of_note(&note.what, case)) {
             // A verdict has a new first reason every other minute; one notice says that the node may not leave.
             let again = !matches!(
                 note.what,

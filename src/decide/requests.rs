@@ -1,5 +1,6 @@
 //! What people asked for. Every request is answered: done, or refused with what to do instead.
 
+mod dates;
 mod retry;
 
 use crate::model::case::{Approval, Cancelled, Case, Claim, ClaimPlace, Ending, Handover, Origin, Phase};
@@ -30,7 +31,21 @@ pub(super) fn apply<'a>(
     out: &mut Decision,
 ) {
     let reply = match &request.ask {
-        Ask::Drain { node, reason, yes } => drain(request, node, reason, *yes, turns, next_case, view),
+        Ask::Drain { node, reason, yes } => dates::none(case_of(node, turns))
+            .and_then(|()| drain(request, node, reason, *yes, turns, next_case, view)),
+        Ask::Schedule { node, reason, yes, at, lasts } => {
+            dates::date(*at, *lasts, case_of(node, turns), view).and_then(|date| {
+                // Work that has a date keeps its reason and its approval.
+                let moved = case_of(node, turns).is_some_and(|case| case.schedule.date.is_some() && !yes);
+                if !moved {
+                    drain(request, node, reason, *yes, turns, next_case, view)?;
+                }
+                Ok(turns.iter_mut().find(|turn| &turn.case.node == node).map(|turn| {
+                    dates::set(turn, request.by.clone(), date, if moved { reason } else { "" });
+                    turn.case.id
+                }))
+            })
+        }
         Ask::Pause { reason } => {
             let pause = Pause { by: request.by.clone(), at: request.at, reason: reason.clone() };
             out.pause = Some(Some(pause));
@@ -49,6 +64,7 @@ pub(super) fn apply<'a>(
         | Ask::Retire { case, .. }
         | Ask::Accept { case, .. }
         | Ask::Retry { case, .. }
+        | Ask::Proceed { case, .. }
         | Ask::Heal { case } => match turns.iter_mut().find(|turn| turn.case.id == *case) {
             Some(turn) => on_case(request, turn).map(|()| Some(*case)),
             None => Err(format!("there is no open case {case}; pitlane cases lists them")),
@@ -58,7 +74,7 @@ pub(super) fn apply<'a>(
         Ok(case) => Reply::Accepted { case },
         Err(why) => {
             let about = turns.iter().find(|turn| match &request.ask {
-                Ask::Drain { node, .. } => &turn.case.node == node,
+                Ask::Drain { node, .. } | Ask::Schedule { node, .. } => &turn.case.node == node,
                 Ask::Approve { case, .. }
                 | Ask::Abort { case, .. }
                 | Ask::Done { case, .. }
@@ -66,6 +82,7 @@ pub(super) fn apply<'a>(
                 | Ask::Retire { case, .. }
                 | Ask::Accept { case, .. }
                 | Ask::Retry { case, .. }
+                | Ask::Proceed { case, .. }
                 | Ask::Heal { case } => turn.case.id == *case,
                 Ask::Pause { .. } | Ask::Resume => false,
             });
@@ -76,6 +93,10 @@ pub(super) fn apply<'a>(
         }
     };
     out.replies.insert(request.id.clone(), reply);
+}
+
+fn case_of<'t>(node: &NodeName, turns: &'t [Turn]) -> Option<&'t Case> {
+    turns.iter().map(|turn| &turn.case).find(|case| &case.node == node)
 }
 
 fn about_us(view: &View, what: Noted) -> Note {
@@ -222,7 +243,8 @@ fn on_case(request: &Request, turn: &mut Turn) -> Result<(), String> {
             (None, _) => Err(format!("case {id} holds no noout; Ceph is free to heal")),
         },
         Ask::Retry { guest, .. } => retry::retry(turn, by, *guest),
-        Ask::Drain { .. } | Ask::Pause { .. } | Ask::Resume => Ok(()),
+        Ask::Proceed { reason, emergency, .. } => dates::proceed(turn, by, reason, *emergency),
+        Ask::Drain { .. } | Ask::Schedule { .. } | Ask::Pause { .. } | Ask::Resume => Ok(()),
     }
 }
 
@@ -343,6 +365,7 @@ pub(super) fn new_case(
         owed: Owed::default(),
         wait: None,
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         in_place: None,

@@ -326,6 +326,8 @@ mod tests {
             own: crate::model::rules::OwnHome::outside(),
             silences: None,
             shared: None,
+            public: false,
+            customers: None,
             packing: Default::default(),
         }
     }

@@ -35,7 +35,11 @@ pub(super) fn of(case: &Case, view: &View) -> Option<TimeBox> {
     let policy = view.policy(case).ok()?;
     let since = taken_since(case)?;
     let now = view.now;
-    let within = policy.respond.time_box;
+    // Planned work has until the end that was announced.
+    let within = case
+        .schedule
+        .date
+        .map_or(policy.respond.time_box, |date| Period::secs(age(date.ends, since).as_secs()));
     let ends = after(since, within.0);
     let guests = moving(
         view,

@@ -33,12 +33,14 @@ pub(super) struct Turn<'a> {
     pub before: usize,
     /// The verdict of this turn, where one was asked for, and what would be done.
     pub judged: Option<(Verdict, Option<Plan>)>,
+    /// That plan has every approval that it needs.
+    pub approved: bool,
 }
 
 impl<'a> Turn<'a> {
     pub fn new(view: &'a View<'a>, case: Case) -> Self {
         let (notes, steps, begun) = (Vec::new(), Vec::new(), BTreeMap::new());
-        Self { view, case, notes, steps, ahead: None, begun, before: 0, judged: None }
+        Self { view, case, notes, steps, ahead: None, begun, before: 0, judged: None, approved: false }
     }
 
     /// The view for questions about room on nodes: with the moves that begin in this very turn.

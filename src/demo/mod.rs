@@ -143,6 +143,7 @@ impl Stage {
             clock: clock.clone(),
             meter: metrics.clone(),
             fleet: None,
+            mailing: None,
             kill_files: vec![dir.join("kill")],
         };
         let listening = Listening::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
@@ -155,6 +156,7 @@ impl Stage {
             archive: Arc::new(store.clone()),
             records: Arc::new(store.clone()),
             shown: reconciler.shown(),
+            mailing: tokio::sync::watch::channel(None).1,
             looker: reconciler.clone(),
             clock: clock.clone(),
             rules: Arc::new(rules.clone()),

@@ -66,6 +66,8 @@ impl Right {
             Ask::Done { .. } | Ask::Note { .. } => Self::Report,
             Ask::Approve { .. } => Self::Approve,
             Ask::Drain { .. }
+            | Ask::Schedule { .. }
+            | Ask::Proceed { .. }
             | Ask::Abort { .. }
             | Ask::Retire { .. }
             | Ask::Accept { .. }

@@ -12,6 +12,7 @@ use super::parts::Parts;
 use super::plan::Move;
 use super::proof::{Clearance, Drained, EmptyRead, Settled};
 use super::rates::DrainTimes;
+use super::schedule::Schedule;
 use super::time::Time;
 use super::wait::Wait;
 
@@ -45,6 +46,8 @@ pub struct Case {
     /// The machine's parts before it was touched.
     #[serde(default)]
     pub parts: Parts,
+    #[serde(default, skip_serializing_if = "Schedule::is_empty")]
+    pub schedule: Schedule,
     /// Grows with each commit; a commit on an older revision is refused.
     pub revision: u64,
 }

@@ -5,12 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName};
 use super::seen::Trouble;
-use super::time::Time;
+use super::time::{Time, after};
 
 /// Made from case or fault and subject, never from time or chance of ours (a fault's spell is named by its start, as
 /// Alertmanager tells it). Goes to the other side as idempotency key and as `Message-ID`.
@@ -104,6 +105,12 @@ pub struct Silent {
     /// The oldest notice that does not arrive: it names the spell.
     pub first: NoticeId,
     pub trouble: Trouble,
+}
+
+/// When a delivery is due again that has failed so often: after 5 s, doubled each time, up to five minutes.
+pub fn retry_at(last: Time, failures: u32) -> Time {
+    let pause = Duration::from_secs(5).saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
+    after(last, pause.min(Duration::from_secs(300)))
 }
 
 /// After so many tries (5 s, 10 s, 20 s, … between them: two minutes and a half) a channel counts as silent.

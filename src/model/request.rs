@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
-use super::time::Time;
+use super::time::{Period, Time};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request {
@@ -21,6 +21,23 @@ pub enum Ask {
         node: NodeName,
         reason: String,
         yes: bool,
+    },
+    /// The same at a date, or another date for work that has not begun. A request of its own, so that an older service refuses
+    /// it and does not drain at once.
+    Schedule {
+        node: NodeName,
+        reason: String,
+        yes: bool,
+        at: Time,
+        #[serde(default)]
+        lasts: Option<Period>,
+    },
+    /// Go on without the customers' missing answers; in an emergency also before the date and against objections.
+    Proceed {
+        case: CaseId,
+        reason: String,
+        #[serde(default)]
+        emergency: bool,
     },
     Approve {
         case: CaseId,

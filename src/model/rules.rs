@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::alert::site::Site;
+use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
 use super::notice::NotifyRules;
 use super::shared::SharedRules;
@@ -47,6 +48,11 @@ pub struct Rules {
     /// Budgets that count over other clusters, too; `None`: this cluster has no part in any.
     #[serde(default)]
     pub shared: Option<SharedRules>,
+    /// Work is announced on public pages.
+    #[serde(default)]
+    pub public: bool,
+    #[serde(default)]
+    pub customers: Option<CustomerRules>,
 }
 
 impl Rules {

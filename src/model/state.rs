@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::case::Case;
+use super::customers::{Answers, Letter, Outlook};
 use super::fault::{Fault, FaultKey, Unplaced};
 use super::ids::{CaseId, NodeName, Person, RequestId};
 use super::maintenance::Maintenance;
@@ -50,6 +51,11 @@ pub struct State {
     /// What people outside know of the open cases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub maintenances: Vec<Maintenance>,
+    /// Of the open cases. Like all data of customers they are left out of what the API shows of a turn.
+    #[serde(skip)]
+    pub letters: Vec<Letter>,
+    #[serde(skip)]
+    pub answers: Vec<Answers>,
 }
 
 /// What is remembered of a closed case.
@@ -152,6 +158,9 @@ pub struct Show {
     /// Cases whose repair is being proved: how each check stands.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub proofs: BTreeMap<CaseId, Vec<ProofLine>>,
+    /// Cases that have not begun: which customers they concern.
+    #[serde(skip)]
+    pub outlooks: BTreeMap<CaseId, Outlook>,
 }
 
 /// One check of a proof.

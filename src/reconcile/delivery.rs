@@ -14,15 +14,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::lease;
-use crate::model::notice::{ChannelName, Notice, SILENT_TRIES, Undelivered};
+use crate::model::notice::{ChannelName, Notice, SILENT_TRIES, Undelivered, retry_at};
 use crate::model::seen::Trouble;
-use crate::model::time::{Time, after, age};
+use crate::model::time::{Time, age};
 use crate::ports::{Clock, FileLock, LeaseCheck, Notifier, Outbox};
 
-/// A failed delivery is tried again after this, doubled each time …
-const RETRY_FIRST: Duration = Duration::from_secs(5);
-/// … up to this.
-const RETRY_MAX: Duration = Duration::from_secs(300);
 /// One delivery; every adapter keeps a shorter deadline of its own.
 const DELIVERY_MAX: Duration = Duration::from_secs(60);
 /// Above that one: a delivery says itself that it is late.
@@ -181,12 +177,7 @@ async fn deliver(
 }
 
 fn due_at(owed: &Undelivered) -> Time {
-    match owed.tries.checked_sub(1) {
-        None => owed.at,
-        Some(doubled) => {
-            after(owed.at, RETRY_FIRST.saturating_mul(2_u32.saturating_pow(doubled)).min(RETRY_MAX))
-        }
-    }
+    if owed.tries == 0 { owed.at } else { retry_at(owed.at, owed.tries) }
 }
 
 fn is_due(owed: &Undelivered, now: Time) -> bool {

@@ -8,7 +8,7 @@ use crate::model::request::{Ask, Request};
 /// Adds what the first judgement of each asked node needs.
 pub(super) fn look_at_drained(mut wish: Wish, requests: &[Request]) -> Wish {
     let drains = requests.iter().filter_map(|request| match &request.ask {
-        Ask::Drain { node, .. } => Some(node),
+        Ask::Drain { node, .. } | Ask::Schedule { node, .. } => Some(node),
         _ => None,
     });
     let new: Vec<&NodeName> = drains.filter(|node| !wish.nodes.contains(*node)).collect();

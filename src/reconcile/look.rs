@@ -1,11 +1,13 @@
 //! One look at everything, all sources at once, a deadline each. A source that fails is a blind spot, not an error.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 
 use crate::model::case::Case;
+use crate::model::customers::CustomerList;
 use crate::model::fault::FaultKey;
 use crate::model::ids::{HostName, NodeName, OsdId};
 use crate::model::observed::{CephView, Observed, OkToStop, PveView, Wish};
@@ -45,7 +47,21 @@ pub async fn look(
     let before = if jumped.is_some() { &nothing } else { before };
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
     let since = ago(world.clock.now(), window.max(EPISODES_KEPT));
-    let (poll, silences, pve, ceph, helper, sensors, work_orders, inventory, bmc, surveys, places, kill_file) = tokio::join!(
+    let (
+        poll,
+        silences,
+        pve,
+        ceph,
+        helper,
+        sensors,
+        work_orders,
+        inventory,
+        bmc,
+        surveys,
+        places,
+        customers,
+        kill_file,
+    ) = tokio::join!(
         alarms::read(world, rules, memory, before, since),
         silences::silences(world, rules, wish, before),
         pve(world, wish),
@@ -57,6 +73,7 @@ pub async fn look(
         machines::views(world, wish, state, |case| locates(rules, case), SOURCE_MAX),
         survey::surveys(world, wish, before, SOURCE_MAX),
         places::look(world, rules),
+        customers(world, state),
         kill_file(world),
     );
     let (alarms, mut episodes) = poll?;
@@ -82,6 +99,7 @@ pub async fn look(
         bmc,
         surveys,
         places,
+        customers,
         kill_file,
         backup_fails: None,
         watching_since: watching_since(before, at),
@@ -127,6 +145,15 @@ async fn pve(world: &World, wish: &Wish) -> PveView {
     match tokio::time::timeout(SOURCE_MAX, world.pve.look(&wish.nodes, &wish.guests, &wish.avoid)).await {
         Ok(view) => view,
         Err(_) => PveView { first: too_slow("Proxmox"), ha: too_slow("Proxmox"), ..PveView::default() },
+    }
+}
+
+async fn customers(world: &World, state: &State) -> Seen<Arc<CustomerList>> {
+    let needed = !state.cases.is_empty() || !state.requests.is_empty();
+    let Some(mailing) = world.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
+    match tokio::time::timeout(SOURCE_MAX, mailing.customers.list()).await {
+        Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, world.clock.now())),
+        Err(_) => too_slow("the list of customers"),
     }
 }
 

@@ -12,6 +12,7 @@ mod heartbeat;
 pub mod last_word;
 mod learn;
 mod lease;
+mod letters;
 mod look;
 mod machines;
 mod memory;
@@ -52,8 +53,8 @@ use quick_look::QuickLook;
 pub use spread::Spread;
 
 use crate::ports::{
-    Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Meter, Pve, Sensors, Store, Tickets,
-    Uncommitted,
+    Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Mailing, Meter, Pve, Sensors, Store,
+    Tickets, Uncommitted,
 };
 
 /// A turn that wants to be followed at once comes after this: the systems need a moment to change.
@@ -74,6 +75,7 @@ pub struct World {
     pub alerts_missed: Arc<AtomicBool>,
     pub bmc: Option<Arc<dyn Bmc>>,
     pub tickets: Arc<dyn Tickets>,
+    pub mailing: Option<Arc<Mailing>>,
     pub store: Arc<dyn Store>,
     /// Where there are other clusters, with which budgets are shared.
     pub fleet: Option<Arc<dyn Fleet>>,
@@ -102,6 +104,8 @@ pub struct Reconciler {
     delivery: Arc<Notify>,
     /// Held while logs are read; a turn never asks for it.
     log_reader: tokio::sync::Mutex<learn::LogReader>,
+    /// Held while letters are sent; a turn never asks for it.
+    letters: tokio::sync::Mutex<letters::LetterSender>,
     /// Why tasks failed.
     reasons: tokio::sync::Mutex<reasons::Reasons>,
     /// What runs between two turns.
@@ -137,6 +141,7 @@ impl Reconciler {
             wake,
             shown,
             delivery: Arc::default(),
+            letters: Default::default(),
             quick_look,
             log_reader,
             reasons,
@@ -255,7 +260,7 @@ impl Reconciler {
         self.log_reader.lock().await.round(&inputs.world, &shown).await;
     }
 
-    /// Turns until `stop`. A turn that has begun is finished; learning goes on beside them, and is torn.
+    /// Turns until `stop`. A turn that has begun is finished; learning and letters go on beside them, and are torn.
     pub async fn run(&self, stop: CancellationToken) {
         let mut shown = self.shown.subscribe();
         let learning = async {
@@ -266,6 +271,7 @@ impl Reconciler {
         tokio::select! {
             () = self.turns(stop) => {}
             () = learning => {}
+            () = self.keep_sending() => {}
         }
     }
 

@@ -1,4 +1,4 @@
-//! Whether those answer whom only alarms and repairs need: every BMC, and Alertmanager. Asked by `doctor`.
+//! Whether those answer whom only alarms and repairs need: every BMC, Alertmanager, the list of customers. Asked by `doctor`.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt as _;
@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 
+use super::customers::ListSource;
 use super::{failed, outside};
 use crate::adapters::bmc::Bmcs;
 use crate::cli::Stop;
 use crate::config::Config;
 use crate::model::seen::{Seen, Trouble};
-use crate::ports::{Clock, random_hex};
+use crate::ports::{Clock, Customers as _, random_hex};
 
 /// The section of the configuration, and what became of a question.
 pub type Answers = BTreeMap<String, Result<(), Trouble>>;
@@ -28,6 +29,13 @@ pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Answers {
     let (alertmanager, bmcs) = tokio::join!(alertmanager, bmcs(config, clock.clone()));
     let mut answers: Answers = bmcs.unwrap_or_else(|stop| [("bmc".to_owned(), unfit(stop))].into());
     answers.extend(alertmanager);
+    if let Some(source) = ListSource::of(config).transpose() {
+        let answer = match source {
+            Ok(source) => source.list().await.map(drop),
+            Err(stop) => unfit(stop),
+        };
+        answers.insert("customers".to_owned(), answer);
+    }
     answers
 }
 

@@ -19,7 +19,7 @@ use crate::model::notice::ChannelName;
 use crate::model::rules::{Mode, Rules};
 use crate::model::seen::Trouble;
 use crate::model::shown::{Judged, Shown};
-use crate::ports::Looker;
+use crate::ports::{Looker, Mailing};
 use crate::reconcile::delivery::{Channels, Delivery};
 use crate::reconcile::{Reconciler, Spread};
 
@@ -29,6 +29,8 @@ pub struct Leadership {
     shown: watch::Sender<Arc<Shown>>,
     /// Sends notices to people without the outbox, with or without the lease.
     pub last_words: Arc<Delivery>,
+    /// Of the configuration in force.
+    pub mailing: watch::Sender<Option<Arc<Mailing>>>,
     current: Mutex<CurrentSetup>,
 }
 
@@ -54,8 +56,9 @@ impl Leadership {
     /// No loop runs yet.
     pub fn new(context: ClusterContext, outside: Outside, rules: Rules, channels: Channels) -> Self {
         let last_words = Arc::new(notify::delivery(channels.clone(), &context, &context.stored));
+        let mailing = watch::Sender::new(outside.mailing());
         let current = Mutex::new(CurrentSetup { outside, rules, channels, term: None });
-        Self { context, shown: watch::Sender::new(Arc::new(Shown::nothing())), last_words, current }
+        Self { context, shown: watch::Sender::new(Arc::new(Shown::nothing())), last_words, mailing, current }
     }
 
     /// Begins to look after the cluster, by the right that `stored` has. `wakes`: how often other instances had woken it before.
@@ -130,6 +133,7 @@ impl Leadership {
     /// From the next turn on this counts, and for every loop that begins later.
     pub fn replace(&self, outside: Outside, rules: Rules, channels: Channels) {
         let mut current = self.current();
+        self.mailing.send_replace(outside.mailing());
         self.last_words.replace(channels.clone());
         if let Some(term) = &current.term {
             term.reconciler.replace(outside.world(&term.stored), rules.clone());

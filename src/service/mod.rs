@@ -3,6 +3,7 @@
 mod answers;
 mod ceph_rights;
 mod copies;
+mod customers;
 mod discover;
 mod fleet;
 mod helpers;
@@ -331,6 +332,7 @@ impl ClusterContext {
             archive: self.stored.archive.clone(),
             records: self.stored.records.clone(),
             shown: leadership.shown(),
+            mailing: leadership.mailing.subscribe(),
             looker: leadership.clone(),
             clock: self.clock.clone(),
             rules: Arc::new(config.rules.clone()),

@@ -1,5 +1,6 @@
 //! Notification channels: which adapter serves which channel, and the delivery of notices.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -15,7 +16,7 @@ use crate::model::ids::ClusterName;
 use crate::model::notice::{ChannelName, Notice, NoticeId, Urgency};
 use crate::model::seen::Trouble;
 use crate::model::time::Time;
-use crate::ports::Notifier;
+use crate::ports::{CustomerChannel, Notifier};
 use crate::reconcile::delivery::{Channels, Delivery};
 
 /// Delivers notices to people, beside the turns, as long as the right lasts that `stored` has.
@@ -93,6 +94,32 @@ fn channel(
     config: &Config,
     cluster: Option<&ClusterName>,
 ) -> Result<Arc<dyn Notifier>, Stop> {
+    let all: Arc<dyn Notifier> = adapter(name, channel, config, cluster)?;
+    Ok(match cluster.filter(|_| channel.smtp.is_none()) {
+        Some(cluster) => Arc::new(ClusterNotifier { cluster: cluster.clone(), all }),
+        None => all,
+    })
+}
+
+/// The same channels as ways to customers.
+///
+/// # Errors
+/// A matter of configuration.
+pub fn customer_channels(config: &Config) -> Result<BTreeMap<ChannelName, Arc<dyn CustomerChannel>>, Stop> {
+    let channels = config.notify.channels.iter();
+    channels.map(|(name, settings)| Ok((name.clone(), adapter(name, settings, config, None)? as _))).collect()
+}
+
+trait Adapter: Notifier + CustomerChannel {}
+
+impl<A: Notifier + CustomerChannel> Adapter for A {}
+
+fn adapter(
+    name: &ChannelName,
+    channel: &ChannelSettings,
+    config: &Config,
+    cluster: Option<&ClusterName>,
+) -> Result<Arc<dyn Adapter>, Stop> {
     let place = format!("notify.channels.{name}");
     let wrong = |why: String| usage(format!("{place}: {why}"));
     if let Some(mail) = &channel.smtp {
@@ -123,7 +150,7 @@ fn channel(
         certificate: own_certificate(cert, key),
         limit: None,
     };
-    let all: Result<Arc<dyn Notifier>, _> = match template {
+    let all: Result<Arc<dyn Adapter>, _> = match template {
         None => Webhook::new(webhook).map(|webhook| Arc::new(webhook) as _),
         Some(template) => {
             let pages = config.http.public_url.as_deref().map(|url| pages(url, cluster));
@@ -133,11 +160,7 @@ fn channel(
             Service::new(service).map(|service| Arc::new(service) as _)
         }
     };
-    let all = all.map_err(|e| wrong(e.to_string()))?;
-    Ok(match cluster {
-        Some(cluster) => Arc::new(ClusterNotifier { cluster: cluster.clone(), all }),
-        None => all,
-    })
+    all.map_err(|e| wrong(e.to_string()))
 }
 
 /// Where the pages of this cluster begin.

@@ -20,7 +20,7 @@ use crate::model::ids::NodeName;
 use crate::model::jobs::Jobs;
 use crate::net::http::Login;
 use crate::net::tls::OwnCertificate;
-use crate::ports::{Alarms, Bmc, Ceph, Clock, Helper, Sensors};
+use crate::ports::{Alarms, Bmc, Ceph, Clock, Helper, Mailing, Sensors};
 use crate::reconcile::World;
 
 /// One call to one member's helper; a healthy one answers in two seconds.
@@ -49,6 +49,10 @@ impl Outside {
             lease: stored.lease.clone(),
             ..self.world.clone()
         }
+    }
+
+    pub fn mailing(&self) -> Option<Arc<Mailing>> {
+        self.world.mailing.clone()
     }
 
     /// The ticket system's way to wake the loop; empty where none is configured.
@@ -89,6 +93,7 @@ pub fn outside(config: &Config, context: &ClusterContext) -> Result<Outside, Sto
         clock,
         meter: context.meter.clone(),
         fleet: stored.fleet.clone(),
+        mailing: super::customers::mailing(config, stored.records.clone())?,
         kill_files: config.kill_files.clone(),
     };
     Ok(Outside { world, tickets, jobs: super::jobs(config, context.cluster.as_ref()) })

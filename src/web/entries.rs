@@ -28,7 +28,7 @@ pub enum Entry {
 }
 
 use Entry::{Api, Open, Page};
-use Right::{Deliver, Operate, See};
+use Right::{Approve, Deliver, Operate, See};
 
 /// What it takes to hold a request against the table.
 #[derive(Clone)]
@@ -48,7 +48,7 @@ impl Gate {
 }
 
 /// Every address, as the router spells it.
-pub const ENTRIES: [(&str, &str, Entry); 51] = [
+pub const ENTRIES: [(&str, &str, Entry); 63] = [
     ("GET", "/livez", Open),
     ("GET", "/readyz", Open),
     ("POST", "/alerts/alertmanager", Api(Deliver)),
@@ -96,6 +96,19 @@ pub const ENTRIES: [(&str, &str, Entry); 51] = [
     ("GET", "/news", Page(See)),
     ("POST", "/news/post", Page(Operate)),
     ("POST", "/news/shift", Page(Operate)),
+    // Names and addresses of customers: for those who approve their letters.
+    ("GET", "/api/v1/cases/{case}/customers", Api(Approve)),
+    ("GET", "/api/v1/cases/{case}/customers/{customer}/preview", Api(Approve)),
+    ("POST", "/api/v1/cases/{case}/customers/{customer}/test", Api(Approve)),
+    ("POST", "/api/v1/cases/{case}/customers/{customer}/answer", Api(Operate)),
+    ("GET", "/api/v1/customers/{customer}", Api(Operate)),
+    ("POST", "/api/v1/customers/{customer}/forget", Api(Operate)),
+    ("GET", "/cases/{case}/customers", Page(Approve)),
+    ("GET", "/cases/{case}/customers/{customer}", Page(Approve)),
+    ("POST", "/cases/{case}/customers/{customer}/test", Page(Approve)),
+    ("POST", "/cases/{case}/customers/{customer}/answer", Page(Operate)),
+    ("GET", "/customers/{customer}", Page(Operate)),
+    ("POST", "/customers/{customer}/forget", Page(Operate)),
     // Their secret is the way in; whoever answers there compares it.
     ("GET", "/job/{code}", Open),
     ("POST", "/job/{code}/{what}", Open),

@@ -7,6 +7,7 @@ mod api;
 mod auth;
 mod clients;
 mod console;
+mod customers;
 mod entries;
 mod error;
 mod events;
@@ -41,7 +42,7 @@ use crate::model::ids::ClusterName;
 use crate::model::jobs::Jobs;
 use crate::model::rules::Rules;
 use crate::model::shown::Shown;
-use crate::ports::{Archive, Clock, Configuration, Looker, Records, Store};
+use crate::ports::{Archive, Clock, Configuration, Looker, Mailing, Records, Store};
 
 pub use auth::{Access, Who};
 pub use clients::Clients;
@@ -66,6 +67,8 @@ pub struct App {
     pub store: Arc<dyn Store>,
     pub archive: Arc<dyn Archive>,
     pub records: Arc<dyn Records>,
+    /// `None`: no customers are configured.
+    pub mailing: watch::Receiver<Option<Arc<Mailing>>>,
     pub shown: watch::Receiver<Arc<Shown>>,
     pub looker: Arc<dyn Looker>,
     pub clock: Arc<dyn Clock>,
@@ -148,6 +151,7 @@ pub fn router(app: App, brought: Router) -> Router {
         .route("/metrics", get(health::metrics))
         .route("/livez", get(health::livez))
         .route("/readyz", get(health::readyz))
+        .merge(customers::routes())
         .merge(console::routes());
     own.fallback(error::nothing_here)
         .method_not_allowed_fallback(error::not_this_way)

@@ -110,7 +110,7 @@ pub async fn settled(shared: &Shared, receipt: &Receipt) -> Option<Reply> {
 
 fn sane(ask: &Ask) -> Result<(), Refusal> {
     let text = match ask {
-        Ask::Drain { node, reason, .. } => {
+        Ask::Drain { node, reason, .. } | Ask::Schedule { node, reason, .. } => {
             super::api::node_name(node.as_str())?;
             reason
         }
@@ -120,7 +120,10 @@ fn sane(ask: &Ask) -> Result<(), Refusal> {
             }
             reason
         }
-        Ask::Abort { reason, .. } | Ask::Retire { reason, .. } | Ask::Pause { reason } => reason,
+        Ask::Abort { reason, .. }
+        | Ask::Retire { reason, .. }
+        | Ask::Proceed { reason, .. }
+        | Ask::Pause { reason } => reason,
         Ask::Done { note: text, .. } | Ask::Note { text, .. } => text,
         Ask::Approve { hash, .. } => {
             PlanHash::long_enough(&hash.0).map_err(Refusal::Malformed)?;

@@ -24,6 +24,7 @@ fn request(method: &str, template: &str, entry: Entry, by: By) -> Request<Body> 
     let path = template
         .replace("{node}", "pve1")
         .replace("{case}", "7")
+        .replace("{customer}", "acme")
         .replace("{request}", "x")
         .replace("{ask}", "note")
         .replace("{secret}", "x");

@@ -87,6 +87,8 @@ async fn names_are_text_on_every_page_and_sheet() {
 fn ways(ask: &Ask) -> (&'static str, &'static str) {
     match ask {
         Ask::Drain { .. } => ("drain", "/drain"),
+        Ask::Schedule { .. } => ("schedule", "/drain"),
+        Ask::Proceed { .. } => ("proceed", "/cases/7/proceed"),
         Ask::Approve { .. } => ("approve", "/cases/7/approve"),
         Ask::Abort { .. } => ("abort", "/cases/7/abort"),
         Ask::Done { .. } => ("done", "/cases/7/done"),
@@ -111,6 +113,14 @@ async fn whatever_can_be_asked_has_a_form_and_is_described() {
         Ask::Note { case, text: reason.clone(), call: false },
         Ask::Retire { case, reason: reason.clone() },
         Ask::Accept { case, part: "PS2".into(), reason: reason.clone() },
+        Ask::Schedule {
+            node: "pve1".into(),
+            reason: reason.clone(),
+            yes: false,
+            at: "2027-01-12T21:00Z".parse().expect("a time"),
+            lasts: None,
+        },
+        Ask::Proceed { case, reason: reason.clone(), emergency: false },
         Ask::Heal { case },
         Ask::Retry { case, guest: None },
         Ask::Pause { reason },
@@ -122,11 +132,12 @@ async fn whatever_can_be_asked_has_a_form_and_is_described() {
     for (n, ask) in all.into_iter().enumerate() {
         let (name, form) = ways(&ask);
         assert!(described.contains(name), "{name} is not in the description of the API");
+        let at = if name == "schedule" { "2027-01-12T21:00Z" } else { "" };
         let request = Request::post(form)
             .header(header::COOKIE, "pitlane=operate")
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
             .header("sec-fetch-site", "same-origin")
-            .body(Body::from("text=why&node=pve1&part=PS2&plan=0123456789ab"));
+            .body(Body::from(format!("text=why&node=pve1&part=PS2&plan=0123456789ab&at={at}")));
         let answer = send(&parts, request.expect("a valid request")).await;
         assert_eq!(answer.status(), StatusCode::SEE_OTHER, "{form}");
         assert_eq!(parts.world.requests().get(n).map(|request| request.ask.clone()), Some(ask), "{form}");

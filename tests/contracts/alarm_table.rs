@@ -187,6 +187,7 @@ async fn decide(recording: &Recording, how: AlarmsSetup) -> String {
         clock: Arc::new(ports.clone()),
         meter: Arc::new(Silent),
         fleet: None,
+        mailing: None,
         kill_files: Vec::new(),
     };
     let reconciler = Reconciler::new(outside, rules.clone(), Arc::default());

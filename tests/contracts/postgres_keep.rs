@@ -60,6 +60,7 @@ fn open_case(id: u64) -> Case {
         owed: Default::default(),
         wait: None,
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         in_place: None,

@@ -304,7 +304,7 @@ fn program_after(before: &[String], dir: &Path) -> Command {
 
 /// A port that nobody has now, from below those that the kernel gives to outgoing connections: who sends us alarms, and
 /// who starts again after a kill, has to know it beforehand. Never the same one twice.
-fn free_port() -> u16 {
+pub fn free_port() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let first = 10_000 + u16::try_from(std::process::id() % 9_000).expect("below nine thousand");
     let mut ports = std::iter::repeat_with(|| first + NEXT.fetch_add(1, Ordering::Relaxed)).take(900);

@@ -11,6 +11,7 @@ mod hostile;
 mod instances;
 mod pasted;
 mod planner;
+mod released;
 mod reload;
 mod running;
 mod secrets;

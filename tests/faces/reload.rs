@@ -95,6 +95,7 @@ pub fn left_open(dir: &std::path::Path, nodes: &[&str]) {
         owed: Default::default(),
         wait: None,
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         parts: Default::default(),

@@ -1,6 +1,7 @@
 """Holds what the API answers against its own description: nothing may be missing, and nothing undescribed."""
 
 import json
+from collections.abc import Sequence
 from typing import Any
 
 import yaml  # type: ignore[import-untyped, import-not-found, unused-ignore]
@@ -36,18 +37,20 @@ class Description:
     def get(self, path: str) -> Any:
         return self.ask.get(self.base + path, headers=self.headers).json()
 
-    def faults(self) -> list[str]:
+    def faults(self, customers: Sequence[str] = ()) -> list[str]:
         """Asks for everything that can be read now."""
         nodes = [line["name"] for line in self.get("/api/v1/nodes")]
         cases = [str(line["id"]) for line in self.get("/api/v1/cases")]
-        places = {"{node}": nodes, "{case}": cases, "{request}": ["none"]}
+        places = {"{node}": nodes, "{case}": cases, "{request}": ["none"], "{customer}": list(customers)}
         found = []
         for path, how in self.spec["paths"].items():
-            if path in NOT_JSON or "get" not in how:
+            if path in NOT_JSON or "get" not in how or ("/customers" in path and not customers):
                 continue
-            holder = next((name for name in places if name in path), "")
-            for value in places.get(holder, [""]):
-                found += self.judge(path.replace(holder, value) if holder else path, how["get"])
+            addresses = [path]
+            for holder in (name for name in places if name in path):
+                addresses = [address.replace(holder, value) for address in addresses for value in places[holder]]
+            for address in addresses:
+                found += self.judge(address, how["get"])
         return found
 
     def judge(self, path: str, how: dict[str, Any]) -> list[str]:

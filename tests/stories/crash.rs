@@ -33,6 +33,8 @@ pub const ROOM: &str = include_str!("crash-room.script");
 const ABORTED: &str = include_str!("crash-aborted.script");
 /// A node that dies with guests aboard and comes back, with approvals by a person.
 const STRANDED: &str = include_str!("crash-stranded.script");
+/// Planned work with letters to customers.
+const LETTERS: &str = include_str!("crash-letters.script");
 
 /// How the world must be left, whoever died on the way. What was done and how often may differ; what is left may not.
 fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(String, usize), String> {
@@ -47,6 +49,10 @@ fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(Str
     runtime.block_on(async {
         teller.run(&script.until).await?;
         let untold = teller.everybody_is_told().await?;
+        let (letters, copies) = (teller.customers.titles(), teller.customers.lock().second_copies);
+        if copies > teller.scythe.deaths() {
+            return Err(format!("{copies} second copies of letters"));
+        }
         let left = teller.left_behind().await?;
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
         let (orders, silences) = {
@@ -55,7 +61,7 @@ fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(Str
         };
         Ok((
             format!(
-                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}",
+                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}",
                 kept.join("\n")
             ),
             teller.scythe.passed(),
@@ -90,6 +96,13 @@ fn death_at_every_boundary_of_a_case_that_is_called_off_leaves_the_same_world() 
 #[test]
 fn death_at_every_boundary_while_the_node_itself_dies_leaves_the_same_world() {
     deaths_at_every_boundary(STRANDED);
+}
+
+#[test]
+fn death_between_owed_and_sent_leaves_no_customer_out() {
+    let (end, _) = end_of(&way(LETTERS), Scythe::idle(), None).expect("the story ends without deaths");
+    assert_eq!(end.matches("[Example]").count(), 6, "three letters to each of two customers: {end}");
+    deaths_at_every_boundary(LETTERS);
 }
 
 fn deaths_at_every_boundary(text: &str) {

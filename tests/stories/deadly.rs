@@ -17,6 +17,7 @@ use pitlane::model::observed::{
     Reading, Survey, TaskLog, WorkOrderView,
 };
 use pitlane::model::rates::Measured;
+use pitlane::model::record::{RecordWrite, Select};
 use pitlane::model::request::{Reply, Request};
 use pitlane::model::rules::SensorQuery;
 use pitlane::model::seen::{Seen, Trouble};
@@ -25,8 +26,8 @@ use pitlane::model::state::{Decision, State};
 use pitlane::model::step::{Outcome, StepId, Switch, WorkOrder};
 use pitlane::model::time::Time;
 use pitlane::ports::{
-    Alarms, Bmc, Ceph, EndSilence, Helper, Ingested, Migration, Notifier, Pve, Sensors, Store, Tickets,
-    Uncommitted,
+    Alarms, Bmc, Ceph, EndSilence, Helper, Ingested, Migration, Notifier, Pve, Records, Sensors, Store,
+    Tickets, Uncommitted,
 };
 use pitlane::sim::SimulatedPorts;
 use tokio::sync::Notify;
@@ -53,6 +54,10 @@ impl Scythe {
     /// Strikes at these boundaries, counted from 0 over all lives.
     pub fn at(strikes: impl IntoIterator<Item = usize>) -> Arc<Self> {
         Arc::new(Self { strikes: strikes.into_iter().collect(), ..Self::default() })
+    }
+
+    pub fn deaths(&self) -> usize {
+        self.strikes.len()
     }
 
     /// How many boundaries were passed so far.
@@ -88,7 +93,7 @@ impl Deadly {
         Self { ports, store, scythe, remembered: Mutex::default() }
     }
 
-    async fn around<T>(&self, effect: impl Future<Output = T>) -> T {
+    pub async fn around<T>(&self, effect: impl Future<Output = T>) -> T {
         self.scythe.pass().await;
         let done = effect.await;
         self.scythe.pass().await;
@@ -334,5 +339,16 @@ impl Store for Deadly {
 
     async fn reply(&self, id: &RequestId) -> Result<Option<Reply>, Trouble> {
         self.store.reply(id).await
+    }
+}
+
+#[async_trait]
+impl Records for Deadly {
+    async fn documents(&self, kind: &'static str, select: Select) -> Result<Vec<String>, Trouble> {
+        self.store.documents(kind, select).await
+    }
+
+    async fn write(&self, writes: Vec<RecordWrite>) -> Result<(), Trouble> {
+        self.around(self.store.write(writes)).await
     }
 }

@@ -105,6 +105,7 @@ impl Teller {
                 Ok(())
             }
             ["ask", rest @ ..] => self.ask(rest).await,
+            ["customers", rest @ ..] => self.of_customers(rest).await,
             ["approver", "looks"] => self.approver_looks().await,
             ["mode", mode] => {
                 self.rules.mode = mode_of(mode)?;
@@ -397,6 +398,15 @@ impl Teller {
             ["drain", node] => Ask::Drain { node: (*node).into(), reason: "new firmware".into(), yes: false },
             ["drain", node, "yes"] => {
                 Ask::Drain { node: (*node).into(), reason: "new firmware".into(), yes: true }
+            }
+            ["plan", node, "in", ahead, "for", lasts, yes @ ..] => {
+                let span = |text: &str| text.parse::<Period>().map_err(|why| why.to_string());
+                let (at, lasts, yes) =
+                    (after(self.now(), span(ahead)?.0), Some(span(lasts)?), !yes.is_empty());
+                Ask::Schedule { node: (*node).into(), reason: "new firmware".into(), yes, at, lasts }
+            }
+            [how @ ("proceed" | "emergency"), reason] => {
+                Ask::Proceed { case: case(), reason: (*reason).to_owned(), emergency: *how == "emergency" }
             }
             ["approve"] => Ask::Approve { case: case(), hash: shown_plan(open.as_ref())? },
             ["approve", hash] => Ask::Approve { case: case(), hash: PlanHash((*hash).to_owned()) },

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use pitlane::model::customers::Letter;
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::CaseId;
 use pitlane::model::notice::NoticeId;
@@ -24,13 +25,14 @@ use pitlane::reconcile::{Reconciler, TurnFailed, World as Outside};
 use pitlane::sim::SimulatedPorts;
 use pitlane::sim::world::Actor;
 
+use crate::stories::customers;
 use crate::stories::deadly::{Deadly, Scythe};
 use crate::stories::kept::Kept;
 use crate::stories::script::{Event, Script, Until, When};
 use crate::stories::setting::setting;
 
 /// No story is longer; one that is does not end.
-const STORY_MAX: Duration = Duration::from_secs(3 * 24 * 3600);
+const STORY_MAX: Duration = Duration::from_secs(14 * 24 * 3600);
 const TURNS_MAX: usize = 60_000;
 
 pub struct Silent;
@@ -49,6 +51,7 @@ pub struct Teller {
     pub rules: Rules,
     pub reconciler: Reconciler,
     pub delivery: Delivery,
+    pub customers: customers::Outside,
     heard: BTreeSet<NoticeId>,
     pub began: Time,
     pub events: Vec<Event>,
@@ -93,7 +96,12 @@ impl Teller {
         let ports = SimulatedPorts::new(world);
         let store = Kept::new(&ports);
         let missed = Arc::default();
-        let reconciler = reconciler(&ports, &store, &scythe, &rules, None, &missed, Arc::new(Silent));
+        let customers = customers::Outside::of(script)?;
+        let reconciler = Reconciler::new(
+            outside(&ports, &store, &scythe, &rules, &missed, &customers),
+            rules.clone(),
+            Arc::default(),
+        );
         let delivery = delivery(&ports, &store, &scythe, &rules);
         Ok(Self {
             ports,
@@ -102,6 +110,7 @@ impl Teller {
             rules,
             reconciler,
             delivery,
+            customers,
             heard: BTreeSet::new(),
             began,
             events: script.events.clone(),
@@ -176,6 +185,8 @@ impl Teller {
                 let turned = self.reconciler.turn().await;
                 // Beside the turns in service; after each of them here, so that a history is one history.
                 self.reconciler.learn().await;
+                // It fails while a story's list of customers is down; the history shows which letters arrived.
+                let _ = self.reconciler.send_letters().await;
                 self.delivery.round().await.map_err(|_| TurnFailed::Conflict).and(turned)
             } => Some(turned),
             () = scythe.fell() => None,
@@ -222,6 +233,8 @@ impl Teller {
 
     /// What reached people since the last look.
     fn hear(&mut self) {
+        let now = self.now();
+        self.remarks.extend(self.customers.lock().news.drain(..).map(|text| (now, text)));
         let heard: Vec<NoticeId> = self.ports.world().heard.keys().cloned().collect();
         for notice in self.store.notices() {
             if heard.contains(&notice.id) && self.heard.insert(notice.id.clone()) {
@@ -246,15 +259,27 @@ impl Teller {
     }
 
     fn begin(&mut self) {
-        let (kill, meter) = (self.kill.clone(), Arc::new(Silent));
-        self.reconciler =
-            reconciler(&self.ports, &self.store, &self.scythe, &self.rules, kill, &self.missed, meter);
+        self.reconciler = self.new_loop();
         self.delivery = delivery(&self.ports, &self.store, &self.scythe, &self.rules);
+    }
+
+    fn new_loop(&self) -> Reconciler {
+        let outside =
+            outside(&self.ports, &self.store, &self.scythe, &self.rules, &self.missed, &self.customers);
+        let kill_files = self.kill.iter().cloned().collect();
+        Reconciler::new(Outside { kill_files, ..outside }, self.rules.clone(), Arc::default())
     }
 
     async fn all_closed(&self) -> Result<bool, String> {
         let cases = self.store.cases(100).await.map_err(|t| t.to_string())?;
-        Ok(self.events.is_empty() && !cases.is_empty() && cases.iter().all(|case| !case.open()))
+        if !self.events.is_empty() || cases.is_empty() || cases.iter().any(|case| case.open()) {
+            return Ok(false);
+        }
+        Ok(self
+            .records::<Letter>()
+            .await?
+            .iter()
+            .all(|letter| letter.delivery.ended || letter.delivery.exhausted))
     }
 
     pub fn due(&self, event: &Event) -> Option<Time> {
@@ -365,18 +390,17 @@ fn or_none(all: &BTreeSet<String>) -> String {
     if all.is_empty() { "none".to_owned() } else { all.iter().cloned().collect::<Vec<_>>().join(", ") }
 }
 
-pub fn reconciler(
+pub fn outside(
     ports: &SimulatedPorts,
     store: &Arc<Kept>,
     scythe: &Arc<Scythe>,
     rules: &Rules,
-    kill_file: Option<std::path::PathBuf>,
     missed: &Arc<AtomicBool>,
-    meter: Arc<dyn Meter>,
-) -> Reconciler {
+    customers: &customers::Outside,
+) -> Outside {
     let deadly = Arc::new(Deadly::new(ports.clone(), Arc::clone(store), Arc::clone(scythe)));
     let hand = rules.helper == HelperSetup::Installed;
-    let outside = Outside {
+    Outside {
         pve: deadly.clone(),
         helper: hand.then(|| deadly.clone() as Arc<dyn pitlane::ports::Helper>),
         ceph: (rules.ceph == CephSetup::Hyperconverged)
@@ -388,11 +412,11 @@ pub fn reconciler(
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: Some(deadly.clone()),
         tickets: deadly.clone(),
-        store: deadly,
+        store: deadly.clone(),
         clock: Arc::new(ports.clone()),
-        meter,
+        meter: Arc::new(Silent),
         fleet: None,
-        kill_files: kill_file.into_iter().collect(),
-    };
-    Reconciler::new(outside, rules.clone(), Arc::default())
+        mailing: rules.customers.is_some().then(|| customers.mailing(&deadly)),
+        kill_files: Vec::new(),
+    }
 }

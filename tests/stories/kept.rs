@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pitlane::adapters::store::{self, MemoryStore};
 use pitlane::model::notice::{Notice, NoticeId};
-use pitlane::ports::{Archive, Lease, Outbox, Store};
+use pitlane::ports::{Archive, Lease, Outbox, Records, Store};
 use pitlane::sim::SimulatedPorts;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -16,9 +16,9 @@ use tokio::runtime::Runtime;
 use crate::postgres::{self, Database, LONG};
 
 /// All that a store can be asked for.
-pub trait Remembers: Store + Outbox + Archive {}
+pub trait Remembers: Store + Outbox + Archive + Records {}
 
-impl<S: Store + Outbox + Archive> Remembers for S {}
+impl<S: Store + Outbox + Archive + Records> Remembers for S {}
 
 pub struct Kept {
     pub all: Arc<dyn Remembers>,

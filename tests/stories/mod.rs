@@ -6,6 +6,7 @@
 
 mod ceph_words;
 mod crash;
+mod customers;
 mod deadly;
 mod estate;
 mod events;

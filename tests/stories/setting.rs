@@ -233,7 +233,7 @@ fn scene(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<Builder,
                 }
             })
         }
-        other => crate::stories::estate::scene(other, builder, rules)?,
+        other => crate::stories::customers::scene(other, builder, rules)?,
     })
 }
 

@@ -17,7 +17,7 @@ use pitlane::sim::SimulatedPorts;
 use tokio_util::sync::CancellationToken;
 
 use crate::stories::deadly::Scythe;
-use crate::stories::harness::reconciler;
+use crate::stories::harness::outside;
 use crate::stories::kept::Kept;
 use crate::stories::script;
 use crate::stories::setting::setting;
@@ -71,7 +71,9 @@ async fn running(
     let request = Request { id: RequestId("ask-1".to_owned()), by: Person::from("alice"), at: now, ask };
     store.request(&request).await.expect("it is in memory");
     let (scythe, signs) = (Scythe::at(strikes.iter().copied()), Arc::new(Signs::default()));
-    let loops = Arc::new(reconciler(&ports, &store, &scythe, &rules, None, &Arc::default(), signs.clone()));
+    let mut world = outside(&ports, &store, &scythe, &rules, &Arc::default(), &Default::default());
+    world.meter = signs.clone();
+    let loops = Arc::new(Reconciler::new(world, rules, Arc::default()));
     let turning = loops.clone();
     let task = tokio::spawn(async move { turning.run(CancellationToken::new()).await });
     (loops, signs, scythe, task)

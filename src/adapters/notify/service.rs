@@ -15,11 +15,12 @@ use serde_json::Value;
 use super::webhook::{WebhookConfig, WebhookError, client, key};
 use crate::adapters::template::{Fill, FillError, at, text_of, words};
 use crate::adapters::text::{cut, one_line, plain};
-use crate::model::notice::{Notice, NoticeId};
+use crate::model::customers::{Message, RouteOutcome};
+use crate::model::notice::{Notice, NoticeId, Urgency};
 use crate::model::notice_template::{NoticeMethod, NoticeTemplate, Taken};
 use crate::model::seen::Trouble;
 use crate::net::http::{Client, Failure};
-use crate::ports::Notifier;
+use crate::ports::{CustomerChannel, Notifier};
 
 /// Incidents that are closed beside each other, so that many of them end within one delivery.
 const CLOSED_AT_ONCE: usize = 8;
@@ -119,6 +120,7 @@ impl Service {
             .with("node", Given::from_serialize(&notice.node))
             .with("case", Given::from_serialize(notice.case))
             .with("link", Given::from_serialize(link))
+            .with("to", Given::from(()))
             .with("key", self.key(&notice.id))
     }
 
@@ -230,6 +232,20 @@ impl Notifier for Service {
     async fn try_out(&self, notice: &Notice) -> Result<(), Trouble> {
         self.deliver(notice).await?;
         Ok(self.end(notice, std::slice::from_ref(&notice.id)).await?)
+    }
+}
+
+#[async_trait]
+impl CustomerChannel for Service {
+    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
+        let Message { id, at, subject: title, body, link, .. } = message.clone();
+        let (id, urgency) = (NoticeId(id), Urgency::Tell);
+        let notice =
+            Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
+        let to = Given::from_serialize(Some(address).filter(|address| !address.is_empty()));
+        let fill = self.fill(&notice).with("link", Given::from(link)).with("to", to);
+        let NoticeTemplate { method, path, body, .. } = &self.template;
+        self.request(*method, path, body, &fill).await.into()
     }
 }
 

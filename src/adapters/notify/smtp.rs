@@ -4,9 +4,10 @@
 use async_trait::async_trait;
 
 use crate::adapters::smtp::{Letter, Missed, Post, PostConfig, SmtpError};
+use crate::model::customers::{Message, RouteOutcome};
 use crate::model::notice::{Notice, Urgency};
 use crate::model::seen::Trouble;
-use crate::ports::Notifier;
+use crate::ports::{CustomerChannel, Notifier};
 
 /// One channel of mailboxes.
 pub struct MailChannel {
@@ -56,6 +57,18 @@ impl Notifier for MailChannel {
         match all.is_empty() {
             true => Ok(()),
             false => Err(Trouble::Refused(format!("some took it, these did not: {}", all.join("; ")))),
+        }
+    }
+}
+
+#[async_trait]
+impl CustomerChannel for MailChannel {
+    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
+        let Message { id, thread, at, reply_to, subject, body, calendar, .. } = message;
+        let letter = Letter { key: id, thread: Some(thread), subject, body, at: *at, important: false };
+        match self.post.send_with_calendar(&letter, address, reply_to, calendar).await {
+            Err(SmtpError::Nobody(why)) => RouteOutcome::Bounced(why),
+            sent => sent.into(),
         }
     }
 }

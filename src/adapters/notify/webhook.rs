@@ -11,11 +11,12 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::service::not_now;
+use crate::model::customers::{Message, RouteOutcome};
 use crate::model::notice::Notice;
 use crate::model::seen::Trouble;
 use crate::net::http::{Client, Failure, Login, Settings, Setup};
 use crate::net::tls::{OwnCertificate, Trust};
-use crate::ports::Notifier;
+use crate::ports::{CustomerChannel, Notifier};
 
 const LIMIT: Duration = Duration::from_secs(15);
 
@@ -67,17 +68,9 @@ impl Webhook {
         Ok(Self { client: client(&config)?, url: config.url })
     }
 
-    async fn post(&self, notice: &Notice) -> Result<(), WebhookError> {
+    async fn post(&self, id: &str, body: serde_json::Value) -> Result<(), WebhookError> {
         let request = self.client.request(Method::POST, self.url.clone());
-        let request = request.header("Idempotency-Key", key(&notice.id.0)).json(&json!({
-            "id": notice.id,
-            "at": notice.at,
-            "urgency": notice.urgency,
-            "title": notice.title,
-            "body": notice.body,
-            "node": notice.node,
-            "case": notice.case,
-        }));
+        let request = request.header("Idempotency-Key", key(id)).json(&body);
         // What it says beside the number is not read: it may be any page of any size.
         let status = self.client.head(request).await?.status();
         if status.is_success() { Ok(()) } else { Err(WebhookError::Answered(status)) }
@@ -114,7 +107,25 @@ pub fn key(id: &str) -> String {
 #[async_trait]
 impl Notifier for Webhook {
     async fn send(&self, notice: &Notice) -> Result<(), Trouble> {
-        self.post(notice).await.map_err(Trouble::from)
+        let body = json!({
+            "id": notice.id,
+            "at": notice.at,
+            "urgency": notice.urgency,
+            "title": notice.title,
+            "body": notice.body,
+            "node": notice.node,
+            "case": notice.case,
+        });
+        self.post(&notice.id.0, body).await.map_err(Trouble::from)
+    }
+}
+
+#[async_trait]
+impl CustomerChannel for Webhook {
+    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
+        let Message { id, at, subject, body, link, calendar, .. } = message;
+        let body = json!({"id": id, "at": at, "to": address, "title": subject, "body": body, "link": link, "calendar": calendar});
+        self.post(id, body).await.into()
     }
 }
 

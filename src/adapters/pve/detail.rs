@@ -7,6 +7,7 @@ use super::{
     views::{guest_id, is, power, time},
     wire,
 };
+use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName, Upid};
 use crate::model::observed::{
     GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, Power, Storage, Task, TaskEnd,
@@ -119,6 +120,13 @@ pub fn guest(
         hookscript: bound.hookscript,
         bridges: bound.bridges,
         machine: running.or(bound.machine),
+        tags: config
+            .get("tags")
+            .iter()
+            .flat_map(|tags| tags.split([';', ',', ' ']))
+            .map(str::to_lowercase)
+            .collect(),
+        customer: config.get("description").and_then(customer_in_notes),
         ..GuestDetail::default()
     };
     let mut devices: BTreeSet<String> = bound.devices;

@@ -97,6 +97,7 @@ fn guest(row: &Resource) -> Option<(GuestId, Guest)> {
         lock: row.lock.as_ref().map(|lock| lock.0.clone()),
         // pitlane moves and starts a guest that HA ignores.
         ha: row.hastate.as_ref().is_some_and(|state| state.0 != "ignored"),
+        pool: row.pool.as_ref().map(|pool| pool.0.clone()),
         uptime: seconds(row.uptime),
     };
     Some((id, guest))

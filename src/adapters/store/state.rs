@@ -75,6 +75,8 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         silent: notices::read_failing(failing)?,
         rates: Rates::default(),
         maintenances: records::read(records)?,
+        letters: records::read(records)?,
+        answers: records::read(records)?,
     };
     Ok((state, meta))
 }

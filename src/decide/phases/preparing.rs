@@ -6,12 +6,14 @@ use std::time::Duration;
 
 use super::confirming::false_alarm;
 use super::presence::died;
+use crate::decide::customers;
 use crate::decide::effects::all_at_home;
 use crate::decide::inventory;
 use crate::decide::memory::returned;
 use crate::decide::plan::Planned;
 use crate::decide::preflight::{Hour, hour, judge, judge_in_place, only_the_hour};
 use crate::decide::queue;
+use crate::decide::schedule;
 use crate::decide::second_person;
 use crate::decide::time_box;
 use crate::decide::turn::Turn;
@@ -40,6 +42,7 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     {
         return Ok(died);
     }
+    schedule::still_valid(turn)?;
     all_at_home(turn)?;
     inventory::record_baseline(turn);
     alone(&turn.case, turn.view)?;
@@ -53,12 +56,13 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
             turn.judged = Some((verdict.clone(), plan));
             look_for_room(turn, &planned)?;
             if !verdict.clear() && !may_be_agreed(turn, policy, &verdict) {
-                return Err(Wait::Verdict { reasons: verdict.reasons() });
+                schedule::despite(Wait::Verdict { reasons: verdict.reasons() }, &planned, turn)?;
             }
             (verdict, planned?.plan)
         }
     };
     time_box::long_enough(&turn.case, &plan, turn.view)?;
+    schedule::carry_approval(turn, &plan);
     let approval = approval(turn, &plan);
     show(turn, &plan);
 
@@ -72,6 +76,10 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     if !by_itself {
         second_person::enough(policy, &turn.case, approval.as_ref(), &plan)?;
     }
+    turn.approved = true;
+    schedule::remember_approval(turn, &plan, approval.as_ref());
+    customers::agree(turn, &plan)?;
+    schedule::due(&turn.case, turn.view)?;
     if !verdict.clear() {
         let reasons = verdict.reasons();
         return Err(match turn.case.in_place {
@@ -229,6 +237,7 @@ fn begin(turn: &mut Turn, verdict: &Verdict, plan: Plan, approval: Option<Approv
     let needs = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
     let clearance = Clearance::of(verdict, plan, approval).ok_or(Wait::Approval { hash })?;
+    schedule::begins(turn, clearance.plan());
     note_hour(turn, needs);
     let node = turn.case.node.clone();
     turn.note(match osds.is_empty() {

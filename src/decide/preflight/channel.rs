@@ -1,6 +1,8 @@
 //! Does a channel live on the node that is to leave? Then no person gets the notice about what silenced it.
 
 use super::question::{CheckResult, Question};
+use crate::decide::view::View;
+use crate::model::ids::NodeName;
 use crate::model::notice::{ChannelHome, ChannelName};
 use crate::model::verdict::{Check, CheckName};
 use crate::model::wait::Wait;
@@ -14,14 +16,7 @@ pub(super) fn check(q: &Question) -> Option<Check> {
 
 fn find(q: &Question) -> Result<CheckResult, Wait> {
     let rules = &q.view.rules.notify;
-    let cluster = q.view.cluster()?;
-    let here = |home: &ChannelHome| match home {
-        ChannelHome::Node(node) => node == q.node,
-        // A guest moves with the others, and is deaf on the way; when it stays, it goes down with the node.
-        ChannelHome::Guest(guest) => cluster.guests.get(guest).is_some_and(|row| &row.node == q.node),
-    };
-    let lost: Vec<&ChannelName> =
-        rules.homes.iter().filter(|(_, home)| here(home)).map(|(name, _)| name).collect();
+    let lost = channels_on(q.node, q.view)?;
     if lost.is_empty() {
         return Ok(CheckResult::new(format!("none of {} lives on it", count(rules.homes.len(), "channel"))));
     }
@@ -32,4 +27,16 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
         if deaf && rules.page.contains(channel) { result.block(wait) } else { result.warn(wait) }
     }
     Ok(result)
+}
+
+/// # Errors
+/// The cluster cannot be seen.
+pub fn channels_on<'a>(node: &NodeName, view: &View<'a>) -> Result<Vec<&'a ChannelName>, Wait> {
+    let cluster = view.cluster()?;
+    let here = |home: &ChannelHome| match home {
+        ChannelHome::Node(home) => home == node,
+        // A guest moves with the others, and is deaf on the way; when it stays, it goes down with the node.
+        ChannelHome::Guest(guest) => cluster.guests.get(guest).is_some_and(|row| &row.node == node),
+    };
+    Ok(view.rules.notify.homes.iter().filter(|(_, home)| here(home)).map(|(name, _)| name).collect())
 }

@@ -32,6 +32,7 @@ use crate::model::verdict::Verdict;
 use crate::model::wait::Wait;
 
 pub use budgets::holding;
+pub use channel::channels_on;
 pub use privileges::NEEDED as NEEDED_PRIVILEGES;
 
 use super::plan::{Planned, plan};

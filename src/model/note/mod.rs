@@ -9,6 +9,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::case::{Ending, PhaseName};
+use super::customers::Occasion;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef};
 use super::notice::{ChannelName, Urgency};
@@ -20,6 +21,8 @@ use super::time::{Period, Time, in_days, to_the_second};
 use super::wait::Wait;
 use super::words::{self, because, count, list, upper};
 
+#[macro_use]
+mod customers;
 #[macro_use]
 mod leaving;
 #[macro_use]
@@ -69,4 +72,4 @@ macro_rules! note {
     };
 }
 
-note!([opening planning leaving technician returning people]);
+note!([opening planning customers leaving technician returning people]);

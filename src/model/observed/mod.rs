@@ -9,6 +9,7 @@ pub mod survey;
 pub mod votes;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +28,7 @@ pub use survey::{Backup, Machine, Replica, Store, Survey};
 pub use votes::Votes;
 
 use super::alert::Episodes;
+use super::customers::CustomerList;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
 use super::seen::{Seen, Trouble};
@@ -71,6 +73,9 @@ pub struct Observed {
     /// Which clusters hold places in the shared budgets; not read where there is none.
     #[serde(default)]
     pub places: Seen<Vec<Place>>,
+    /// Read while a case is open. A bug report does not contain it.
+    #[serde(skip)]
+    pub customers: Seen<Arc<CustomerList>>,
     /// The kill switch's file is there.
     pub kill_file: bool,
     /// Why our store's backup fails, if it does.
@@ -122,6 +127,7 @@ impl Observed {
             bmc: BTreeMap::new(),
             surveys: BTreeMap::new(),
             places: Seen::NotAsked,
+            customers: Seen::NotAsked,
             kill_file: false,
             backup_fails: None,
             watching_since: at,

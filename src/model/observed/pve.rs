@@ -138,6 +138,9 @@ pub struct Guest {
     /// Managed by Proxmox's HA, in whatever state.
     pub ha: bool,
     pub uptime: u64,
+    /// Proxmox shows it only to a token with Pool.Audit.
+    #[serde(skip)]
+    pub pool: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

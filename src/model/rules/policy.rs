@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Mode;
 use crate::model::calendar::Calendar;
+use crate::model::customers::ByEffect;
 use crate::model::ids::{CalendarName, PolicyName};
 use crate::model::labels::LabelName;
 use crate::model::matcher::{Labels, Matcher};
@@ -55,6 +56,9 @@ pub struct Policy {
     /// So many nodes with this class at once are a room or a feed: one page, and none is drained for it.
     #[serde(default)]
     pub correlate: Option<Correlate>,
+    /// When customers get letters and what their silence means, where that differs from the configuration's `customers.effects`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customers: Option<ByEffect>,
 }
 
 fn component_labels() -> Vec<String> {

@@ -32,6 +32,8 @@ mod budgets;
 #[macro_use]
 mod ceph;
 #[macro_use]
+mod customers;
+#[macro_use]
 mod guests;
 #[macro_use]
 mod ha;
@@ -112,7 +114,7 @@ macro_rules! wait {
     };
 }
 
-wait!([alarms approval budgets ceph guests ha members moves recovery technician]);
+wait!([alarms approval budgets ceph customers guests ha members moves recovery technician]);
 
 /// `HaDisarmed` → `ha-disarmed`, as it is stored. The root helper's file is `pitlane-hand`, and its wait is named after that.
 fn kebab(name: &str) -> String {
@@ -136,6 +138,7 @@ impl Wait {
                 reasons.first().map(Self::headline).unwrap_or_default()
             }
             Self::OsdsDown { .. } => self.name(),
+            Self::CustomersSilent { due, .. } => format!("{}/{due}", self.name()),
             other => other.subject(),
         }
     }

@@ -27,6 +27,7 @@ pub enum Source {
     Bmc,
     Survey,
     Places,
+    Customers,
 }
 
 impl Source {
@@ -47,6 +48,7 @@ impl Source {
             }
             Self::WorkOrder => "check the ticket system; a technician can say pitlane done CASE meanwhile",
             Self::Survey => "check that the members and the backup storage answer",
+            Self::Customers => "check customers.file or customers.url; pitlane doctor tries it",
             _ => "check that the members answer and that the token is valid",
         }
     }
@@ -73,6 +75,7 @@ impl fmt::Display for Source {
             Self::Bmc => "the BMC",
             Self::Survey => "backups, replication and processors",
             Self::Places => "the shared budgets",
+            Self::Customers => "the list of customers",
         })
     }
 }

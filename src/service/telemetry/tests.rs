@@ -24,6 +24,7 @@ fn noon(wait: Wait) -> Shown {
         owed: Owed { maintenance: Some(debt), ..Owed::default() },
         wait: Some(wait),
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         in_place: None,

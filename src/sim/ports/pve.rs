@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use async_trait::async_trait;
 use jiff::SignedDuration;
 
+use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName, Upid};
 use crate::model::observed::{
     self, GuestDetail, GuestKind, Inventory, LiveState, Maintained, NodeDetail, Opinion, Privileges, PveView,
@@ -316,6 +317,8 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
         storages: world.storages_under(guest).into_iter().collect(),
         cpu: is_qemu.then(|| guest.cpu.clone().unwrap_or_else(|| USUAL_CPU.to_owned())),
         macs: [mac(id, guest.kind)].into(),
+        tags: guest.tags.iter().cloned().collect(),
+        customer: guest.notes.as_deref().and_then(customer_in_notes),
         refused: not_allowed
             .into_iter()
             .map(|(node, why)| match why {

@@ -57,6 +57,12 @@ pub struct Guest {
     pub dirty: u64,
     /// Ignores a request to shut down.
     pub deaf: bool,
+    #[serde(default)]
+    pub tags: Vec<String>,
+    #[serde(default)]
+    pub notes: Option<String>,
+    #[serde(default)]
+    pub pool: Option<String>,
     /// A replication run holds its migration lock until then.
     pub(crate) replicating_until: Option<Time>,
     /// What the cluster's list still says, and until when.

@@ -124,6 +124,7 @@ impl World {
             cpus: guest.cpus,
             lock: guest.lock.clone(),
             ha: self.ha.manages(id),
+            pool: guest.pool.clone(),
             uptime: guest.uptime(self.now),
         }
     }

@@ -8,7 +8,9 @@ use super::asked::{RequestQuery, answer};
 use super::frame::{Page, Tab, page};
 use super::login::Visitor;
 use super::run::run;
-use super::{belief, case_asks, case_call, case_work, node, paused, plan, refused, when, words};
+use super::{
+    belief, case_asks, case_call, case_work, customers, date, node, paused, plan, refused, when, words,
+};
 use crate::model::case::{Case, Origin};
 use crate::model::ids::CaseId;
 use crate::model::plan::Plan;
@@ -56,6 +58,8 @@ async fn shown(shared: &Shared, who: &Who, id: CaseId, asked: RequestQuery) -> R
             }
             div {
                 @if case.open() { (belief::why(case, &seen.story, &last.parts(), now)) }
+                (date::card(shared, who, case, now))
+                (customers::card(shared, who, id).await)
                 @if approval { (case_asks::not_now(&base, who, case)) }
                 @else if paused.is_some() && case_asks::may_be_called_off(who, case) {
                     details.fold.card { summary { "Call it off" } (case_asks::call_off(&base, case, "")) }
@@ -88,7 +92,9 @@ fn what_is_approved(case: &Case, found: Option<&Plan>, shown: &Shown, now: Time)
     html! {
         @if let Some(found) = found {
             section.card { (plan::plan(found, shown.observed.pve.first.any_age()))
-                p { small { "You approve exactly this plan, " code { (found.hash().short()) } ". If it no longer fits, pitlane asks again." } } }
+                p { small { @if case.schedule.awaited().is_some() {
+                    "You approve the effect of plan " code { (found.hash().short()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
+                } @else { "You approve exactly this plan, " code { (found.hash().short()) } ". If it no longer fits, pitlane asks again." } } } }
             (plan::warnings(&case.node, found.warnings.iter(), shown, now))
             @if let Some(verdict) = shown.show.verdicts.get(&case.node) { section.card { (node::folded(&verdict.checks)) } }
         } @else {

@@ -29,7 +29,7 @@ pub fn call(base: &str, who: &Who, seen: &CaseView, plan: Option<&Plan>, now: Ti
             @if let Some(hash) = approves {
                 (form(base, case.id, "approve", "row", html! {
                     input type="hidden" name="plan" value=(hash);
-                    button.btn.main { @if case.asks_for_approval() { "Approve and begin now" } @else { "Approve; it begins when it may" } }
+                    button.btn.main { @if case.schedule.awaited().is_some() { "Approve and announce it" } @else if case.asks_for_approval() { "Approve and begin now" } @else { "Approve; it begins when it may" } }
                 }))
             } @else if case.called_off().is_some() && who.role.may(Right::Report) {
                 @if matches!(case.phase, Phase::HandedOver { claim: None, .. }) {

@@ -4,11 +4,14 @@ use axum::Form;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
+use jiff::tz::TimeZone;
 use serde::Deserialize;
 
 use super::login::{Visitor, same_site};
 use crate::model::ids::{CaseId, PlanHash};
 use crate::model::request::{Ask, Reply};
+use crate::model::schedule::typed_time;
+use crate::model::time::Period;
 use crate::web::Shared;
 use crate::web::api::node_name;
 use crate::web::auth::Who;
@@ -27,6 +30,9 @@ pub struct Fields {
     part: String,
     hands_off: Option<String>,
     call: Option<String>,
+    emergency: Option<String>,
+    at: String,
+    lasts: String,
 }
 
 pub async fn about_case(
@@ -46,6 +52,7 @@ pub async fn about_case(
         "note" => Ask::Note { case, text, call: fields.call.is_some() },
         "accept" => Ask::Accept { case, part: fields.part, reason: text },
         "retire" => Ask::Retire { case, reason: text },
+        "proceed" => Ask::Proceed { case, reason: text, emergency: fields.emergency.is_some() },
         "heal" => Ask::Heal { case },
         "retry" => Ask::Retry { case, guest: None },
         other => return Err(Refusal::Missing(format!("form {other:?}"))),
@@ -62,7 +69,21 @@ pub async fn drain(
     Form(fields): Form<Fields>,
 ) -> Result<Redirect, Refusal> {
     same_site(&headers)?;
-    let ask = Ask::Drain { node: node_name(&fields.node)?, reason: fields.text, yes: false };
+    let (node, reason, yes) = (node_name(&fields.node)?, fields.text, false);
+    let ask = match (fields.at.as_str(), fields.lasts.trim()) {
+        ("", "") => Ask::Drain { node, reason, yes },
+        (at, lasts) => {
+            let at = typed_time(at, &TimeZone::system(), shared.clock.now()).map_err(Refusal::Malformed)?;
+            let lasts = (!lasts.is_empty()).then(|| lasts.parse::<Period>()).transpose();
+            Ask::Schedule {
+                node,
+                reason,
+                yes,
+                at,
+                lasts: lasts.map_err(|why| Refusal::Malformed(why.to_string()))?,
+            }
+        }
+    };
     let receipt = submit(&shared, &who, ask, key(&fields.key)).await?;
     let case = match settled(&shared, &receipt).await {
         Some(Reply::Accepted { case: Some(case) }) => format!("/{case}"),

@@ -94,7 +94,7 @@ pub fn sheet(shared: &Shared, title: &str, shape: &str, main: Markup) -> Markup 
 }
 
 /// As a telephone dials it.
-fn digits(phone: &str) -> String {
+pub fn digits(phone: &str) -> String {
     phone.chars().filter(|c| c.is_ascii_digit() || *c == '+').collect()
 }
 

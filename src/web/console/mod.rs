@@ -11,6 +11,8 @@ mod case_call;
 mod case_work;
 mod cases;
 mod configuration;
+mod customers;
+mod date;
 mod day;
 mod forms;
 mod frame;
@@ -72,6 +74,7 @@ pub fn routes() -> Router<Shared> {
         .route("/cases/{case}/report", get(report::report))
         .route("/cases/{case}/photos/{photo}", get(photos::photo))
         .route("/cases/{case}/{ask}", post(forms::about_case))
+        .merge(customers::routes())
         .route("/reports", get(report::reports))
         .route("/drain", post(forms::drain))
         .route("/pause", post(forms::pause))

@@ -152,6 +152,7 @@ fn answer(base: &str, who: &Who, judged: &Judged, line: Option<&NodeLine>, now: 
                     input type="hidden" name="key" value=(random_hex::<16>());
                     input type="hidden" name="node" value=(verdict.node);
                     label { "Why should it leave? " small.dim { "The technician reads it, too." } input name="text" required maxlength="400"; }
+                    details.fold { summary { "At a later date" } (super::date::fields(false, now)) }
                     @if may == May::Yes { button.btn.main.wide { "Ask for a plan to empty " (verdict.node) } }
                     @else { button.btn.wide { "Ask me when " (verdict.node) " may leave" } }
                     p { small { "A case opens. Nothing moves before its plan is approved." } }

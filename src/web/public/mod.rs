@@ -1,5 +1,7 @@
 //! The pages for customers, on a listener of their own. They have no login, no cookie and no script.
 
+mod answer;
+mod answer_page;
 mod edition;
 mod frame;
 mod listener;
@@ -32,14 +34,9 @@ pub struct Public {
     pub texts: Arc<Texts>,
 }
 
-/// The pages of one customer, behind a token. They may use the store; `Extension<Peer>` is the visitor's address.
-fn customer_routes() -> Router<Arc<Public>> {
-    Router::new()
-}
-
 /// To be called within the service's own runtime.
 pub fn router(public: Public) -> Router {
-    customer_routes()
+    answer::routes()
         .layer(from_fn_with_state(listener::MainRuntime::current(), listener::on_main_runtime))
         .fallback(get(status_page))
         .layer(CatchPanicLayer::custom(error::broken))

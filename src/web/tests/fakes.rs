@@ -127,6 +127,7 @@ fn case() -> Case {
         owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
         wait: Some(Wait::Technician),
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         in_place: None,
@@ -310,6 +311,7 @@ fn policy() -> Policy {
         sensor: None,
         notify: Default::default(),
         memory: Default::default(),
+        customers: None,
         correlate: None,
     }
 }
@@ -400,6 +402,7 @@ impl Parts {
             template: false,
             memory: 1 << 30,
             memory_used: 1 << 29,
+            pool: None,
             cpus: 1,
             lock: None,
             ha: false,
@@ -459,6 +462,7 @@ pub fn parts() -> Parts {
         archive: world.clone(),
         records: Arc::new(crate::adapters::store::MemoryStore::in_memory(clock.clone())),
         shown,
+        mailing: tokio::sync::watch::channel(None).1,
         looker: Arc::new(Judge),
         clock: clock.clone(),
         rules: Arc::new(rules),

@@ -59,6 +59,7 @@ pub struct Resource {
     pub template: Option<Flag>,
     /// Guest: state in the HA stack. Node: `online`, `maintenance`, …; it says nothing about being reachable.
     pub hastate: Option<Text>,
+    pub pool: Option<Text>,
     pub maxcpu: Option<Stat>,
     /// Bytes.
     pub maxmem: Option<Stat>,

@@ -51,6 +51,12 @@ pub struct GuestDetail {
     /// The machine revision that it runs on, or that its configuration names: `pc-q35-11.0+pve1`.
     #[serde(default)]
     pub machine: Option<String>,
+    /// In small letters. They may name a customer, so a bug report does not contain them.
+    #[serde(skip)]
+    pub tags: BTreeSet<String>,
+    /// The customer whom its notes name.
+    #[serde(skip)]
+    pub customer: Option<String>,
 }
 
 impl GuestDetail {

@@ -172,6 +172,7 @@ impl Call<'_> {
             ("node", Some(json!(guest.node))),
             ("status", Some(json!(status))),
             ("lock", guest.lock.as_ref().map(|lock| json!(lock))),
+            ("pool", guest.pool.as_ref().map(|pool| json!(pool))),
             ("hastate", self.ha_guest_word(id).map(|word| json!(word))),
             ("name", data.map(|()| json!(guest.name))),
             ("template", data.map(|()| json!(u8::from(guest.template)))),

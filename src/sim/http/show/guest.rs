@@ -101,6 +101,12 @@ impl Call<'_> {
             GuestKind::Qemu => qemu_config(id, guest, self.volumes(id, guest)),
             GuestKind::Lxc => lxc_config(id, guest, self.volumes(id, guest)),
         };
+        if !guest.tags.is_empty() {
+            config["tags"] = json!(guest.tags.join(";"));
+        }
+        if let Some(notes) = &guest.notes {
+            config["description"] = json!(notes);
+        }
         if guest.onboot {
             config["onboot"] = json!(1);
         }

@@ -112,6 +112,7 @@ fn case(id: u64, phase: Phase) -> Case {
         owed: Owed::default(),
         wait: None,
         overran: false,
+        schedule: Default::default(),
         late: false,
         heal: false,
         in_place: None,

@@ -1,0 +1,62 @@
+# Letters to customers in English. To change a text, put its line into a file of this name in the directory `public.texts`.
+
+# Titles; with the time they are the subject of a mail
+letter.title.announced: Planned work on your servers
+letter.title.reminder: Reminder of planned work
+letter.title.moved: The work has a new date
+letter.title.changed: The effect on your servers has changed
+letter.title.postponed: The work is postponed
+letter.title.cancelled: The work is cancelled
+letter.title.begun: The work has begun
+letter.title.emergency: Urgent work has begun
+letter.title.late: The work takes longer
+letter.title.finished: The work is over
+
+# First sentences
+letter.intro.announced: We plan work on a machine that carries servers of yours.
+letter.intro.reminder: We will soon work on a machine that carries servers of yours.
+letter.intro.moved: We have moved the work that we announced. Only this new date counts.
+letter.intro.changed: We have planned the work anew. It affects your servers differently than we wrote.
+letter.intro.postponed: The work did not begin at the announced time. We will write to you with a new date.
+letter.intro.cancelled: The work that we announced will not take place.
+letter.intro.begun: We have begun the work. We will write to you when it is over.
+letter.intro.emergency: A machine that carries servers of yours needs work that cannot wait. We are sorry that we could not ask you first.
+letter.intro.late: The work takes longer than we told you. We are sorry.
+letter.intro.finished: The work is over. Thank you for your patience! Tell us if something does not work as before.
+
+# The rest of a letter
+letter.greeting: "Hello {name},"
+letter.when: "When: {when}"
+letter.open_end: "since {begins}; the end is not known, next message by {next}"
+letter.servers: "Your servers:"
+letter.effect.nothing: No interruption
+letter.effect.restart: "Restarts twice, at the beginning and at the end, for about {duration} each"
+letter.effect.off: Off for the whole time of the work
+letter.answer: "Is this fine for you? Please answer here; you can also ask for another time or a call:"
+letter.silence.go_on: If we hear nothing, we work as planned.
+letter.silence.ask: If we hear nothing, we try to reach you, and may then work as planned.
+letter.silence.wait: We do not begin without your answer, except in an emergency.
+letter.follow: "The latest news:"
+letter.closing: "{provider}\nQuestions? {contact}"
+letter.calendar: "{provider}: work on your servers"
+
+# The customer's page
+answer.server: Your server
+answer.effect: What happens
+answer.calendar: Add to my calendar
+answer.feed: Calendar of all my dates
+answer.question: Is this fine for you?
+answer.choice.read: Yes, I have read it
+answer.choice.later: Please another time
+answer.choice.call: Please call me
+answer.text: When would be better, or which number may we call?
+answer.send: Send my answer
+answer.thanks: Thank you. We have your answer.
+answer.next.read: We write to you when the work begins, when it ends, and if the time changes.
+answer.next.later: We will call you or send you a new date. Until then we begin only in an emergency.
+answer.next.call: We will call you.
+answer.change: Change my answer
+answer.choose: Choose one of the three answers.
+answer.outdated: The plan has changed since you opened this page. Please read it and answer again.
+answer.too_late: Your answer was not taken, because the work has begun or is called off. Please contact us.
+answer.expired: This link is not valid, or has expired

@@ -1,0 +1,62 @@
+# Letters to customers in French. To change a text, put its line into a file of this name in the directory `public.texts`.
+
+# Titles; with the time they are the subject of a mail
+letter.title.announced: Intervention prévue sur vos serveurs
+letter.title.reminder: Rappel d’une intervention prévue
+letter.title.moved: Nouvelle date de l’intervention
+letter.title.changed: L’effet sur vos serveurs a changé
+letter.title.postponed: L’intervention est reportée
+letter.title.cancelled: L’intervention est annulée
+letter.title.begun: L’intervention a commencé
+letter.title.emergency: Une intervention urgente a commencé
+letter.title.late: L’intervention se prolonge
+letter.title.finished: L’intervention est terminée
+
+# First sentences
+letter.intro.announced: Nous prévoyons une intervention sur une machine qui héberge vos serveurs.
+letter.intro.reminder: Nous interviendrons bientôt sur une machine qui héberge vos serveurs.
+letter.intro.moved: Nous avons déplacé l’intervention annoncée. Seule cette nouvelle date est valable.
+letter.intro.changed: Nous avons revu le plan de l’intervention. Son effet sur vos serveurs diffère de notre annonce.
+letter.intro.postponed: L’intervention n’a pas commencé à l’heure annoncée. Nous vous indiquerons une nouvelle date.
+letter.intro.cancelled: L’intervention annoncée n’aura pas lieu.
+letter.intro.begun: Nous avons commencé l’intervention. Nous vous écrirons lorsqu’elle sera terminée.
+letter.intro.emergency: Une machine qui héberge vos serveurs exige une intervention immédiate. Nous regrettons de ne pas avoir pu vous consulter.
+letter.intro.late: L’intervention dure plus longtemps qu’annoncé. Nous vous prions de nous en excuser.
+letter.intro.finished: L’intervention est terminée. Merci de votre patience ! Prévenez-nous si quelque chose ne fonctionne pas comme avant.
+
+# The rest of a letter
+letter.greeting: "Bonjour {name},"
+letter.when: "Quand : {when}"
+letter.open_end: "depuis le {begins} ; fin inconnue, prochain message au plus tard le {next}"
+letter.servers: "Vos serveurs :"
+letter.effect.nothing: Aucune interruption
+letter.effect.restart: "Redémarre deux fois, au début et à la fin, environ {duration} chaque fois"
+letter.effect.off: Arrêté pendant toute l’intervention
+letter.answer: "Cela vous convient-il ? Répondez ici ; vous pouvez aussi demander une autre date ou un appel :"
+letter.silence.go_on: Sans réponse de votre part, nous interviendrons comme prévu.
+letter.silence.ask: Sans réponse, nous essaierons de vous joindre, puis pourrons intervenir comme prévu.
+letter.silence.wait: Nous ne commencerons pas sans votre réponse, sauf en cas d’urgence.
+letter.follow: "Dernières nouvelles :"
+letter.closing: "{provider}\nDes questions ? {contact}"
+letter.calendar: "{provider} : intervention sur vos serveurs"
+
+# The customer's page
+answer.server: Votre serveur
+answer.effect: Ce qui se passe
+answer.calendar: Ajouter à mon agenda
+answer.feed: Agenda de toutes mes dates
+answer.question: Cela vous convient-il ?
+answer.choice.read: Oui, j’en ai pris connaissance
+answer.choice.later: Une autre date, s’il vous plaît
+answer.choice.call: Merci de m’appeler
+answer.text: Quelle date préférez-vous, ou à quel numéro pouvons-nous vous appeler ?
+answer.send: Envoyer ma réponse
+answer.thanks: Merci. Nous avons reçu votre réponse.
+answer.next.read: Nous vous écrirons au début et à la fin de l’intervention, et si la date change.
+answer.next.later: Nous vous appellerons ou vous proposerons une autre date. D’ici là, nous n’interviendrons qu’en cas d’urgence.
+answer.next.call: Nous vous appellerons.
+answer.change: Modifier ma réponse
+answer.choose: Choisissez l’une des trois réponses.
+answer.outdated: Le plan a changé depuis l’ouverture de cette page. Merci de la relire et de répondre à nouveau.
+answer.too_late: Votre réponse n’a pas été enregistrée, car l’intervention a commencé ou n’a pas lieu. Merci de nous contacter.
+answer.expired: Ce lien n’est pas valable ou a expiré

@@ -1,0 +1,78 @@
+//! `customers`: where their list is, by which channels they are reached, and what is written to them.
+
+mod list;
+#[cfg(test)]
+mod tests;
+
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::files::{Pem, Secret};
+use super::formats::{MailAddress, Sha256, in_the_clear};
+use super::section::Section;
+use crate::model::customers::{CustomerRules, Holiday};
+use crate::model::notice::ChannelName;
+
+pub use list::{LIST_MAX, ListReader};
+
+/// Who owns the guests, and how they learn of work. It needs the section `public`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct CustomerSettings {
+    /// The list of customers, as CSV or JSON. Changes count within a minute.
+    #[schemars(extend("format" = "path"))]
+    pub file: Option<PathBuf>,
+    /// Or the address at which another system serves it.
+    #[schemars(extend("format" = "url", "examples" = ["https://billing.example.org/customers.json"]))]
+    pub url: Option<String>,
+    /// Of `url`: a file with one line, sent as bearer token.
+    #[serde(rename = "token_file")]
+    pub token: Option<Secret>,
+    /// Of `url`: certificates (PEM) to believe, instead of those of the machine.
+    #[serde(rename = "ca_file")]
+    #[schemars(extend("format" = "authorities-file"))]
+    pub ca_pem: Option<Pem>,
+    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    #[schemars(with = "Option<Sha256>")]
+    pub fingerprint: Option<String>,
+    /// Channels of `notify.channels` whose mail servers carry the letters, in order.
+    #[schemars(length(min = 1))]
+    pub mail: Vec<ChannelName>,
+    /// Who gets a letter that is sent as a test. Not given: the first mailbox of the first of `mail`.
+    #[schemars(with = "Option<MailAddress>")]
+    pub test_to: Option<String>,
+    #[serde(flatten)]
+    pub rules: CustomerRules,
+}
+
+/// What the section may not say.
+pub(super) fn check(file: &mut Section) {
+    if file.has("customers") && !file.written("public") {
+        file.wrong("customers", "their letters lead to the public pages; add the section public");
+    }
+    for (i, name) in file.list("customers.mail").iter().enumerate() {
+        if let Some(name) =
+            name.as_str().filter(|name| !file.written(&format!("notify.channels.{name}.smtp")))
+        {
+            file.wrong(
+                &format!("customers.mail.{i}"),
+                format!("{name} is no mail server; name one of notify.channels that has smtp"),
+            );
+        }
+    }
+    let Some(mut customers) = file.within("customers") else { return };
+    customers.one_of(&["file", "url"]);
+    customers.not_both("ca_file", "fingerprint");
+    if customers.text("url").is_some_and(in_the_clear) {
+        customers.wrong("url", "names and addresses would travel in the clear; write https://");
+    }
+    for country in customers.keys("holidays") {
+        for (i, day) in customers.list(&format!("holidays.{country}")).iter().enumerate() {
+            if let Some(Err(why)) = day.as_str().map(str::parse::<Holiday>) {
+                customers.wrong(&format!("holidays.{country}.{i}"), why);
+            }
+        }
+    }
+}

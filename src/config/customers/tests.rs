@@ -1,0 +1,78 @@
+use super::*;
+use crate::config::Mistakes;
+use crate::config::tests::{each_is_told_once, mistakes_beside, notes_beside, read_beside};
+use crate::model::customers::CustomerList;
+
+const GOOD: &str = "public: {provider: A, url: 'https://a.example', mail: help@a.example}
+notify:
+  channels:
+    relay: {smtp: {host: mail.a.example, from: help@a.example, to: [ops@a.example]}}
+    sms: {webhook: 'https://sms.example'}
+customers:
+  file: list.csv
+  mail: [relay]
+  effects: {restart: {announce: [3d], silence: go_on}}
+  holidays: {IT: [06-02]}
+";
+
+fn read(text: &str) -> Result<CustomerList, String> {
+    let config = read_beside(GOOD, &[]).expect("good");
+    let mut mistakes = Mistakes::default();
+    let list = ListReader::of(&config, config.texts.clone()).expect("configured").read(text, &mut mistakes);
+    assert_eq!(mistakes.notes(), [], "{text}");
+    list
+}
+
+#[test]
+fn the_list_reads_the_same_however_it_is_saved() {
+    let expected = read("id,name,mail,channels,language,country,notice,guests\nacme,Äcme,a@a.example,sms:+44,de,IT,7d,101 102\n").expect("a list");
+    let acme = expected.customers.values().next().expect("one");
+    assert_eq!(
+        acme.routes.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        ["a@a.example by relay", "+44 by sms"]
+    );
+    assert_eq!((acme.language.as_str(), expected.guests.len()), ("de", 2));
+    for text in [
+        "sep=;\r\nVMID;Customer;Company;E-Mail;Channels;Language;Country;Notice;Turnover\r\n101;ACME;Äcme;a@a.example;sms:+44;de_CH;it;1w;9\r\n102;acme;;a@a.example\r\n;;;\r\n",
+        r#"[{"id": "acme", "name": "Äcme", "channels": ["a@a.example", "sms:+44"], "language": "de", "country": "IT", "notice": "7d", "guests": [101, 102], "phone": null}]"#,
+    ] {
+        assert_eq!(read(text).as_ref(), Ok(&expected), "{text}");
+    }
+}
+
+#[test]
+fn what_is_no_list_is_not_taken_for_an_empty_one() {
+    for text in ["", "<html>Log in</html>", "acme,a@a.example\n", "{\"error\": 1}", "[{\"id\": 1", "[]"] {
+        assert!(read(text).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn all_mistakes_in_the_list_are_noted_with_their_line() {
+    let list = "id,mail,zone,guests,langauge\r\nacme,nobody,Mars,101\r\nb/c,b@a.example\r\nbeta,b@a.example,,101 x\r\nc,c@a.example,,1,2,3\r\n";
+    let said = notes_beside(GOOD, &[("list.csv", list)]);
+    for expected in [
+        "list.csv:1:1: the column \"langauge\" is not read; did you mean language?",
+        "list.csv:2:1: mail: \"nobody\" is no mail address",
+        "list.csv:2:1: zone: \"Mars\" is no time zone",
+        "list.csv:3:1: \"b/c\" is no customer id",
+        "list.csv:4:1: guests: \"x\" is no guest",
+        "list.csv:4:1: guest 101 belongs to another customer",
+        "list.csv:5:1: this row has more cells",
+    ] {
+        assert!(said.contains(expected), "{expected}\n{said}");
+    }
+}
+
+#[test]
+fn mistakes_in_the_section_are_told() {
+    let changes = [
+        ("public:", "#", "add the section public"),
+        ("[relay]", "[sms]", "sms is no mail server"),
+        ("file: list.csv", "url: 'http://billing.example'", "would travel in the clear"),
+        ("06-02", "06-31", "\"06-31\" is no day"),
+        ("holidays", "holydays", "did you mean holidays"),
+        ("go_on", "goon", "go_on"),
+    ];
+    each_is_told_once(GOOD, &changes, |config| mistakes_beside(config, &[("list.csv", "id,mail\n")]));
+}

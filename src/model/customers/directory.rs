@@ -1,0 +1,157 @@
+//! The operator's list of customers, and who owns a guest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use super::rules::{CustomerRules, OwnerSource};
+use crate::model::calendar::Zone;
+use crate::model::ids::GuestId;
+use crate::model::notice::ChannelName;
+use crate::model::observed::{Guest, GuestDetail};
+use crate::model::time::Period;
+
+const ID_MAX: usize = 64;
+
+/// In small letters, as Proxmox writes tags. It is part of keys and addresses.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "String")]
+pub struct CustomerId(String);
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Customer {
+    pub id: CustomerId,
+    pub name: String,
+    /// In the order in which they are tried.
+    pub routes: Vec<Route>,
+    pub phone: Option<String>,
+    pub language: String,
+    pub zone: Zone,
+    /// Two capital letters; for holidays.
+    pub country: Option<String>,
+    /// They were promised to hear of work at least so long before.
+    pub notice: Option<Period>,
+    /// They were promised to hear also of work that they cannot notice.
+    pub all_work: bool,
+}
+
+/// One way to a customer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Route {
+    pub channel: ChannelName,
+    /// Empty where the channel is the customer's own.
+    pub address: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CustomerList {
+    pub customers: BTreeMap<CustomerId, Customer>,
+    /// The guests that the list itself names.
+    pub guests: BTreeMap<GuestId, BTreeSet<CustomerId>>,
+}
+
+impl CustomerList {
+    /// The first source that names an owner counts. `None` also if it names two, or one who is not in the list: a guess could tell
+    /// one customer about the guest of another.
+    pub fn owner(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        detail: &GuestDetail,
+        rules: &CustomerRules,
+    ) -> Option<&Customer> {
+        let prefix = rules.tag_prefix.to_lowercase();
+        let names = |source: &OwnerSource| -> Vec<&str> {
+            match source {
+                OwnerSource::List => {
+                    self.guests.get(&id).into_iter().flatten().map(CustomerId::as_str).collect()
+                }
+                OwnerSource::Tag => detail.tags.iter().filter_map(|tag| tag.strip_prefix(&prefix)).collect(),
+                OwnerSource::Notes => detail.customer.as_deref().into_iter().collect(),
+                OwnerSource::Pool => {
+                    guest.pool.as_deref().and_then(|pool| pool.rsplit('/').next()).into_iter().collect()
+                }
+            }
+        };
+        match rules.owners.iter().map(names).find(|names| !names.is_empty())?[..] {
+            [name] => self.customers.get(&name.parse().ok()?),
+            _ => None,
+        }
+    }
+}
+
+/// The line `customer: acme` of a guest's notes, which are Markdown. The rest is not kept: people write passwords there.
+pub fn customer_in_notes(notes: &str) -> Option<String> {
+    let bare =
+        |text: &str| text.trim_matches(|c: char| c.is_whitespace() || "*`#->".contains(c)).to_lowercase();
+    let (_, name) = notes
+        .lines()
+        .filter_map(|line| line.split_once([':', '=']))
+        .find(|(key, _)| bare(key) == "customer")?;
+    Some(bare(name).chars().take(ID_MAX + 1).collect())
+}
+
+impl CustomerId {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// What the keys of this customer's records begin with.
+    pub fn prefix(&self) -> String {
+        format!("{self}/")
+    }
+}
+
+impl FromStr for CustomerId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
+        match plain && text.len() <= ID_MAX && text.starts_with(char::is_alphanumeric) {
+            true => Ok(Self(text.to_ascii_lowercase())),
+            false => Err(format!(
+                "{text:?} is no customer id; write letters, digits and - _ . +, at most {ID_MAX}"
+            )),
+        }
+    }
+}
+
+impl TryFrom<String> for CustomerId {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl fmt::Display for CustomerId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&self.0)
+    }
+}
+
+impl fmt::Display for Route {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.address.as_str() {
+            "" => self.channel.fmt(f),
+            address => write!(f, "{address} by {}", self.channel),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn notes_name_the_customer_in_any_markdown() {
+        for notes in
+            ["customer: acme", "root: secret\r\n\r\n- **Customer:** ACME  \r\n", "# Shop\ncustomer=`acme`"]
+        {
+            assert_eq!(customer_in_notes(notes).as_deref(), Some("acme"), "{notes}");
+        }
+        assert_eq!(customer_in_notes("former customer: acme"), None);
+    }
+}
