@@ -137,10 +137,11 @@ def network(path, *expected):
 
 
 if __name__ == "__main__":
-    {
+    judges: dict = {
         "kubernetes": kubernetes,
         "kinds": kinds,
         "promises": promises,
         "configuration": configuration,
         "network": network,
-    }[sys.argv[1]](*sys.argv[2:])
+    }
+    judges[sys.argv[1]](*sys.argv[2:])

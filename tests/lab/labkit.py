@@ -3,7 +3,17 @@
 A lab is a directory. Every process it starts is written down there with its pid *and* its start time, and only a process that
 matches both is ever signalled: pids are used again, and the machine belongs to others too. Nothing listens outside 127.0.0.0/8.
 """
-import json, os, pathlib, random, re, shutil, signal, socket, subprocess, sys, time
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
 
 
 class Trouble(Exception):

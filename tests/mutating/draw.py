@@ -37,7 +37,7 @@ def order(root, seed):
                 text = file.read()
             texts[raw["file"]] = text, rust.line_starts(text)
         mutant = Mutant(raw, *texts[raw["file"]])
-        what = "\0".join([mutant.file, mutant.function, mutant.genre, mutant.old, mutant.new])
+        what = f"{mutant.file}\0{mutant.function}\0{mutant.genre}\0{mutant.old}\0{mutant.new}"
         seen[what] = seen.get(what, 0) + 1
         mutant.id = hashlib.sha256(f"{what}\0{seen[what]}".encode()).hexdigest()[:16]
         found.append(mutant)

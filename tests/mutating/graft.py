@@ -60,8 +60,8 @@ def library(root, tree):
             return file.read()
 
     main = read("tests/stories/main.rs")
-    modules = re.findall(r"^mod (\w+);$", main, re.M)
-    told = re.sub(r"^mod \w+;$\n", "", main, flags=re.M)
+    modules = re.findall(r"^mod (\w+);$", main, re.MULTILINE)
+    told = re.sub(r"^mod \w+;$\n", "", main, flags=re.MULTILINE)
     told = re.sub(r"^(//!.*\n)*", "use crate::*;\n", told)
     stories = "".join(f'#[cfg(test)]\n#[path = "../tests/stories/{name}.rs"]\nmod {name};\n' for name in modules)
     put(tree, "src/mutant.rs", SWITCH.encode())
@@ -153,7 +153,7 @@ def compiled(tree, target):
     for key, value in PROFILE.items():
         command += ["--config", f"profile.release.package.pitlane.{key}={value}"]
     environment = dict(os.environ, CARGO_TARGET_DIR=target, CARGO_TERM_COLOR="never")
-    ran = subprocess.run(command, cwd=tree, env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False)
+    ran = subprocess.run(command, cwd=tree, env=environment, capture_output=True, check=False)
     program, errors = None, []
     for line in ran.stdout.decode().splitlines():
         message = json.loads(line) if line.startswith("{") else {}

@@ -8,7 +8,7 @@ import re
 # In this order: a raw string may hold quotes, a comment may hold both. A lifetime is no character.
 TOKENS = re.compile(
     r"""b?r(?P<hashes>\#*)".*?"(?P=hashes) | b?"(?:\\.|[^"\\])*" | //[^\n]* | /\*.*?\*/ | b?'(?:\\[^\n]+?|[^\\'\n])'""",
-    re.S | re.X,
+    re.DOTALL | re.VERBOSE,
 )
 
 

@@ -63,7 +63,7 @@ class Trial:
                 self.remember(file, story)
                 if code in (None, -signal.SIGXCPU):
                     return name, "does not end"
-                failed = re.search(r"^    (\S+)$", log.split("failures:")[-1], re.M)
+                failed = re.search(r"^    (\S+)$", log.split("failures:")[-1], re.MULTILINE)
                 return name, story or (failed.group(1) if failed else f"ended with {code}")
         return None
 
@@ -88,7 +88,7 @@ class Trial:
         with open(path, "wb") as log:
             child = subprocess.Popen(
                 [self.program, "--test-threads=1", *tests], cwd=self.tree, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                preexec_fn=lambda: self.confine(limit),
+                preexec_fn=lambda: self.confine(limit),  # noqa: PLW1509 (it only sets limits, and takes no lock)
             )
             try:
                 code = child.wait(limit * 30)

@@ -2,12 +2,13 @@
 
 Real: sessions, records, states, event log, FRU, FreeIPMI on the other side. Not real: where values come from.
 """
-import shlex, socket, subprocess
+import shlex
+import socket
+import subprocess
 
 import labkit
-from labkit import Trouble
-
 from alarms import machine
+from labkit import Trouble
 
 PACKAGES = "openipmi freeipmi-tools"
 USER, PASSWORD = "ipmiusr", "lab-pass"

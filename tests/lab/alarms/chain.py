@@ -1,8 +1,9 @@
 """From exporters to the webhook: FreeIPMI's exporter, Prometheus with our rules, one Alertmanager or a gossiping pair."""
-import json, urllib.parse, urllib.request
+import json
+import urllib.parse
+import urllib.request
 
 import labkit
-
 from alarms import bmc, host, machine, rules
 
 PACKAGES = "prometheus prometheus-alertmanager prometheus-ipmi-exporter"

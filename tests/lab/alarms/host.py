@@ -6,9 +6,8 @@ SMART, which is a text file with the names that smartmon.sh writes.
 import json
 
 import labkit
-from labkit import Trouble
-
 from alarms import machine
+from labkit import Trouble
 
 PACKAGES = "prometheus-node-exporter"
 DISKS = ("/dev/sda", "/dev/sdb", "/dev/sdc")

@@ -26,9 +26,9 @@ class Sensor:
     entity: tuple        # entity, instance
     unit: int = 0
     factor: int = 1
-    limits: dict = None  # raw values of those of LIMITS that are watched; a sensor with None is discrete
+    limits: dict | None = None  # raw values of those of LIMITS that are watched; a sensor with None is discrete
     states: int = 0      # state bits that a discrete one may show
-    needs: tuple = None  # number and bit of the sensor that says whether this one is there
+    needs: tuple | None = None  # number and bit of the sensor that says whether this one is there
 
     @property
     def events(self):
