@@ -65,6 +65,9 @@ pub(super) fn of_case(turn: &Turn, out: &mut Decision) {
             add(draft, again, turn.view, out);
         }
     }
+    for text in planned::of_the_date(turn) {
+        add(case_notice(turn, text), false, turn.view, out);
+    }
     // Not from the journal: that an effect failed is noted at once, that it fails for long is known only now.
     let own = format!("{}/", StepId::new(case.id, "").0.trim_end_matches('/'));
     for (step, attempt) in turn.view.state.ledger.range(StepId(own.clone())..) {

@@ -130,6 +130,11 @@ fn drain<'a>(
         };
         return match turn.case.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } => {
+                // A person who asks for a sick node does not make it wait for customers.
+                let sick = super::queue::waits(&turn.case) && turn.case.in_place.is_none();
+                turn.case.schedule.emergency |= sick && view.rules.public;
+                // A new yes is for the plan as it is now.
+                turn.case.schedule.approved.take_if(|_| yes);
                 // The alarm's case goes on as the person's; its faults stay with it.
                 turn.case.origin = origin;
                 if matches!(turn.case.phase, Phase::Confirming { .. }) {
@@ -305,6 +310,10 @@ fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
     let id = turn.case.id;
     // Where alarms cannot be seen, what is known of the case stays with it.
     let _ = leave_the_undecided(turn);
+    // It is the date that is called off. Faults that waited for it get a case of their own.
+    if turn.case.schedule.awaited().is_some() {
+        turn.case.faults.clear();
+    }
     let ending = Ending::Aborted { by: cancel.by.clone(), reason: cancel.reason.clone() };
     let order_is_out = turn.case.owed.work_order.is_some();
     match &mut turn.case.phase {

@@ -9,11 +9,12 @@ use super::time_box::clock_agrees;
 use super::turn::Turn;
 use super::view::View;
 use crate::model::case::{Approval, Case, Origin, Phase};
+use crate::model::fault::Fault;
 use crate::model::ids::GuestId;
 use crate::model::maintenance::Harm;
 use crate::model::note::Noted;
 use crate::model::plan::{Effect, Fate, Plan};
-use crate::model::rules::{Mode, Response};
+use crate::model::rules::{Mode, Policy, Response};
 use crate::model::schedule::ApprovedEffect;
 use crate::model::time::{Time, age};
 use crate::model::wait::Wait;
@@ -82,7 +83,7 @@ pub fn remember_approval(turn: &mut Turn, plan: &Plan, approval: Option<&Approva
     let Some(approval) = approval.filter(|_| needed).cloned() else { return };
     let harm = harms(plan, turn.view);
     if schedule.approved.as_ref().is_none_or(|before| exceeds(&harm, &before.harm)) {
-        turn.case.schedule.waived_at = None;
+        turn.case.schedule.waived_guests.clear();
     }
     let warnings = plan.warnings.iter().map(Wait::name).collect();
     turn.case.schedule.approved = Some(ApprovedEffect { approval, harm, warnings });
@@ -95,8 +96,11 @@ pub fn begins(turn: &mut Turn, plan: &Plan) {
     {
         turn.note(Noted::ApprovalCarried { by: approval.by, from: approval.hash, to: plan.hash() });
     }
-    turn.case.schedule.begun |=
-        plan.in_place.is_empty() && (turn.case.schedule.date.is_some() || turn.view.rules.public);
+    let schedule = &mut turn.case.schedule;
+    if plan.in_place.is_empty() && (!schedule.is_empty() || turn.view.rules.public) {
+        schedule.begun_at.get_or_insert(turn.view.now);
+        schedule.harm_begun.extend(harms(plan, turn.view));
+    }
 }
 
 /// The guests that notice something of this plan.
@@ -132,14 +136,19 @@ fn weigh_new_faults(turn: &mut Turn) {
     if !held_back || matches!(case.origin, Origin::Alarm { .. }) {
         return;
     }
-    for key in &case.faults - &case.schedule.known_faults {
-        let Ok(Some(fault)) = view.fault(&key) else { continue };
-        let confirmed = |policy: &&_| believed(fault, policy, view.now).is_some();
-        let Some(policy) = view.rules.policy(&fault.policy).filter(confirmed) else { continue };
+    for key in case.faults.clone() {
+        let Ok(fault) = view.fault(&key) else { continue };
+        let Some(policy) = fault.and_then(|fault| confirming_policy(fault, view)) else {
+            // When it comes back, it is new.
+            turn.case.schedule.known_faults.remove(&key);
+            continue;
+        };
+        // A storm has its own page, and drains no node.
         let in_a_storm = view.storms.iter().any(|storm| storm.faults.contains(&key));
-        let emergency = policy.respond.action == Response::Drain
-            && view.rules.mode_of(policy) == Mode::Act
-            && !in_a_storm;
+        if in_a_storm || !turn.case.schedule.known_faults.insert(key.clone()) {
+            continue;
+        }
+        let emergency = policy.respond.action == Response::Drain && view.rules.mode_of(policy) == Mode::Act;
         if emergency {
             // From here on it is the alarm's case: the checks for alarms count, and its policy says what may happen to guests.
             (turn.case.origin, turn.case.policy) =
@@ -147,7 +156,11 @@ fn weigh_new_faults(turn: &mut Turn) {
             (turn.case.schedule.date, turn.case.schedule.approved) = (None, None);
             turn.case.phase = Phase::preparing(view.now);
         }
-        turn.case.schedule.known_faults.insert(key.clone());
         turn.note(Noted::FaultBeforeTheDate { fault: key, emergency });
     }
+}
+
+/// The fault's policy, if it believes the fault now.
+pub fn confirming_policy<'a>(fault: &Fault, view: &View<'a>) -> Option<&'a Policy> {
+    view.rules.policy(&fault.policy).filter(|policy| believed(fault, policy, view.now).is_some())
 }

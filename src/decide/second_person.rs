@@ -55,14 +55,14 @@ pub(super) fn approve(turn: &mut Turn, given: Approval) -> Result<(), String> {
     Ok(())
 }
 
-/// A request with a yes to any plan approves this one, too.
+/// A request with a yes to any plan approves this one, too. Of work with a date it approves only the first plan.
 pub(super) fn agreed_beforehand(
     case: &Case,
     at: crate::model::time::Time,
     hash: &crate::model::ids::PlanHash,
 ) -> Option<Approval> {
     match &case.origin {
-        Origin::Person { by, yes: true, .. } => {
+        Origin::Person { by, yes: true, .. } if case.schedule.approved.is_none() => {
             Some(Approval { by: by.clone(), at, hash: hash.clone(), second: None })
         }
         _ => None,

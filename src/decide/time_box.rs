@@ -15,6 +15,7 @@ use crate::model::observed::{GuestKind, Power};
 use crate::model::owed::Whereabouts;
 use crate::model::plan::Plan;
 use crate::model::rules::OnOverrun;
+use crate::model::schedule::WorkDate;
 use crate::model::time::{Period, Time, after, age};
 use crate::model::time_box::TimeBox;
 use crate::model::wait::Wait;
@@ -123,11 +124,9 @@ pub(super) fn long_enough(case: &Case, plan: &Plan, view: &View) -> Result<(), W
         return Ok(());
     };
     let needs = Period::secs(forecast.secs.saturating_mul(2));
-    if needs <= respond.time_box {
-        Ok(())
-    } else {
-        Err(Wait::TimeBoxTooShort { needs, within: respond.time_box })
-    }
+    let left = |date: WorkDate| Period::secs(age(date.ends, date.begins.max(view.now)).as_secs());
+    let within = case.schedule.awaited().map_or(respond.time_box, left);
+    if needs <= within { Ok(()) } else { Err(Wait::TimeBoxTooShort { needs, within }) }
 }
 
 /// When the first of what is held was taken.

@@ -76,6 +76,7 @@ pub fn rules() -> Rules {
         mode: Mode::Approve,
         ceph: CephSetup::Hyperconverged,
         helper: HelperSetup::Installed,
+        public: true,
         budgets: Budgets { drains_per_day_max: 20, ..Budgets::default() },
         ..policy::rules_of(policies)
     }

@@ -237,6 +237,13 @@ impl Case {
         !matches!(self.phase, Phase::Closed { .. })
     }
 
+    /// Earlier tasks and reboots are not this case's doing: planned work is opened weeks ahead. The minute allows for the members' clocks.
+    pub fn active_since(&self) -> Time {
+        let begun =
+            self.schedule.begun_at.and_then(|at| at.checked_sub(jiff::SignedDuration::from_mins(1)).ok());
+        begun.map_or(self.opened_at, |at| at.max(self.opened_at))
+    }
+
     /// The plan that a person, or a second one, may agree to now.
     pub fn awaits_approval(&self) -> Option<&PlanHash> {
         match (&self.phase, &self.wait) {

@@ -22,10 +22,14 @@ pub struct Schedule {
     pub approved: Option<ApprovedEffect>,
     /// When an operator let it go on without the answers that were missing then.
     pub waived_at: Option<Time>,
+    /// Guests whose unknown owners the operator went on without.
+    pub waived_guests: BTreeSet<GuestId>,
     /// It waits for no customer. The journal has the reason.
     pub emergency: bool,
-    /// Guests have begun to leave: neither date nor customers stop it halfway.
-    pub begun: bool,
+    /// When guests began to leave. From then on neither date nor answers stop it …
+    pub begun_at: Option<Time>,
+    /// … unless a new plan does more harm than this.
+    pub harm_begun: BTreeMap<GuestId, Harm>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,9 +54,13 @@ impl Schedule {
         *self == Self::default()
     }
 
+    pub fn begun(&self) -> bool {
+        self.begun_at.is_some()
+    }
+
     /// The date, until the work has begun.
     pub fn awaited(&self) -> Option<WorkDate> {
-        self.date.filter(|_| !self.begun)
+        self.date.filter(|_| !self.begun())
     }
 }
 

@@ -103,7 +103,7 @@ impl Round<'_> {
         };
         let mut letter = stored.clone();
         let old = letter.update.stage != Stage::Announced
-            && age(self.world.clock.now(), letter.update.at) > GIVE_UP_AFTER;
+            && age(self.world.clock.now(), letter.update.at.max(letter.update.begins)) > GIVE_UP_AFTER;
         letter.delivery.ended |= old || thread.last() != Some(stored);
         let routes = customer.map_or(&[][..], |customer| &customer.routes);
         for _ in 0..=routes.len() {
@@ -123,7 +123,11 @@ impl Round<'_> {
                 (Reach::Send(_) | Reach::Wait, _) => break,
             }
         }
-        if &letter != stored && lease::good(&*self.world.lease) {
+        // Sending takes time, too. What an operator has changed or deleted meanwhile stays so.
+        if &letter != stored
+            && self.mailing.records.get(letter.key()).await?.as_ref() == Some(stored)
+            && lease::good(&*self.world.lease)
+        {
             self.mailing.records.write(vec![letter.put()]).await?;
         }
         Ok(())

@@ -15,7 +15,7 @@ use super::extract::Path;
 use super::{App, Shared};
 use crate::model::customers::{
     AnswerLink, Answers, CustomerAnswer, CustomerData, CustomerId, CustomerLedger, Letter, LinkOpened,
-    Message, Preview, RecordedAnswer, Route, RouteOutcome, Thread,
+    Message, Occasion, Preview, RecordedAnswer, Route, RouteOutcome, Thread, worse,
 };
 use crate::model::ids::CaseId;
 use crate::model::record::{Record, Select};
@@ -110,10 +110,10 @@ pub async fn test(
     }
 }
 
-/// The customer's newest letter, or else the draft of their first one.
+/// The letter that an approval would send, or else the newest one.
 async fn newest(shared: &Shared, case: CaseId, id: &CustomerId) -> Result<(Vec<Route>, Message), Refusal> {
     let mailing = shared.mailing()?;
-    let written = shared.records.read(Select::Prefix(Letter::prefix(id, case))).await?.pop();
+    let written: Option<Letter> = shared.records.read(Select::Prefix(Letter::prefix(id, case))).await?.pop();
     let draft = || {
         shared
             .shown
@@ -126,7 +126,12 @@ async fn newest(shared: &Shared, case: CaseId, id: &CustomerId) -> Result<(Vec<R
             .find(|draft| &draft.customer == id)
             .cloned()
     };
-    let letter: Letter = written.or_else(draft).ok_or_else(|| no_letter(case, id))?;
+    let letter = match (written, draft()) {
+        (Some(written), Some(draft)) if worse(&draft.guests, &written.guests) => {
+            Letter { occasion: Occasion::Changed, ..draft }
+        }
+        (written, draft) => written.or(draft).ok_or_else(|| no_letter(case, id))?,
+    };
     let list = mailing.customers.list().await?;
     let customer =
         list.customers.get(id).ok_or_else(|| Refusal::Missing(format!("customer {id} in the list")))?;

@@ -82,7 +82,7 @@ pub async fn publish(shared: &Shared, who: &Who, draft: &Draft, key: Option<&str
         .as_ref()
         .filter(|title| !site.posts.iter().any(|post| post.title.as_ref() == Some(title)));
     let written = format!("{} {}", title.map_or("", String::as_str), draft.text);
-    let names = if draft.allow_names { None } else { private_names(shared, &written) };
+    let names = if draft.allow_names { None } else { private_names(shared, &written).await };
     match (draft.post(&site, id, now), names) {
         (Ok(post), None) => store(shared, who, Post { by: Some(who.name.clone()), ..post }).await,
         (post, names) => Err(malformed(post.err().into_iter().flatten().chain(names).collect())),
@@ -112,13 +112,18 @@ async fn store<R: Record>(shared: &Shared, who: &Who, record: R) -> Result<R, Re
 }
 
 /// The mistake, if the text names what the public must not know.
-fn private_names(shared: &Shared, text: &str) -> Option<String> {
+async fn private_names(shared: &Shared, text: &str) -> Option<String> {
+    // News of an outage do not wait for the list of customers: it may be part of the outage.
+    let customers = async { shared.mailing().ok()?.customers.list().await.ok() }.await;
     let shown = shared.shown.borrow().clone();
     let mut names: Vec<&str> = shown.state.cases.iter().map(|case| case.node.as_str()).collect();
     let last_seen = shown.last_seen.as_ref().map(|last| &last.cluster);
     for cluster in shown.observed.pve.first.any_age().into_iter().chain(last_seen) {
         names.extend(cluster.nodes.keys().map(|node| node.as_str()));
         names.extend(cluster.guests.values().map(|guest| guest.name.as_str()));
+    }
+    for customer in customers.iter().flat_map(|list| list.customers.values()) {
+        names.extend([customer.id.as_str(), &customer.name]);
     }
     let found = names_in(text, names);
     let remedy = "leave it out, or allow names (--allow-names) if it is an ordinary word here";

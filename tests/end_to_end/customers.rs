@@ -1,4 +1,6 @@
 //! Customers from end to end: the real program, a real mail server, and a real browser.
+//!
+//! The cluster runs in real time, because work with a date begins only while the members' clocks agree with pitlane's.
 
 use std::future::IntoFuture as _;
 use std::path::Path;
@@ -83,7 +85,7 @@ fn forty() -> (World, String) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forty_customers_are_asked_before_their_guests_restart() {
     let (relay, (world, list)) = (Lab::up("smtp-lab", &["--tls", "none"]), forty());
-    let mut site = Site::open(world, 10.0).await;
+    let mut site = Site::open(world, 1.0).await;
     site.put("customers.csv", &list);
     let public = configure(&site, &relay, "", "file: customers.csv");
     site.start().await;
@@ -122,8 +124,8 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
     )
     .await;
 
-    operator(&site, "drain pve1 --at +30s").await;
-    ledger_says(&site, "1 bounced and 39 accepted by the relay").await;
+    operator(&site, "drain pve1 --at +15s").await;
+    ledger_says(&site, "1 wants a call, 1 bounced and 38 accepted by the relay").await;
     customers_do("agree", &site, &relay).await;
     site.until(
         "the date has come",
@@ -160,6 +162,8 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
         let text = site.get(path).await.expect(path).to_string().replace("shop-firm", "");
         assert!(["firm1", "Söhne", "hunter2"].iter().all(|name| !text.contains(name)), "{path}");
     }
+    let post = site.said("alice", &["post", "The shop of firm7 is slow", "--next", "15m"]).await;
+    assert!(post.code != 0 && post.err.contains("customer (firm7)"), "{post:?}");
     assert!(operator(&site, "customers export firm4").await.contains("inventory"));
     operator(&site, "customers forget firm4").await;
     assert!(!operator(&site, "customers export firm4").await.contains("inventory"));
@@ -178,7 +182,7 @@ async fn a_job_overruns_while_mail_is_down_and_the_customer_hears_of_it() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let others = format!("http://{}", listener.local_addr().expect("bound"));
     tokio::spawn(axum::serve(listener, routes).into_future());
-    let mut site = Site::open(World::builder(3).at(Time::now()).ct(101, "pve1").build(), 10.0).await;
+    let mut site = Site::open(World::builder(3).at(Time::now()).ct(101, "pve1").build(), 1.0).await;
     site.put("sms.yaml", "service: SMS\nbody: '{\"to\": {{ to }}, \"text\": {{ title ~ \" \" ~ link }}}'\n");
     let sms = format!("sms: {{webhook: '{others}/sms', template: ./sms.yaml}}");
     let public = configure(&site, &relay, &sms, &format!("url: '{others}/list', give_way_after: 1s"));

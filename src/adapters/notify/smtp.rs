@@ -67,8 +67,33 @@ impl CustomerChannel for MailChannel {
         let Message { id, thread, at, reply_to, subject, body, calendar, .. } = message;
         let letter = Letter { key: id, thread: Some(thread), subject, body, at: *at, important: false };
         match self.post.send_with_calendar(&letter, address, reply_to, calendar).await {
-            Err(SmtpError::Nobody(why)) => RouteOutcome::Bounced(why),
+            Err(SmtpError::Nobody(why)) if !refuses_us(&why.replace(address, "")) => {
+                RouteOutcome::Bounced(why)
+            }
             sent => sent.into(),
+        }
+    }
+}
+
+/// A server that does not relay for us says so for each recipient. Then the address is good, and another server may take it.
+fn refuses_us(why: &str) -> bool {
+    let why = why.to_lowercase();
+    !why.contains("5.1.1")
+        && ["5.7.", "5.1.8", "relay", "authenticat", "sender"].iter().any(|sign| why.contains(sign))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_relay_that_refuses_us_does_not_make_an_address_dead() {
+        for (why, us) in [
+            ("554 5.7.1 Relay access denied", true),
+            ("550 relay not permitted", true),
+            ("530 Authentication required", true),
+            ("550 5.1.1 User unknown in relay recipient table", false),
+            ("550 Unrouteable address", false),
+        ] {
+            assert_eq!(super::refuses_us(why), us, "{why}");
         }
     }
 }

@@ -1,6 +1,8 @@
 //! May the work begin, as far as customers are concerned? Silence is consent only where the policy says so, and only of a
 //! customer whose letter was accepted in time.
 
+use std::collections::BTreeMap;
+
 use super::audience::{Audience, Owner};
 use super::is_emergency;
 use crate::decide::schedule::{harms, time_left};
@@ -10,7 +12,6 @@ use crate::model::case::Case;
 use crate::model::customers::{CustomerId, OnSilence, Standing, Thread, worse, worst};
 use crate::model::maintenance::Harm;
 use crate::model::plan::Plan;
-use crate::model::schedule::WorkDate;
 use crate::model::time::{Period, after};
 use crate::model::wait::Wait;
 
@@ -25,23 +26,30 @@ pub enum Hold {
 /// # Errors
 /// It may not. Missing answers count from `call_before` on, so that the operator has time to telephone.
 pub fn agree(turn: &Turn, plan: &Plan) -> Result<(), Wait> {
-    let (case, view) = (&turn.case, turn.view);
+    let (case, view, schedule) = (&turn.case, turn.view, &turn.case.schedule);
     let (Some(rules), Some(audience)) = (&view.rules.customers, Audience::of(plan, case, view)) else {
         return Ok(());
     };
-    let undated = case.schedule.date.is_none();
-    if case.schedule.begun
-        || is_emergency(case)
-        || (undated && audience.is_err() && harms(plan, view).is_empty())
-    {
+    let mut new_harm = harms(plan, view);
+    new_harm.retain(|id, harm| schedule.harm_begun.get(id) < Some(harm));
+    let undated = schedule.awaited().is_none();
+    if is_emergency(case) || (undated && audience.is_err() && new_harm.is_empty()) {
         return Ok(());
     }
     let (audience, node) = (audience?, case.node.clone());
+    let mut unowned = audience.unowned.clone();
+    unowned.retain(|id| match rules.unowned {
+        OnSilence::GoOn => false,
+        OnSilence::Ask => !schedule.waived_guests.contains(id),
+        OnSilence::Wait => true,
+    });
+    if schedule.begun() {
+        let protected = audience.recipients().flat_map(|owner| owner.guests.keys()).chain(&unowned);
+        let guests: Vec<_> = protected.filter(|id| new_harm.contains_key(id)).copied().collect();
+        return if guests.is_empty() { Ok(()) } else { Err(Wait::HarmNotAnnounced { guests }) };
+    }
     let awaited = awaited(&audience, case, view);
-    let waived = rules.unowned == OnSilence::GoOn
-        || (rules.unowned == OnSilence::Ask && case.schedule.waived_at.is_some());
-    let unowned = if waived { Vec::new() } else { audience.unowned.clone() };
-    let count = |hold: Hold| awaited.iter().filter(|(_, known)| *known == hold).count();
+    let count = |hold: Hold| awaited.values().filter(|known| **known == hold).count();
     let (objections, calls, left) = (count(Hold::Objection), count(Hold::Call), time_left(case, view.now));
     if undated && !(awaited.is_empty() && unowned.is_empty()) {
         Err(Wait::CustomersNotAsked { node, customers: awaited.len(), unowned })
@@ -57,20 +65,21 @@ pub fn agree(turn: &Turn, plan: &Plan) -> Result<(), Wait> {
     }
 }
 
-/// The customers who hold the work up.
-pub fn awaited<'a>(audience: &Audience<'a>, case: &Case, view: &View) -> Vec<(&'a CustomerId, Hold)> {
-    let threads = Thread::all(case.id, &view.state.letters, &view.state.answers);
-    let holds = audience.recipients().filter_map(|owner| {
+/// The customers who hold the work up. An objection stands also if its customer is missing from today's list or plan.
+pub fn awaited<'a>(audience: &Audience<'a>, case: &Case, view: &View<'a>) -> BTreeMap<&'a CustomerId, Hold> {
+    let mut threads = Thread::all(case.id, &view.state.letters, &view.state.answers);
+    threads.retain(|_, thread| Some(thread.date()) == case.schedule.date);
+    let mut all = BTreeMap::new();
+    for owner in audience.recipients() {
         let id = &owner.customer.id;
-        Some((id, hold(owner, threads.get(id), case)?))
-    });
-    holds.collect()
+        all.extend(hold(owner, threads.get(id), case).map(|hold| (id, hold)));
+    }
+    let objected = threads.iter().filter(|(_, thread)| thread.standing() == Standing::Objected);
+    all.extend(objected.map(|(id, _)| (*id, Hold::Objection)));
+    all
 }
 
 fn hold(owner: &Owner, thread: Option<&Thread>, case: &Case) -> Option<Hold> {
-    let date =
-        |thread: &Thread| WorkDate { begins: thread.newest.update.begins, ends: thread.newest.update.ends };
-    let thread = thread.filter(|thread| Some(date(thread)) == case.schedule.date);
     let asked = thread.filter(|thread| !worse(&owner.guests, &thread.newest.guests));
     let silence =
         match asked.is_some_and(|thread| in_time(owner, thread)) || worst(&owner.guests) == Harm::Nothing {
@@ -80,10 +89,9 @@ fn hold(owner: &Owner, thread: Option<&Thread>, case: &Case) -> Option<Hold> {
     // The operator can have weighed only what had happened by then.
     let waived = silence != OnSilence::Wait
         && asked.zip(case.schedule.waived_at).is_some_and(|(thread, at)| {
-            thread.newest.first_at <= at && thread.answer().is_none_or(|answer| answer.at <= at)
+            thread.question().update.at <= at && thread.answer().is_none_or(|answer| answer.at <= at)
         });
     match thread.map(Thread::standing) {
-        Some(Standing::Objected) => Some(Hold::Objection),
         Some(Standing::Answered) if asked.is_some() => None,
         _ if waived => None,
         Some(Standing::WantsACall) => Some(Hold::Call),

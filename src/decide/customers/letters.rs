@@ -76,6 +76,7 @@ fn next(
     let guests = guests_now(last, audience);
     let graver = worse(&guests, &last.guests);
     let occasion = match (update.stage, last.update.stage) {
+        (now, before) if now.under_way() && !before.under_way() => Occasion::Begun,
         (_, Stage::Done | Stage::Cancelled) | (Stage::Postponed, Stage::Postponed) => return None,
         (Stage::Done, _) => Occasion::Finished,
         (Stage::Cancelled, _) => Occasion::Cancelled,
@@ -84,7 +85,6 @@ fn next(
         (Stage::Announced, _) if (update.begins, update.ends) != (last.update.begins, last.update.ends) => {
             Occasion::Moved
         }
-        (now, before) if now.under_way() && !before.under_way() => Occasion::Begun,
         _ if graver => Occasion::Changed,
         (Stage::Announced, _) => reminder(thread, &guests, rules, turn)?,
         _ if update.eta != Eta::OnTime && update.ends != last.update.ends => Occasion::Late,

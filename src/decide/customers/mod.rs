@@ -8,6 +8,9 @@ mod gate;
 mod letters;
 mod news;
 
+use std::time::Duration;
+
+use super::schedule::time_left;
 use super::turn::Turn;
 use crate::model::case::{Case, Origin, Phase};
 use crate::model::customers::Outlook;
@@ -21,7 +24,10 @@ pub(super) use gate::agree;
 
 /// Publishes what has changed in this turn, and writes the letters that are due.
 pub(super) fn follow(turn: &mut Turn, out: &mut Decision) {
-    if !turn.view.rules.public {
+    // In mode observe only the end of what was announced before, and work that has begun, are news.
+    let muted = turn.may_take().is_err() && time_left(&turn.case, turn.view.now) > Duration::ZERO;
+    out.show.outlooks.extend(outlook(turn).map(|outlook| (turn.case.id, outlook)));
+    if !turn.view.rules.public || muted {
         return;
     }
     let plan = approved_plan(turn).cloned();
@@ -38,7 +44,6 @@ pub(super) fn follow(turn: &mut Turn, out: &mut Decision) {
         }
         letters::write(turn, &maintenance.latest, audience.and_then(Result::ok).as_ref(), out);
     }
-    out.show.outlooks.extend(outlook(turn).map(|outlook| (turn.case.id, outlook)));
 }
 
 /// A sick node waits for no answer.
@@ -50,7 +55,7 @@ fn is_emergency(case: &Case) -> bool {
 fn approved_plan<'t>(turn: &'t Turn) -> Option<&'t Plan> {
     match &turn.case.phase {
         Phase::Draining { clearance, .. } => Some(clearance.plan()),
-        _ => turn.judged.as_ref()?.1.as_ref().filter(|_| turn.approved),
+        _ => turn.judged.as_ref()?.1.as_ref().filter(|_| turn.approved && !turn.case.schedule.begun()),
     }
 }
 
@@ -60,7 +65,7 @@ fn outlook(turn: &Turn) -> Option<Outlook> {
     let audience = Audience::of(plan, case, view)?.ok()?;
     Some(Outlook {
         drafts: letters::drafts(&news::first(case, view), &audience, case, view),
-        awaited: gate::awaited(&audience, case, view).into_iter().map(|(id, _)| id.clone()).collect(),
+        awaited: gate::awaited(&audience, case, view).into_keys().cloned().collect(),
         undisturbed: audience.owners.len() - audience.recipients().count(),
         unowned: audience.unowned,
     })

@@ -26,7 +26,7 @@ pub fn follow(
     let harm = plan.map(|plan| harms(plan, view).into_values().max().unwrap_or_default());
     let Some(mut maintenance) = before.cloned() else {
         let latest = Update { harm: harm?, ..first(case, view) };
-        let public = case.schedule.date.is_some() || case.schedule.begun;
+        let public = case.schedule.date.is_some() || case.schedule.begun();
         return public.then_some(Maintenance { case: case.id, earlier: Vec::new(), latest });
     };
     if let Some(update) = next(&maintenance, harm, case, view) {
@@ -44,7 +44,9 @@ pub fn first(case: &Case, view: &View) -> Update {
         change: Change::Stage,
         stage: if date.is_some() { Stage::Announced } else { Stage::Moving },
         begins: date.map_or(view.now, |date| date.begins),
-        ends: case.schedule.date.map_or(after(view.now, time_box), |date| date.ends),
+        ends: date
+            .or(case.schedule.date.filter(|date| date.ends > view.now))
+            .map_or(after(view.now, time_box), |date| date.ends),
         eta: Eta::OnTime,
         harm: Harm::Nothing,
         emergency: is_emergency(case),
@@ -58,7 +60,8 @@ fn next(maintenance: &Maintenance, harm: Option<Harm>, case: &Case, view: &View)
     let fresh = Update { harm, stage, ..first(case, view) };
     let moved = (fresh.begins, fresh.ends, stage) != (last.begins, last.ends, last.stage);
     Some(match stage {
-        _ if last.stage.over() => return None,
+        // A fault that returns before the case is closed begins the work again.
+        _ if last.stage.over() && stage != Stage::Moving => return None,
         Stage::Announced if moved && case.schedule.date.is_some() => {
             Update { change: Change::Moved, ..fresh }
         }
@@ -85,7 +88,7 @@ fn next(maintenance: &Maintenance, harm: Option<Harm>, case: &Case, view: &View)
 fn stage(case: &Case, last: Stage, now: Time) -> Stage {
     let ends = matches!(case.phase, Phase::GivingBack { .. } | Phase::Closed { .. });
     match (&case.phase, case.schedule.awaited()) {
-        _ if ends && !case.schedule.begun => Stage::Cancelled,
+        _ if ends && !case.schedule.begun() => Stage::Cancelled,
         _ if ends && !case.holds_the_node() => Stage::Done,
         (_, Some(date)) if date.missed(now) => Stage::Postponed,
         (_, Some(_)) => Stage::Announced,

@@ -13,8 +13,9 @@ use crate::model::wait::Wait;
 /// The wait for a guest that is down, with the best reason that there is.
 pub(super) fn down(turn: &Turn, id: GuestId, guest: &Guest) -> Wait {
     let tasks = turn.view.node(&guest.node).map(|detail| detail.tasks.as_slice()).unwrap_or_default();
-    let starts =
-        |task: &&Task| task.guest == Some(id) && stopped::starts(task) && task.started >= turn.case.opened_at;
+    let starts = |task: &&Task| {
+        task.guest == Some(id) && stopped::starts(task) && task.started >= turn.case.active_since()
+    };
     let failed =
         tasks.iter().filter(starts).max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     let program = guest.kind.program();
@@ -55,7 +56,7 @@ pub(super) fn our_doing(turn: &Turn, id: GuestId, guest: &Guest, debt: &GuestDeb
 
 /// Since the case was opened.
 pub(super) fn node_went_down(turn: &Turn, node: &NodeName) -> bool {
-    stopped::up(turn, node).is_some_and(|up| up < age(turn.view.now, turn.case.opened_at).as_secs())
+    stopped::up(turn, node).is_some_and(|up| up < age(turn.view.now, turn.case.active_since()).as_secs())
 }
 
 /// A task of the node works on the guest. Unknown where the node was not read; a second look reads it.

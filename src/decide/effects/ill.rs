@@ -174,7 +174,7 @@ fn came_badly(turn: &Turn, id: GuestId, here: &NodeName) -> bool {
     let Ok(cluster) = turn.view.cluster() else { return false };
     let elsewhere = cluster.nodes.keys().filter(|node| *node != here);
     let tasks = elsewhere.filter_map(|node| turn.view.node(node).ok()).flat_map(|detail| &detail.tasks);
-    let moves = tasks.filter(|task| task.moves(id) && task.started >= turn.case.opened_at);
+    let moves = tasks.filter(|task| task.moves(id) && task.started >= turn.case.active_since());
     let last = moves.max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     last.is_some_and(|end| !end.good())
 }

@@ -111,7 +111,7 @@ pub(super) fn refused(turn: &Turn, id: GuestId, node: &NodeName) -> Option<Strin
 fn last_word<'a>(turn: &Turn, detail: &'a NodeDetail, id: GuestId) -> Option<&'a Task> {
     let word = |task: &&Task| STOPS.contains(&task.kind.as_str()) || starts(task);
     let ours =
-        detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= turn.case.opened_at);
+        detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= turn.case.active_since());
     ours.filter(word).max_by_key(|task| task.started)
 }
 

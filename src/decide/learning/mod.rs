@@ -39,7 +39,7 @@ pub fn worth_reading(nodes: &BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<Task> 
 pub fn worth_explaining<'a>(state: &State, nodes: &'a BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<&'a Task> {
     let owed = |guest: GuestId, task: &Task| {
         let owes = |case: &&crate::model::case::Case| case.owed.guests.contains_key(&guest);
-        state.cases.iter().find(owes).is_some_and(|case| dated_since(task.started, case.opened_at))
+        state.cases.iter().find(owes).is_some_and(|case| dated_since(task.started, case.active_since()))
     };
     let mut failed: Vec<&Task> = nodes
         .values()

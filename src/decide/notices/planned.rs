@@ -1,24 +1,38 @@
 //! Notices to operators about planned work and its customers.
 
 use super::table::{NoticeText, notice_text};
-use crate::model::case::Case;
+use crate::decide::schedule::time_left;
+use crate::decide::turn::Turn;
+use crate::model::case::{Case, Phase};
+use crate::model::customers::{AnswerChoice, Thread};
 use crate::model::note::Noted;
 use crate::model::notice::Urgency::{Page, Tell};
 use crate::model::wait::{Source, Wait};
+
+const WAITS: &str = "does not begin while this is so.";
 
 pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
     let title = || format!("{node}: {what}");
     Some(match what {
-        Noted::FaultBeforeTheDate { emergency: false, .. } => {
-            let todo = format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY");
-            notice_text(Page, "fault-before-the-date", title(), "waits as before.", todo)
-        }
-        Noted::FaultBeforeTheDate { emergency: true, .. } => {
-            let todo = format!(
-                "have the planned work done with the repair, or plan it again afterwards. pitlane show {id}"
-            );
-            notice_text(Page, "fault-before-the-date", title(), "follows the policy of the fault.", todo)
+        Noted::FaultBeforeTheDate { fault, emergency } => {
+            let (does, todo) = match emergency {
+                true => (
+                    "follows the policy of the fault.",
+                    "have the planned work done with the repair, or plan it again afterwards".to_owned(),
+                ),
+                false => (
+                    "waits as before.",
+                    format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY"),
+                ),
+            };
+            notice_text(
+                Page,
+                &format!("before-the-date/{}/{}", fault.class, fault.component),
+                title(),
+                does,
+                todo,
+            )
         }
         Noted::CustomersUnknown { .. } => {
             let todo = format!(
@@ -26,28 +40,85 @@ pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
             );
             notice_text(Page, "customers-unknown", title(), "tries again while the guests leave.", todo)
         }
+        Noted::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
+            Page,
+            &wait.name(),
+            format!("{node}: {wait}"),
+            "holds what it holds, and waits.",
+            wait.remedy_for(id),
+        ),
         Noted::Waits { wait } => {
-            let urgency = match wait {
-                Wait::CustomersSilent { due: true, .. } => Page,
-                Wait::CustomersSilent { .. }
-                | Wait::CustomersObject { .. }
-                | Wait::CustomersNotAsked { .. }
+            match wait {
+                Wait::CustomersNotAsked { .. }
                 | Wait::OwnerUnknown { .. }
                 | Wait::CannotSee { source: Source::Customers, .. }
-                | Wait::DateMissed { .. } => Tell,
-                Wait::Verdict { .. } if case.schedule.awaited().is_some() => Tell,
+                | Wait::DateMissed { .. } => {}
+                Wait::Verdict { .. } if case.schedule.awaited().is_some() => {}
                 _ => return None,
-            };
-            let date = case.schedule.date.map_or(0, |date| date.begins.as_second());
-            let subject = format!("planned-{date}/{}", wait.headline());
+            }
             notice_text(
-                urgency,
-                &subject,
+                Tell,
+                &subject(case, &wait.name()),
                 format!("{node}, planned work: {wait}"),
-                "does not begin while this is so.",
+                WAITS,
                 wait.remedy_for(id),
             )
         }
         _ => return None,
     })
+}
+
+/// Not from the journal: a case has one wait, and another one must not hide these.
+pub(super) fn of_the_date(turn: &Turn) -> Vec<NoticeText> {
+    let (case, view) = (&turn.case, turn.view);
+    let open = case.schedule.awaited().is_some_and(|date| !date.missed(view.now));
+    if !open || !matches!(case.phase, Phase::Preparing { .. }) {
+        return Vec::new();
+    }
+    let (id, node, left) = (case.id, &case.node, time_left(case, view.now));
+    let to_call = |about: &str, title: &str| {
+        let todo = format!("pitlane customers calls {id} lists them; write down what they say");
+        notice_text(Tell, &subject(case, about), format!("{node}, planned work: {title}"), WAITS, todo)
+    };
+    let mut threads = Thread::all(id, &view.state.letters, &view.state.answers);
+    threads.retain(|_, thread| Some(thread.date()) == case.schedule.date);
+    let mut all = Vec::new();
+    for (choice, title) in [
+        (AnswerChoice::Later, "a customer asks for another time"),
+        (AnswerChoice::Call, "a customer asks for a call"),
+    ] {
+        let answers = threads
+            .values()
+            .filter_map(Thread::answer)
+            .filter(|answer| answer.choice == choice && answer.by.is_none());
+        // One in an hour, however often a customer answers.
+        all.extend(
+            answers
+                .map(|answer| to_call(&format!("{}-{}", choice.name(), answer.at.as_second() / 3600), title)),
+        );
+    }
+    let silent = |thread: &Thread| {
+        thread.needs_a_call() && thread.answer().is_none() && case.schedule.waived_at.is_none()
+    };
+    let missing = threads.values().any(silent) || matches!(case.wait, Some(Wait::CustomersSilent { .. }));
+    if missing && view.rules.customers.as_ref().is_some_and(|rules| left <= rules.call_before.0) {
+        all.push(to_call("calls", "answers of customers are missing"));
+    }
+    if let Some(wait) =
+        case.wait.as_ref().filter(|wait| left.is_zero() && wait.needs_a_person() && !wait.quiet())
+    {
+        all.push(notice_text(
+            Page,
+            &subject(case, "due"),
+            format!("{node}, planned for now: {wait}"),
+            WAITS,
+            wait.remedy_for(id),
+        ));
+    }
+    all
+}
+
+/// A new date has notices of its own.
+fn subject(case: &Case, about: &str) -> String {
+    format!("planned-{}/{about}", case.schedule.date.map_or(0, |date| date.begins.as_second()))
 }

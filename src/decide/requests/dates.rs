@@ -1,5 +1,6 @@
 //! Requests about when work begins: at a date, without the missing answers, or at once in an emergency.
 
+use crate::decide::schedule::confirming_policy;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
 use crate::model::case::{Case, Phase};
@@ -7,6 +8,7 @@ use crate::model::ids::{Person, PolicyName};
 use crate::model::note::Noted;
 use crate::model::schedule::WorkDate;
 use crate::model::time::{Period, Time, after, age, in_days, to_the_second};
+use crate::model::wait::Wait;
 
 /// A date further away is a mistyped year.
 const AHEAD_MAX: Period = Period::hours(180 * 24);
@@ -80,13 +82,14 @@ pub(super) fn none(case: Option<&Case>) -> Result<(), String> {
 
 pub(super) fn set(turn: &mut Turn, by: Person, date: WorkDate, reason: &str) {
     let confirmed = |key: &&_| {
-        let fault = turn.view.fault(key).ok().flatten();
-        fault
-            .and_then(|fault| super::believed(fault, turn.view.rules.policy(&fault.policy)?, turn.view.now))
-            .is_some()
+        turn.view.fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, turn.view)).is_some()
     };
     let known_faults = turn.case.faults.iter().filter(confirmed).cloned().collect();
     let schedule = &mut turn.case.schedule;
+    // An approval sends the letters, and the earlier one was given without a preview of them.
+    if let (None, Phase::Preparing { approval, .. }) = (schedule.date, &mut turn.case.phase) {
+        *approval = None;
+    }
     if schedule.date.replace(date) != Some(date) {
         (schedule.known_faults, schedule.waived_at, schedule.emergency) = (known_faults, None, false);
         turn.note(Noted::Scheduled { by, begins: date.begins, ends: date.ends, reason: reason.to_owned() });
@@ -97,7 +100,7 @@ pub(super) fn set(turn: &mut Turn, by: Person, date: WorkDate, reason: &str) {
 /// There is nothing to go on with, or no reason.
 pub(super) fn proceed(turn: &mut Turn, by: Person, reason: &str, emergency: bool) -> Result<(), String> {
     let id = turn.case.id;
-    if !matches!(turn.case.phase, Phase::Preparing { .. }) || turn.case.schedule.begun {
+    if !matches!(turn.case.phase, Phase::Preparing { .. }) {
         return Err(format!(
             "case {id} waits for no date and no customer; pitlane show {id} tells how far it is"
         ));
@@ -107,14 +110,17 @@ pub(super) fn proceed(turn: &mut Turn, by: Person, reason: &str, emergency: bool
     }
     let (schedule, reason) = (&mut turn.case.schedule, reason.to_owned());
     if emergency {
-        (schedule.emergency, schedule.date) = (true, None);
+        (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.begun()));
         turn.note(Noted::Emergency { by, reason });
     } else if schedule.approved.is_some() {
         schedule.waived_at = Some(turn.view.now);
+        if let Some(Wait::OwnerUnknown { guests }) = &turn.case.wait {
+            schedule.waived_guests.extend(guests);
+        }
         turn.note(Noted::AnswersWaived { by, reason });
     } else {
         return Err(format!(
-            "case {id} is not announced, so no answer is missing; give it a date and approve it, or add --emergency"
+            "case {id} waits for no answer to a letter; if the work cannot wait, add --emergency"
         ));
     }
     Ok(())
@@ -123,5 +129,5 @@ pub(super) fn proceed(turn: &mut Turn, by: Person, reason: &str, emergency: bool
 fn untouched(case: &Case) -> bool {
     matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })
         && case.owed.nothing()
-        && !case.schedule.begun
+        && !case.schedule.begun()
 }

@@ -8,7 +8,7 @@ use super::directory::{Customer, CustomerId, CustomerList, Route};
 use super::letter::{Letter, Outlook};
 use super::thread::{Standing, Thread};
 use crate::model::ids::{CaseId, GuestId};
-use crate::model::maintenance::{Harm, Stage};
+use crate::model::maintenance::Harm;
 use crate::model::words::{count, guests, list};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,7 +105,7 @@ impl CustomerLedger {
                 standing => standing,
             };
             let to_call = outlook.awaited.contains(&newest.customer) && standing != Standing::Answered
-                || needs_a_call(&thread);
+                || thread.needs_a_call();
             let (answer, letters) = (thread.answer().cloned(), thread.letters.into_iter().cloned().collect());
             customers.push(LedgerLine { to_call, answer, letters, ..line(newest, standing) });
         }
@@ -140,16 +140,6 @@ impl CustomerLedger {
         }
         all.extend(self.unseen.iter().map(|why| format!("The list of customers cannot be read: {why}.")));
         all
-    }
-}
-
-fn needs_a_call(thread: &Thread) -> bool {
-    let Letter { update, delivery, silence, .. } = thread.newest;
-    match (update.stage, thread.standing()) {
-        (Stage::Done | Stage::Cancelled, _) | (Stage::Announced, Standing::Answered) => false,
-        (_, Standing::Objected | Standing::WantsACall) => true,
-        (Stage::Announced, _) if *silence != super::OnSilence::GoOn => true,
-        _ => delivery.exhausted && update.harm > Harm::Nothing,
     }
 }
 

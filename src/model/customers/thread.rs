@@ -8,7 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::answer::{AnswerChoice, Answers, CustomerAnswer};
 use super::directory::CustomerId;
 use super::letter::Letter;
+use super::rules::OnSilence;
 use crate::model::ids::CaseId;
+use crate::model::maintenance::{Harm, Stage};
+use crate::model::schedule::WorkDate;
 use crate::model::time::Time;
 
 #[derive(Clone, Debug)]
@@ -64,7 +67,7 @@ impl<'a> Thread<'a> {
     pub fn answer(&self) -> Option<&'a CustomerAnswer> {
         let mut since_read =
             self.answers.iter().rev().take_while(|answer| answer.choice != AnswerChoice::Read);
-        let asked_about = self.about_the_question().next()?.update.begins;
+        let asked_about = self.question().update.begins;
         let objection =
             since_read.find(|answer| answer.choice == AnswerChoice::Later && answer.begins == asked_about);
         let counts = |last: &&CustomerAnswer| {
@@ -89,6 +92,26 @@ impl<'a> Thread<'a> {
             None if delivery.bounced().next().is_some() => Standing::Bounced,
             None => Standing::NotReached,
         }
+    }
+
+    pub fn needs_a_call(&self) -> bool {
+        let Letter { update, delivery, silence, .. } = self.newest;
+        match (update.stage, self.standing()) {
+            (Stage::Done | Stage::Cancelled, _) | (Stage::Announced, Standing::Answered) => false,
+            (_, Standing::Objected | Standing::WantsACall) => true,
+            (Stage::Announced, _) if *silence != OnSilence::GoOn => true,
+            _ => delivery.exhausted && update.harm > Harm::Nothing,
+        }
+    }
+
+    /// As the newest letter names it.
+    pub fn date(&self) -> WorkDate {
+        WorkDate { begins: self.newest.update.begins, ends: self.newest.update.ends }
+    }
+
+    /// The letter that first named the present date and effect.
+    pub fn question(&self) -> &'a Letter {
+        self.about_the_question().next().unwrap_or(self.newest)
     }
 
     fn about_the_question(&self) -> impl Iterator<Item = &'a Letter> {

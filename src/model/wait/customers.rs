@@ -33,6 +33,10 @@ macro_rules! customers {
             "pitlane customers calls CASE lists them; write down what they say{}",
             if *needed == 0 { ", or go on without: pitlane proceed CASE --reason WHY" } else { "" }
         );
+    HarmNotAnnounced { guests: Vec<GuestId> }
+        about("{}", words::list(guests))
+        says("the new plan interrupts {}, which was not announced", words::guests(guests))
+        help("pitlane proceed CASE --emergency --reason WHY, or pitlane abort CASE --reason WHY");
     OwnerUnknown { guests: Vec<GuestId> }
         about("{}", words::list(guests))
         says("no owner is known of {}, which the work interrupts", words::guests(guests))

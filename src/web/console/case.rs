@@ -48,7 +48,7 @@ async fn shown(shared: &Shared, who: &Who, id: CaseId, asked: RequestQuery) -> R
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
         (answer(shared, asked.request).await?)
         div.head { h1 { (case.node) ": " (words::subject(case)) }
-            span.dim { "began " (when::since(now, case.opened_at)) @if let Origin::Person { by, .. } = &case.origin { ", asked for by " (by) }
+            span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (when::since(now, case.opened_at)) @if let Origin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
         @if let Some(banner) = &paused { (banner) } @else { (case_call::call(&base, who, &seen, plan, now)) }
         div.cols {

@@ -25,8 +25,7 @@ pub fn fields(required: bool, now: Time) -> Markup {
 pub fn card(shared: &Shared, who: &Who, case: &Case, now: Time) -> Markup {
     let (base, date, customers) = (shared.base(), case.schedule.awaited(), shared.rules.customers.is_some());
     let operates = who.role.may(Right::Operate);
-    let waits =
-        matches!(case.phase, Phase::Preparing { .. }) && case.owed.nothing() && case.in_place.is_none();
+    let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none();
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     html! {
         @if waits && (operates || date.is_some()) { section.card {
@@ -36,12 +35,12 @@ pub fn card(shared: &Shared, who: &Who, case: &Case, now: Time) -> Markup {
                 None => "As soon as it may.",
             } }
             @if operates {
-                details.fold { summary { "Choose a date" } form method="post" action={ (base) "/drain" } {
+                @if case.owed.nothing() { details.fold { summary { "Choose a date" } form method="post" action={ (base) "/drain" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     input type="hidden" name="node" value=(case.node);
                     (fields(true, now))
                     button.btn.wide { "Plan the work for this date" }
-                } }
+                } } }
                 @if customers && date.is_some() { details.fold { summary { "Answers are missing" } (form(&base, case.id, "proceed", "", html! {
                     p { "It begins at its date without them, where the policy allows that. An objection still stops it." }
                     (reason) button.btn.wide { "Go on without the answers" }

@@ -1,0 +1,33 @@
+//! A list of customers as another program wrote it; and the same text as a guest's notes, a holiday and a typed time.
+#![no_main]
+
+use std::sync::LazyLock;
+
+use libfuzzer_sys::fuzz_target;
+use pitlane::config::customers::ListReader;
+use pitlane::config::{Mistakes, load};
+use pitlane::model::calendar::Zone;
+use pitlane::model::customers::{Holiday, customer_in_notes};
+use pitlane::model::schedule::typed_time;
+use pitlane::model::time::Time;
+
+const CONFIG: &str = "public: {provider: A, url: 'https://a.example', mail: a@a.example}
+notify: {channels: {relay: {smtp: {host: a.example, from: a@a.example, to: [a@a.example]}}, sms: {webhook: 'https://a.example'}}}
+customers: {file: list.csv, mail: [relay]}";
+
+static READER: LazyLock<ListReader> = LazyLock::new(|| {
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    std::fs::write(&file, CONFIG).expect("writable");
+    let config = load(file.path()).expect("a good configuration");
+    ListReader::of(&config, config.texts.clone()).expect("it has customers")
+});
+
+fuzz_target!(|text: &str| {
+    if let Ok(list) = READER.read(text, &mut Mistakes::default()) {
+        assert!(list.guests.values().flatten().all(|owner| list.customers.contains_key(owner)));
+        let mut routes = list.customers.values().flat_map(|customer| &customer.routes);
+        assert!(routes.all(|route| !route.address.contains(['\r', '\n'])));
+    }
+    drop((customer_in_notes(text), text.parse::<Holiday>()));
+    drop(typed_time(text, Zone::utc().time_zone(), Time::UNIX_EPOCH));
+});
