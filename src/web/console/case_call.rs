@@ -130,6 +130,9 @@ fn state(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (Mark, String, Mark
         Phase::Confirming { .. } => {
             (Mark::Quiet, "pitlane makes sure that it is true. Nothing for you to do.".to_owned(), why)
         }
+        Phase::Preparing { .. } if case.schedule.awaited().is_some() => {
+            (Mark::Quiet, format!("{node} waits for its date"), why)
+        }
         Phase::Preparing { .. } => (Mark::Quiet, format!("{node} waits until it may leave"), why),
         phase => {
             let text = html! {

@@ -101,7 +101,15 @@ pub fn line(line: &StoryLine, now: Time) -> String {
 
 /// What is in the way, and what a person can do about it; nothing, where it passes by itself.
 pub fn remedy(wait: &Wait, case: Option<&Case>) -> String {
-    let remedy = case.map_or_else(|| wait.remedy(), |case| wait.remedy_for(case.id));
+    let remedy = match wait {
+        Wait::CustomersObject { .. } | Wait::CustomersSilent { .. } => {
+            "call them: the case lists them under “Letters and answers”".to_owned()
+        }
+        Wait::CustomersNotAsked { .. } | Wait::DateMissed { .. } => {
+            "choose a date on the page of the case".to_owned()
+        }
+        _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for(case.id)),
+    };
     if remedy.starts_with("nothing") { String::new() } else { sentence(&remedy, TOLD_MAX) }
 }
 
