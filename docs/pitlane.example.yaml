@@ -98,6 +98,10 @@ mapping:                            # from an alert's labels to a node
 #     url: https://status.example.net
 #     pull: rsync -rc status.example.net:/srv/status/ .
 #     push: rsync -rc --delay-updates . status.example.net:/srv/status/
+
+# customers:                        # who owns the guests, and is asked before work: CUSTOMERS.md; needs public
+#   file: customers.csv
+#   mail: [relay]                   # channels of notify that have smtp
 #     timeout: 1m
 
 budgets:                            # they stop new drains, never the way back

@@ -113,8 +113,9 @@ async fn store<R: Record>(shared: &Shared, who: &Who, record: R) -> Result<R, Re
 
 /// The mistake, if the text names what the public must not know.
 async fn private_names(shared: &Shared, text: &str) -> Option<String> {
-    // News of an outage do not wait for the list of customers: it may be part of the outage.
-    let customers = async { shared.mailing().ok()?.customers.list().await.ok() }.await;
+    // News of an outage do not wait long for the list of customers: it may be part of the outage.
+    let customers = async { shared.mailing().ok()?.customers.list().await.ok() };
+    let customers = tokio::time::timeout(std::time::Duration::from_secs(2), customers).await.ok().flatten();
     let shown = shared.shown.borrow().clone();
     let mut names: Vec<&str> = shown.state.cases.iter().map(|case| case.node.as_str()).collect();
     let last_seen = shown.last_seen.as_ref().map(|last| &last.cluster);

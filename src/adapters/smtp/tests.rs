@@ -52,11 +52,11 @@ fn a_hostile_label_writes_no_header() {
         "Date",
         "Subject",
         "Auto-Submitted",
-        "Content-Type",
         "To",
         "In-Reply-To",
         "References",
         "Importance",
+        "Content-Type",
     ];
     for text in [&good, &bad] {
         let mut seen = heads(text);

@@ -388,7 +388,7 @@ mod tests {
         open.conn.pragma_update(None, "user_version", 99).expect("sets");
         drop(open);
         for error in [refusal(writable(dir.path())), refusal(readable(dir.path()))] {
-            assert!(error.contains("newer pitlane (schema 99, this one knows 6)"), "{error}");
+            assert!(error.contains("newer pitlane (schema 99, this one knows 7)"), "{error}");
         }
     }
 
