@@ -4,6 +4,7 @@ pub mod alertmanager;
 pub mod bmc;
 pub mod ceph;
 mod child;
+pub mod customer_list;
 pub mod helper;
 pub mod notify;
 pub mod pve;
@@ -29,6 +30,7 @@ pub fn statement() -> Vec<Call> {
         tickets::statement(),
         notify::statement(),
         site_copy::statement(),
+        customer_list::statement(),
     ]
     .concat();
     all.sort();

@@ -43,6 +43,7 @@ pub enum System {
     Notify,
     /// The static copy of the status page.
     StatusCopy,
+    CustomerList,
 }
 
 /// What it does over there.
@@ -71,6 +72,7 @@ impl fmt::Display for System {
             Self::Mail => "mail",
             Self::Notify => "notify",
             Self::StatusCopy => "status-copy",
+            Self::CustomerList => "customer-list",
         })
     }
 }

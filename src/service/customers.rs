@@ -5,25 +5,21 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use reqwest::Method;
 use tokio::sync::Mutex;
 
 use super::outside::trust;
 use super::{notify, usage};
+use crate::adapters::customer_list::ListServer;
 use crate::cli::Stop;
 use crate::config::customers::{LIST_MAX, ListReader};
 use crate::config::{Config, Mistake, Mistakes};
 use crate::model::customers::{CustomerList, Letterhead, Route};
-use crate::model::encoding;
 use crate::model::seen::Trouble;
-use crate::net::http::{Client, Login, Settings};
 use crate::ports::{Customers, Mailing, Records};
 
 const READ_EVERY: Duration = Duration::from_secs(60);
 /// The last good list serves so long: the system that has it may run on the very node that is out.
 const KEPT_MAX: Duration = Duration::from_secs(24 * 3600);
-/// Below the deadline of a look.
-const FETCH_MAX: Duration = Duration::from_secs(8);
 
 /// `None`: no customers are configured.
 ///
@@ -54,7 +50,7 @@ pub struct ListSource {
 
 enum Location {
     File(PathBuf),
-    Url(Client, String),
+    Url(ListServer),
 }
 
 #[derive(Default)]
@@ -76,14 +72,9 @@ impl ListSource {
         let location = match (settings.file, settings.url) {
             (Some(path), _) => Location::File(path),
             (None, Some(url)) => {
-                let client = Client::new(Settings {
-                    trust: trust("customers", settings.ca_pem, settings.fingerprint.as_slice())?,
-                    login: Login::of(settings.token.map(|token| token.0)),
-                    deadline: FETCH_MAX,
-                    body_max: LIST_MAX,
-                    ..Settings::default()
-                });
-                Location::Url(client.map_err(|why| usage(format!("customers: {why}")))?, url)
+                let trust = trust("customers", settings.ca_pem, settings.fingerprint.as_slice())?;
+                let server = ListServer::new(url, settings.token.map(|token| token.0), trust, LIST_MAX);
+                Location::Url(server.map_err(|why| usage(format!("customers: {why}")))?)
             }
             (None, None) => return Err(usage("customers: write file or url")),
         };
@@ -99,8 +90,8 @@ impl ListSource {
                     Ok((reader.file(&path, &mut mistakes)?, mistakes.take_notes()))
                 })
             }
-            Location::Url(client, url) => {
-                let text = fetch(client, url).await?;
+            Location::Url(server) => {
+                let text = server.fetch().await?;
                 tokio::task::spawn_blocking(move || {
                     Ok((reader.read(&text, &mut mistakes)?, mistakes.take_notes()))
                 })
@@ -108,16 +99,6 @@ impl ListSource {
         };
         reading.await.unwrap_or_else(|why| Err(why.to_string())).map_err(Trouble::Nonsense)
     }
-}
-
-async fn fetch(client: &Client, url: &str) -> Result<String, Trouble> {
-    let answer = client.send(client.request(Method::GET, url)).await;
-    let answer = answer.map_err(|failure| Trouble::Unreachable(format!("customers.url: {failure}")))?;
-    if !answer.status().is_success() {
-        return Err(Trouble::Refused(format!("customers.url answered {}", answer.status())));
-    }
-    encoding::text(answer.into_body().into())
-        .map_err(|why| Trouble::Nonsense(format!("customers.url: {why}")))
 }
 
 #[async_trait]
