@@ -14,7 +14,6 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from urllib.parse import urljoin
 
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped, import-not-found, unused-ignore]
 from described import Description
@@ -82,7 +81,7 @@ class Walk:
     def look(self, name: str, address: str) -> None:
         """The same page on every screen."""
         for screen, page in self.screens:
-            page.goto(urljoin(self.base, address))
+            page.goto(address if "://" in address else self.base + address)
             self.judge(f"{name} ({screen})", page)
             if self.pictures:
                 page.screenshot(path=self.pictures / f"{name}-{screen}.png", full_page=True)
