@@ -76,8 +76,8 @@ async fn shown(shared: &Shared, who: &Who, id: CaseId, asked: RequestQuery) -> R
             }
         }
     };
-    let (off, planned) = (case.called_off().is_some(), plan.is_some());
-    let shape = format!("case {} {approval} {planned} {off} {}", case.phase.name(), paused.is_some());
+    let (off, planned, dated) = (case.called_off().is_some(), plan.is_some(), case.schedule.date.is_some());
+    let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
     let title = format!("{}: {}", case.node, words::short(&words::subject(case), 60));
     Ok(page(shared, who, &Page { title: &title, tab: Tab::Cases, shape: Some(shape) }, main))
 }

@@ -1,6 +1,8 @@
 //! Closed cases and old entries of the journal, let go where it was asked for.
 
 use super::*;
+use crate::model::record::{RecordWrite, Select};
+use crate::ports::Records as _;
 
 fn closed(id: u64) -> Case {
     let paid = Settled::of(&Owed::default()).expect("nothing is owed");
@@ -127,5 +129,32 @@ async fn where_more_is_due_than_goes_at_once_the_next_turn_goes_on() {
     for left in [2_000, 0] {
         bench.store().load().await.expect("loads, and prunes");
         assert_eq!(bench.store().episodes(Time::UNIX_EPOCH).await.expect("reads").len(), left);
+    }
+}
+
+#[tokio::test]
+async fn records_go_400_days_after_their_case_and_a_changed_one_is_noticed() {
+    for (days, expected) in [(400, &["closed", "none", "open"][..]), (401, &["none", "open"])] {
+        let bench = lived().await;
+        let record = |(key, case): (&str, Option<u64>)| RecordWrite {
+            kind: "test".into(),
+            key: key.into(),
+            case: case.map(CaseId),
+            pending: false,
+            doc: Some(key.into()),
+        };
+        bench
+            .store()
+            .write([("closed", Some(1)), ("open", Some(3)), ("none", None)].map(record).into())
+            .await
+            .expect("written");
+        bench.set(at(days * DAY));
+        bench.store().load().await.expect("loads, and prunes");
+        assert_eq!(bench.store().documents("test", Select::All).await.expect("read"), expected);
+        bench.meddle("UPDATE records SET doc = 'other' WHERE key = 'open'");
+        assert!(
+            bench.store().documents("test", Select::All).await.is_err()
+                && bench.store().inspect().await.is_err()
+        );
     }
 }
