@@ -18,8 +18,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::web::{Bounds, Listening, serve_within};
 
-/// On a core that the service needs, visitors get about 3 % of the time.
-const NICE: i32 = 15;
+/// The lowest priority: on a core that the service needs, visitors get less than 2 % of the time.
+const NICE: i32 = 19;
 const CONNECTIONS_MAX: u64 = 2_048;
 /// The limit of open files that is asked for. systemd starts services with 1,024.
 const DESCRIPTORS: u64 = 65_536;
