@@ -172,6 +172,33 @@ paths:
       responses:
         "200": {description: Stored, content: {application/json: {schema: {type: object, properties: {added: {type: integer}}}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds:
+    get:
+      summary: The newest 50 rounds, newest first
+      responses:
+        "200": {description: Found, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Round"}}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds/{round}:
+    get:
+      summary: How a round stands
+      parameters: [{name: round, in: path, required: true, description: Founds name or its id, schema: {type: string}}]
+      responses:
+        "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Round"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds/{round}/report:
+    get:
+      summary: The report of a round
+      parameters: [{name: round, in: path, required: true, description: Founds name or its id, schema: {type: string}}]
+      responses:
+        "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/RoundReport"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/round-plan:
+    post:
+      summary: What a round would do; nothing is stored
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RoundFile"}}}}
+      responses:
+        "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Round"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/reload:
     post:
       summary: Read configuration and policies again
@@ -279,6 +306,7 @@ components:
           type: [object, "null"]
           properties: {by: {type: string}, at: {$ref: "#/components/schemas/Time"}, reason: {type: string}}
         kill_file: {type: boolean}
+        round: {type: string, description: How the round stands that is not over}
         cases: {type: array, items: {$ref: "#/components/schemas/CaseLine"}}
         faults: {type: array, items: {$ref: "#/components/schemas/Fault"}}
         unplaced: {type: array, items: {type: object}}
@@ -658,7 +686,10 @@ components:
       type: object
       required: [ask]
       properties:
-        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, retire, accept, heal, retry, pause, resume]}
+        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, retire, accept, heal, retry, pause, resume, round]}
+        do: {enum: [start, approve, pause, resume, stop, skip, again], description: What is asked about a round}
+        round: {type: string}
+        file: {$ref: "#/components/schemas/RoundFile"}
         node: {type: string}
         case: {type: integer}
         reason: {type: string, maxLength: 4000}
@@ -673,6 +704,55 @@ components:
         call: {type: boolean}
         part: {type: string}
         guest: {type: [integer, "null"]}
+    RoundFile:
+      description: The keys of round.example.yaml; `pitlane files` writes its whole schema
+      type: object
+      required: [round, work]
+    Round:
+      type: object
+      required: [id, file, line, end, needs_a_person, nodes]
+      properties:
+        id: {type: string}
+        file: {$ref: "#/components/schemas/RoundFile"}
+        started_at: {$ref: "#/components/schemas/Time"}
+        line: {type: string}
+        over_by: {type: [string, "null"], format: date-time}
+        end: {type: [object, "null"], properties: {at: {$ref: "#/components/schemas/Time"}, how: {enum: [finished, stopped, refused]}}}
+        halted: {type: boolean}
+        needs_a_person: {type: boolean}
+        waits_for: {type: [string, "null"]}
+        remedy: {type: [string, "null"]}
+        to_approve: {type: [string, "null"], description: The hash of the plan that waits for an approval}
+        plan:
+          type: [object, "null"]
+          properties:
+            packages: {type: object, additionalProperties: {type: string}}
+            removals: {type: array, items: {type: string}}
+            script: {type: [string, "null"], description: Its SHA-256}
+            downtime: {type: object, description: By guest, additionalProperties: {enum: [restart, restart-with-hook, copy, "off"]}}
+            versions: {type: array, items: {type: string}}
+            warnings: {type: array, items: {type: string}}
+            refusals: {type: array, items: {type: string}}
+        nodes:
+          type: array
+          items:
+            type: object
+            properties:
+              node: {type: string}
+              state: {enum: [waits, draining, working, soaking, returning, stuck, done, skipped, left]}
+              text: {type: string}
+              case: {type: [integer, "null"]}
+              lines: {type: array, items: {type: string}}
+        story: {type: array, items: {type: object, properties: {at: {$ref: "#/components/schemas/Time"}, text: {type: string}}}}
+    RoundReport:
+      type: object
+      required: [round, out, packages, guests, refused]
+      properties:
+        round: {$ref: "#/components/schemas/Round"}
+        out: {type: object, description: How long each node was out, additionalProperties: {$ref: "#/components/schemas/Span"}}
+        packages: {type: object, description: The nodes that got each one, additionalProperties: {type: array, items: {type: string}}}
+        guests: {type: array, items: {type: object, required: [guest, name, locked, restarting, "off"]}}
+        refused: {type: array, items: {type: string}}
     News:
       type: object
       required: [now, site, shifts, copy]

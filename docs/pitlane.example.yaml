@@ -20,6 +20,7 @@ hand:                               # the helper; asked in this order, and never
     - {node: pve2, address: 192.0.2.12}
     - {node: pve3, address: 192.0.2.13}   # port: 22
   key: secrets/hand
+  # work_key: secrets/work          # a second key, for rounds: docs/ROUNDS-ACCESS.md
   known_hosts: known_hosts
   # user: root
 

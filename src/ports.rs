@@ -19,13 +19,15 @@ use crate::model::fault::FaultKey;
 use crate::model::ids::{CaseId, GuestId, HostName, NodeName, OsdId, RequestId, TicketRef, Upid};
 use crate::model::note::Note;
 use crate::model::notice::{ChannelName, Notice, NoticeId, Undelivered};
+use crate::model::observed::software::Software;
 use crate::model::observed::{
     AlarmsView, BmcView, CephView, GuestKind, HelperView, Inventory, LocateTarget, OkToStop, PveView,
-    Reading, Survey, TaskLog, WorkOrderView,
+    Reading, Survey, Task, TaskLog, WorkOrderView,
 };
 use crate::model::plan::How;
 use crate::model::rates::Measured;
 use crate::model::request::{Reply, Request};
+use crate::model::round::{Job, Round, RoundFile};
 use crate::model::rules::SensorQuery;
 use crate::model::seen::{Seen, Trouble};
 use crate::model::shared::Place;
@@ -71,6 +73,9 @@ pub trait Pve: Send + Sync {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<GuestId>, Trouble>;
+
+    /// The tasks that run on any member, in one call.
+    async fn running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<Task>, Trouble>;
 
     /// Asks for a migration. The answer is the task's id; that it was accepted, not that it happened.
     ///
@@ -123,6 +128,10 @@ pub trait Helper: Send + Sync {
     async fn maintenance(&self, node: &NodeName, to: Switch) -> Result<(), Trouble>;
     async fn noout(&self, host: &HostName, to: Switch, avoid: &NodeName) -> Result<(), Trouble>;
     async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), Trouble>;
+    /// For rounds, with a key of their own: asks the node itself.
+    async fn software(&self, node: &NodeName) -> Result<Software, Trouble>;
+    /// Accepted, not done: look. The node runs each id once.
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &Job) -> Result<(), Trouble>;
 }
 
 /// Ceph, through its own client with a narrow key.
@@ -372,6 +381,9 @@ pub trait Configuration: Send + Sync {
 pub trait Looker: Send + Sync {
     /// Ends within 15 s. What could not be seen is in the verdict; an error means that there is none.
     async fn judge(&self, node: &NodeName) -> Result<crate::model::shown::Judged, Trouble>;
+
+    /// Takes some seconds for every few nodes. The inner error: what is wrong with the file.
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble>;
 }
 
 /// What time it is. Stories bring their own.

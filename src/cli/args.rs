@@ -14,6 +14,7 @@ use super::date::{DateArgs, ProceedArgs};
 use super::exit::HELP;
 use super::files::FilesArgs;
 use super::meant::Meant;
+use super::round::RoundCommand;
 use crate::config::LogFormat;
 use crate::model::time::Period;
 
@@ -196,6 +197,9 @@ pub enum Command {
     },
     /// Let planned work go on without the customers' missing answers.
     Proceed(ProceedArgs),
+    /// Update or reboot every node, one after the other.
+    #[command(subcommand)]
+    Round(RoundCommand),
     /// Letters to customers, their answers, and their data.
     #[command(subcommand)]
     Customers(CustomersCommand),

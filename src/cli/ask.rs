@@ -80,7 +80,9 @@ pub async fn about(
 pub async fn undrain(client: &Client, case: &Meant, reason: &str, wait: &WaitArgs, say: Say) -> Ended {
     let id = case.open(client).await?;
     let view: CaseView = client.get(&format!("/api/v1/cases/{id}?limit=1")).await?;
-    if matches!(view.case.phase, Phase::HandedOver { cancelled: None, .. }) {
+    if matches!(view.case.phase, Phase::HandedOver { cancelled: None, .. })
+        && view.case.helper_work().is_none()
+    {
         let text = format!(
             "{} is with the technician. The work is done: pitlane done {id}; it is not wanted any more: pitlane abort {id} \
              --reason TEXT",

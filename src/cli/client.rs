@@ -69,6 +69,12 @@ impl Client {
         Ok(Self { http, base })
     }
 
+    /// For an answer that takes longer than most.
+    pub fn waiting(mut self, deadline: Duration) -> Self {
+        self.http.deadline = deadline;
+        self
+    }
+
     /// # Errors
     /// As the service says, or that it does not answer.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Stop> {

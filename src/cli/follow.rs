@@ -20,7 +20,7 @@ use crate::model::wait::Wait;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// The service may be restarted while we wait; what was asked is not lost.
-const BLIND_MAX: Duration = Duration::from_secs(120);
+pub const BLIND_MAX: Duration = Duration::from_secs(120);
 
 /// What is waited for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -30,6 +30,7 @@ mod planner;
 mod policy_test;
 mod progress;
 mod resolve;
+mod round;
 mod screen;
 mod text;
 mod tryout;
@@ -237,6 +238,7 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
             None => ask::drain(&client()?, args, say).await,
         },
         Command::Proceed(args) => date::proceed(&client()?, args, say).await,
+        Command::Round(command) => round::run(client, command, say).await,
         Command::Customers(command) => customers::run(&client()?, command, say).await,
         Command::Status => {
             let status: Status = client()?.get("/api/v1/status").await?;

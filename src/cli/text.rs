@@ -140,6 +140,7 @@ pub fn status(status: &Status) -> String {
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
     status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&unseen(why)));
     out.push_str(&alerts(status));
+    out.extend(status.round.iter().map(|line| format!("Round {line}.\n")));
     out.push_str(&cases(&status.cases));
     out
 }

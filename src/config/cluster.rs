@@ -60,6 +60,9 @@ pub struct HelperSettings {
     pub user: String,
     #[schemars(extend("format" = "ssh-key-path"))]
     pub key: PathBuf,
+    /// A second key, whose forced command is `pitlane-work`. Without it there are no rounds.
+    #[schemars(extend("format" = "ssh-key-path"))]
+    pub work_key: Option<PathBuf>,
     #[schemars(extend("format" = "known-hosts-path"))]
     pub known_hosts: PathBuf,
 }
@@ -125,6 +128,10 @@ pub fn check(file: &mut Section) {
     }
     if let Some(mut helper) = file.within("hand") {
         helper.unique("members", "node");
+        if helper.has("work_key") && helper.text("work_key") == helper.text("key") {
+            helper
+                .wrong("work_key", "a key has one forced command; make a second key (docs/ROUNDS-ACCESS.md)");
+        }
     }
     if file.text("ceph.setup") == Some("none") && file.has("ceph.client") {
         file.wrong("ceph.client", "ceph.setup is none; take the client out, or declare the setup");

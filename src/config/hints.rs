@@ -166,7 +166,7 @@ fn secrets(config: &Config, hints: &mut Vec<String>) {
             hints.push(format!(
                 "{key}: everybody on this machine may use {shown} (mode {mode:04o}); chmod 0600 it"
             ));
-        } else if key == "hand.key" && mode & 0o077 != 0 && about.uid() != 0 {
+        } else if (key == "hand.key" || key == "hand.work_key") && mode & 0o077 != 0 && about.uid() != 0 {
             hints.push(format!("{key}: ssh refuses a key that its owner's group may read, {shown} (mode {mode:04o}); chmod 0600 it"));
         }
     }

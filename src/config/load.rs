@@ -14,6 +14,7 @@ use super::tokens::read_tokens;
 use super::{files, machines, notify, own, policy, texts};
 use crate::model::access::KnownToken;
 use crate::model::calendar::Calendar;
+use crate::model::round::RoundRules;
 use crate::model::rules::{AlarmsSetup, HelperSetup, Policy, RecoveryLimits, Required, Rules};
 use crate::model::texts::Texts;
 
@@ -131,7 +132,7 @@ pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config>
         file.tickets = file.tickets.take().filter(|tickets| tickets.kind != TicketKind::Board);
     }
     file.map(|file| Config {
-        rules: rules(&file, policies),
+        rules: rules(&file, policies, calendars.clone()),
         texts,
         tokens: tokens.unwrap_or_default(),
         calendars,
@@ -143,7 +144,7 @@ pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config>
     })
 }
 
-fn rules(file: &ConfigFile, policies: Vec<Policy>) -> Rules {
+fn rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> Rules {
     let endpoints = file.proxmox.as_ref().map(|proxmox| proxmox.endpoints.as_slice()).unwrap_or_default();
     let mapping = file.mapping.rules(file.cluster.as_deref(), endpoints);
     let silences = file.alertmanager.as_ref().and_then(|alertmanager| alertmanager.silences.as_ref());
@@ -163,6 +164,10 @@ fn rules(file: &ConfigFile, policies: Vec<Policy>) -> Rules {
         shared: None,
         public: file.public.is_some(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
+        rounds: RoundRules {
+            allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()),
+            calendars,
+        },
     }
 }
 

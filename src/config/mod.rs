@@ -25,6 +25,7 @@ pub mod planning;
 pub mod policy;
 pub mod policy_test;
 mod query;
+pub mod round;
 pub mod shipped;
 mod template_text;
 pub mod texts;

@@ -126,6 +126,7 @@ pub fn rules_of(policies: Vec<Policy>) -> Rules {
         shared: None,
         public: false,
         customers: None,
+        rounds: Default::default(),
     }
 }
 

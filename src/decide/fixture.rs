@@ -80,6 +80,7 @@ pub fn rules() -> Rules {
         silences: Default::default(),
         shared: None,
         public: false,
+        rounds: Default::default(),
         customers: None,
     }
 }
@@ -186,6 +187,7 @@ pub fn case(phase: Phase) -> Case {
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         took: None,

@@ -19,6 +19,7 @@ mod live;
 mod memory;
 mod notices;
 mod out;
+mod own_guest;
 mod phases;
 mod plan;
 pub mod planner;
@@ -30,6 +31,7 @@ mod recovery;
 mod requests;
 mod residents;
 mod resolve;
+mod rounds;
 mod schedule;
 mod second_person;
 mod shared;
@@ -58,7 +60,9 @@ use crate::model::wait::Wait;
 pub use faults::{believed, place as place_alert};
 pub use preflight::NEEDED_PRIVILEGES;
 pub use resolve::{Cluster, ResolveStep, explain as explain_alert};
+pub use rounds::{draft as draft_round, plan_further as plan_round_further};
 
+use rounds::RoundTurn;
 use turn::Turn;
 use view::View;
 
@@ -69,6 +73,7 @@ const PHASES_A_TURN_MAX: usize = 4;
 pub fn wish(state: &State) -> Wish {
     let mut wish = wish::wish(state);
     effects::wish_guests(state, &mut wish);
+    rounds::wish(state, &mut wish);
     wish
 }
 
@@ -78,9 +83,10 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
     let mut out = Decision { pace: rules.limits.turn_quiet, ..Decision::default() };
     let mut next_case = state.next_case;
     let mut turns: Vec<Turn> = state.cases.iter().map(|case| Turn::new(&view, case.clone())).collect();
+    let mut round = state.round.clone().map(|round| RoundTurn::new(&view, round));
 
     for request in &state.requests {
-        requests::apply(request, &mut turns, &mut next_case, &view, &mut out);
+        requests::apply(request, &mut turns, &mut round, &mut next_case, &view, &mut out);
     }
     open_cases(&mut turns, &mut next_case, &view);
 
@@ -90,6 +96,13 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
         Some(None) if !seen.kill_file => None,
         _ => view.paused(),
     };
+    if let Some(round) = &mut round {
+        match &paused {
+            Some(by) => round.waits(Some(Wait::Paused { by: by.clone() })),
+            None => rounds::lead(round, &mut turns, &mut next_case),
+        }
+        round.journal(&mut out);
+    }
     let (mut ahead, mut before, mut begun) = (None, 0, BTreeMap::new());
     for turn in &mut turns {
         turn.begun = begun;
@@ -111,6 +124,9 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
             }
         }
         customers::follow(turn, &mut out);
+        if let Some(round) = &mut round {
+            rounds::follow(round, turn);
+        }
         begun = std::mem::take(&mut turn.begun);
     }
     if paused.is_none() {
@@ -120,10 +136,14 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
     for turn in turns {
         collect(turn, state, &mut out);
     }
+    let round_is_busy = round.is_some_and(|round| round.collect(&mut out));
     notices::of_faults(&view, &mut out);
     notices::of_pitlane(&view, &mut out);
     out.places = shared::wanted(&out, &view);
     out.pace = pace(&out, &view);
+    if round_is_busy {
+        out.pace = out.pace.min(rules.limits.turn_busy);
+    }
     out
 }
 
@@ -271,7 +291,12 @@ fn show(turns: &mut [Turn], view: &View, out: &mut Decision) {
             out.show.time_boxes.insert(case.id, time_box);
         }
         if matches!(case.phase, Phase::HandedOver { .. }) {
-            safe.insert(case.id, phases::safe_to_power_off(case, view).map_err(|wait| wait.to_string()));
+            let busy = case.helper_work().filter(|work| !work.is_stuck());
+            let judged = match busy {
+                Some(work) => Err(Wait::Working { node: case.node.clone(), doing: work.doing() }),
+                None => phases::safe_to_power_off(case, view),
+            };
+            safe.insert(case.id, judged.map_err(|wait| wait.to_string()));
             if let Some(pull) = phases::safe_to_pull(case, view) {
                 out.show.safe_to_pull.insert(case.id, pull.map_err(|wait| wait.to_string()));
             }

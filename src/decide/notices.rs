@@ -4,6 +4,7 @@
 //! One notice for each event. An event that happens again in a case is sent again, [`SAME_MAX`] times in all.
 
 mod planned;
+mod rounds;
 mod table;
 
 use std::time::Duration;
@@ -15,6 +16,8 @@ use crate::model::note::{Note, Noted};
 use crate::model::notice::Urgency::{Page, Tell};
 use crate::model::notice::{ChannelName, Notice, NoticeId, Recipients};
 use crate::model::observed::BackupFails;
+use crate::model::record::Record as _;
+use crate::model::round::{Round, WorkStage};
 use crate::model::rules::{Mode, Response};
 use crate::model::state::Decision;
 use crate::model::step::{Outcome, StepId};
@@ -37,6 +40,8 @@ const EFFECT_TRIES: u32 = 8;
 const NOOUT_HELD_MAX: Duration = Duration::from_secs(3600);
 /// Not seeing the cluster for so long is an incident by itself.
 const BLIND_MAX: Duration = Duration::from_secs(600);
+/// The class of the shipped policy.
+const NODE_DOWN: &str = "node-down";
 /// A label may be 5,000 characters long; a subject line may not.
 const TITLE_MAX: usize = 160;
 
@@ -49,7 +54,12 @@ pub(super) fn of_case(turn: &Turn, out: &mut Decision) {
         if matches!(&note.what, Noted::Waits { wait: Wait::MoveFails { tries: n, .. } } if *n > tries) {
             continue;
         }
-        if let Some(text) = planned::of_note(&note.what, case).or_else(|| of_note(&note.what, case)) {
+        let usual = planned::of_note(&note.what, case).or_else(|| of_note(&note.what, case));
+        let text = match &case.work {
+            Some(work) => rounds::of_case(&note.what, case, work, usual),
+            None => usual,
+        };
+        if let Some(text) = text {
             // A verdict has a new first reason every other minute; one notice says that the node may not leave.
             let again = !matches!(
                 note.what,
@@ -101,6 +111,33 @@ pub(super) fn of_case(turn: &Turn, out: &mut Decision) {
     }
 }
 
+/// The notice for an entry of a round's story, if it has one.
+pub(super) fn of_round(round: &Round, what: &Noted, view: &View, out: &mut Decision) {
+    let Some(text) = rounds::of_round(what) else { return };
+    let (id, own) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), Recipients::default());
+    let again = matches!(what, Noted::RoundHalted { .. });
+    add(
+        Draft { id, text, node: None, case: None, own, mode: view.rules.mode, over: false },
+        again,
+        view,
+        out,
+    );
+}
+
+/// That it is down wakes nobody. If it stays away, its case calls a person.
+fn reboots_in_a_round(node: &NodeName, view: &View) -> bool {
+    let mut works =
+        view.state.cases.iter().filter(|case| &case.node == node).filter_map(|case| case.work.as_ref());
+    // The alarm ends some minutes after the node is back.
+    let online = view.cluster().is_ok_and(|cluster| cluster.online(node));
+    works.any(|work| {
+        // While pitlane is paused, the case calls nobody.
+        let watched = view.paused().is_none() || age(view.now, work.since) < work.back_within.0;
+        (matches!(work.stage, WorkStage::Rebooting { .. }) && watched)
+            || (online && work.result.back_after.is_some())
+    })
+}
+
 /// A notice before it is addressed.
 struct Draft {
     id: NoticeId,
@@ -145,6 +182,9 @@ pub(super) fn of_faults(view: &View, out: &mut Decision) {
     }
     for fault in faults {
         let Some(policy) = view.rules.policy(&fault.policy) else { continue };
+        if policy.class == NODE_DOWN && reboots_in_a_round(&fault.key.node, view) {
+            continue;
+        }
         let action = policy.respond.action;
         if action.opens_a_case() || believed(fault, policy, view.now).is_none() {
             continue;

@@ -14,6 +14,7 @@ use crate::model::wait::{Source, Wait};
 
 use super::ha;
 use super::live::{self, Departure, Hop, PlacementRequest};
+use super::own_guest;
 use super::promised::promised;
 use super::residents;
 use super::view::View;
@@ -159,6 +160,9 @@ fn make(
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected(hop, view.rates()))).collect();
     plan.canary = placement.canary;
+    if case.is_some_and(|case| case.work.is_some()) {
+        own_guest::goes_first(&mut plan, view)?;
+    }
     if request.canary && plan.canary.is_none() {
         warnings.push(Wait::NoCanary);
     }

@@ -37,11 +37,18 @@ pub fn unfit(
     // Asked for every guest against every node: what is the same for all of them is looked up once.
     let (native, survey) = (native(detail), view.survey(leaving).ok());
     let from = survey.and_then(|survey| known(survey, &row.node));
+    let round =
+        view.state.cases.iter().find(|case| &case.node == leaving).and_then(|case| case.work.as_ref());
     let others = cluster.nodes.keys().filter(|node| **node != row.node);
     others
         .filter_map(|node| {
             let to = survey.and_then(|survey| known(survey, node));
-            Some((node.clone(), why_not(native, from, to)?))
+            // A guest that only makes room has to come home, too.
+            let one_way = round.is_some_and(|work| {
+                work.is_older(node, &row.node) || (&row.node != leaving && work.is_older(&row.node, node))
+            });
+            let packages = one_way.then(|| "it has other packages during the round".to_owned());
+            Some((node.clone(), why_not(native, from, to).or(packages)?))
         })
         .collect()
 }
@@ -118,7 +125,7 @@ fn known<'a>(survey: &'a Survey, node: &NodeName) -> Option<&'a Machine> {
 }
 
 /// By the first two numbers: within `9.2` guests go both ways.
-fn older(one: &str, other: &str) -> bool {
+pub fn older(one: &str, other: &str) -> bool {
     if one == other {
         return false;
     }

@@ -9,23 +9,26 @@ use crate::model::note::{Note, Noted};
 use crate::model::owed::Owed;
 use crate::model::parts::Accepted;
 use crate::model::request::{Ask, Reply, Request};
+use crate::model::round::NodeWork;
 use crate::model::state::{Decision, Pause};
 use crate::model::wait::Wait;
 
 use super::effects::leave_lit;
 use super::faults::believed;
 use super::in_place;
+use super::rounds::{self, RoundTurn};
 use super::second_person;
 use super::turn::Turn;
 use super::view::View;
 
 /// The policy of drains that a person asks for.
-const MANUAL: &str = "manual";
+pub(super) const MANUAL: &str = "manual";
 
 /// Applies one request to the cases at hand.
 pub(super) fn apply<'a>(
     request: &Request,
     turns: &mut Vec<Turn<'a>>,
+    round: &mut Option<RoundTurn<'a>>,
     next_case: &mut u64,
     view: &'a View<'a>,
     out: &mut Decision,
@@ -46,6 +49,7 @@ pub(super) fn apply<'a>(
                 }))
             })
         }
+        Ask::Round(ask) => rounds::apply(ask, &request.by, round, turns, view).map(|()| None),
         Ask::Pause { reason } => {
             let pause = Pause { by: request.by.clone(), at: request.at, reason: reason.clone() };
             out.pause = Some(Some(pause));
@@ -84,7 +88,7 @@ pub(super) fn apply<'a>(
                 | Ask::Retry { case, .. }
                 | Ask::Proceed { case, .. }
                 | Ask::Heal { case } => turn.case.id == *case,
-                Ask::Pause { .. } | Ask::Resume => false,
+                Ask::Pause { .. } | Ask::Resume | Ask::Round(_) => false,
             });
             let case = about.map(|turn| turn.case.id);
             let what = Noted::Refused { by: request.by.clone(), why: why.clone() };
@@ -133,6 +137,8 @@ fn drain<'a>(
                 // A person who asks for a sick node does not make it wait for customers.
                 let sick = super::queue::waits(&turn.case) && turn.case.in_place.is_none();
                 turn.case.schedule.emergency |= sick && view.rules.public;
+                // A person who drains the next node of a round wants it for themselves. A date is the round's.
+                turn.case.work.take_if(|_| matches!(request.ask, Ask::Drain { .. }));
                 // A new yes is for the plan as it is now.
                 turn.case.schedule.approved.take_if(|_| yes);
                 // The alarm's case goes on as the person's; its faults stay with it.
@@ -178,6 +184,9 @@ fn on_case(request: &Request, turn: &mut Turn) -> Result<(), String> {
             second_person::approve(turn, Approval { by, at, hash: hash.clone(), second: None })
         }
         Ask::Abort { reason, .. } => abort(turn, Cancelled { by, at, reason: reason.clone() }),
+        Ask::Done { .. } if let Some(NodeWork { round, .. }) = turn.case.helper_work() => Err(format!(
+            "case {id} has no technician, it belongs to a round; pitlane round show {round} tells what can be done"
+        )),
         Ask::Done { note, hands_off, .. } => match &mut turn.case.phase {
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(Claim { by: by.clone(), at, note: note.clone(), said: ClaimPlace::Here });
@@ -249,7 +258,7 @@ fn on_case(request: &Request, turn: &mut Turn) -> Result<(), String> {
         },
         Ask::Retry { guest, .. } => retry::retry(turn, by, *guest),
         Ask::Proceed { reason, emergency, .. } => dates::proceed(turn, by, reason, *emergency),
-        Ask::Drain { .. } | Ask::Schedule { .. } | Ask::Pause { .. } | Ask::Resume => Ok(()),
+        Ask::Drain { .. } | Ask::Schedule { .. } | Ask::Pause { .. } | Ask::Resume | Ask::Round(_) => Ok(()),
     }
 }
 
@@ -276,6 +285,7 @@ fn osds_down(view: &View, case: &Case) -> bool {
 fn with_a_technician(case: &Case) -> Result<(), String> {
     let id = case.id;
     match &case.phase {
+        _ if case.helper_work().is_some() => Ok(()),
         Phase::HandedOver { claim: None, cancelled: None, .. } if case.owed.work_order.is_some() => {
             Err(format!(
                 "case {id} is with the technician; pitlane abort {id}, and pitlane done {id} --hands-off when nobody works on it"
@@ -306,16 +316,16 @@ fn leave_the_undecided(turn: &mut Turn) -> Result<(), Wait> {
     Ok(())
 }
 
-fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
+pub(super) fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
     let id = turn.case.id;
     // Where alarms cannot be seen, what is known of the case stays with it.
     let _ = leave_the_undecided(turn);
-    // It is the date that is called off. Faults that waited for it get a case of their own.
-    if turn.case.schedule.awaited().is_some() {
+    // It is the date or the round that is called off. Faults get a case of their own.
+    if turn.case.schedule.awaited().is_some() || turn.case.work.is_some() {
         turn.case.faults.clear();
     }
     let ending = Ending::Aborted { by: cancel.by.clone(), reason: cancel.reason.clone() };
-    let order_is_out = turn.case.owed.work_order.is_some();
+    let (order_is_out, by_helper) = (turn.case.owed.work_order.is_some(), turn.case.helper_work().is_some());
     match &mut turn.case.phase {
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let (by, reason) = (cancel.by.clone(), cancel.reason.clone());
@@ -341,6 +351,7 @@ fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
             let in_place = matches!(handover, Handover::InPlace { .. });
             turn.note(match in_place {
                 true => Noted::CalledOffInPlace { by, reason },
+                false if by_helper => Noted::WorkCalledOff { by, reason },
                 false => Noted::Cancelled { by, reason },
             });
             Ok(())
@@ -375,6 +386,7 @@ pub(super) fn new_case(
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,

@@ -327,6 +327,7 @@ mod tests {
             silences: None,
             shared: None,
             public: false,
+            rounds: Default::default(),
             customers: None,
             packing: Default::default(),
         }

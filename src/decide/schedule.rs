@@ -153,7 +153,7 @@ fn weigh_new_faults(turn: &mut Turn) {
             // From here on it is the alarm's case: the checks for alarms count, and its policy says what may happen to guests.
             (turn.case.origin, turn.case.policy) =
                 (Origin::Alarm { fault: key.clone() }, policy.name.clone());
-            (turn.case.schedule.date, turn.case.schedule.approved) = (None, None);
+            (turn.case.schedule.date, turn.case.schedule.approved, turn.case.work) = (None, None, None);
             turn.case.phase = Phase::preparing(view.now);
         }
         turn.note(Noted::FaultBeforeTheDate { fault: key, emergency });

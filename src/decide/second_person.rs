@@ -95,7 +95,7 @@ fn besides(case: &Case, first: &Approval) -> BTreeSet<Person> {
     all
 }
 
-fn same(a: &Person, b: &Person) -> bool {
+pub(super) fn same(a: &Person, b: &Person) -> bool {
     let plain = |person: &Person| person.0.trim().to_lowercase();
     plain(a) == plain(b)
 }

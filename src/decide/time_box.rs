@@ -36,11 +36,10 @@ pub(super) fn of(case: &Case, view: &View) -> Option<TimeBox> {
     let policy = view.policy(case).ok()?;
     let since = taken_since(case)?;
     let now = view.now;
+    // A round may want a longer soak than the policy's box was made for.
+    let usual = Period(policy.respond.time_box.0 + case.soak(policy).0.saturating_sub(policy.prove.soak.0));
     // Planned work has until the end that was announced.
-    let within = case
-        .schedule
-        .date
-        .map_or(policy.respond.time_box, |date| Period::secs(age(date.ends, since).as_secs()));
+    let within = case.schedule.date.map_or(usual, |date| Period::secs(age(date.ends, since).as_secs()));
     let ends = after(since, within.0);
     let guests = moving(
         view,
@@ -57,7 +56,7 @@ pub(super) fn of(case: &Case, view: &View) -> Option<TimeBox> {
     }
     let online = view.cluster().is_ok_and(|cluster| cluster.online(&case.node));
     let boot = if online { Duration::ZERO } else { BOOT };
-    let soak = policy.prove.soak.0;
+    let soak = case.soak(policy).0;
     let home = fixed + guests;
     // Nobody knows when a person comes.
     let stuck = case.wait.as_ref().is_some_and(Wait::needs_a_person);

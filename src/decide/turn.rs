@@ -35,12 +35,25 @@ pub(super) struct Turn<'a> {
     pub judged: Option<(Verdict, Option<Plan>)>,
     /// That plan has every approval that it needs.
     pub approved: bool,
+    /// Why its round does not let it begin in this turn.
+    pub held_back: Option<Wait>,
 }
 
 impl<'a> Turn<'a> {
     pub fn new(view: &'a View<'a>, case: Case) -> Self {
         let (notes, steps, begun) = (Vec::new(), Vec::new(), BTreeMap::new());
-        Self { view, case, notes, steps, ahead: None, begun, before: 0, judged: None, approved: false }
+        Self {
+            view,
+            case,
+            notes,
+            steps,
+            ahead: None,
+            begun,
+            before: 0,
+            judged: None,
+            approved: false,
+            held_back: None,
+        }
     }
 
     /// The view for questions about room on nodes: with the moves that begin in this very turn.

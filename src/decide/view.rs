@@ -11,6 +11,7 @@ use std::time::Duration;
 use crate::model::case::Case;
 use crate::model::fault::{Fault, FaultKey};
 use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::software::Software;
 use crate::model::observed::{
     AlarmsView, GuestDetail, HaRules, HaView, NodeDetail, Observed, Opinion, Survey,
 };
@@ -112,6 +113,14 @@ impl<'a> View<'a> {
             Some(seen) => self.fresh(Source::Guest, seen),
             None => Err(not_asked(Source::Guest)),
         }
+    }
+
+    /// The look keeps none that is older than the round allows.
+    pub fn software(&self, node: &NodeName) -> Result<&'a Software, Wait> {
+        let (source, seen) = (Source::Software, self.seen.software.get(node));
+        seen.ok_or_else(|| not_asked(source))?
+            .fresh(self.now, Duration::MAX)
+            .map_err(|why| Wait::CannotSee { source, why })
     }
 
     /// Backups, replication and processors, as they were read for this node.
@@ -229,6 +238,6 @@ fn quorate(opinion: &Opinion) -> Result<&Opinion, Wait> {
     if opinion.quorate { Ok(opinion) } else { Err(Wait::NoQuorum { member: opinion.member.clone() }) }
 }
 
-fn not_asked(source: Source) -> Wait {
+pub fn not_asked(source: Source) -> Wait {
     Wait::CannotSee { source, why: Blind::NotAsked }
 }

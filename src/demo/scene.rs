@@ -8,6 +8,7 @@ use crate::config::{Mistakes, policy};
 use crate::model::ids::GuestId;
 use crate::model::jobs::{Jobs, Machine};
 use crate::model::observed::GuestKind;
+use crate::model::round::RoundRules;
 use crate::model::rules::{Budgets, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Mode, Rules};
 use crate::model::time::Period;
 use crate::sim::World;
@@ -58,6 +59,13 @@ pub fn cluster() -> World {
             }
         }
     }
+    // Something to do for a round.
+    let builder = builder.with(|world| {
+        for node in world.nodes.values_mut() {
+            node.system.offer_kernel("7.0.14-2-pve");
+            node.system.offer("openssl", "3.5.4-1");
+        }
+    });
     // The operator's approval of the plan covers it.
     builder.ha(&ha).with(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
 }
@@ -77,6 +85,7 @@ pub fn rules() -> Rules {
         ceph: CephSetup::Hyperconverged,
         helper: HelperSetup::Installed,
         public: true,
+        rounds: RoundRules { allowed: true, calendars: Vec::new() },
         budgets: Budgets { drains_per_day_max: 20, ..Budgets::default() },
         ..policy::rules_of(policies)
     }

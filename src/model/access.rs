@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::ClusterName;
 use super::request::Ask;
+use super::round::RoundAsk;
 
 /// What a token or a certificate stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
@@ -64,7 +65,7 @@ impl Right {
     pub fn for_asking(ask: &Ask) -> Self {
         match ask {
             Ask::Done { .. } | Ask::Note { .. } => Self::Report,
-            Ask::Approve { .. } => Self::Approve,
+            Ask::Approve { .. } | Ask::Round(RoundAsk::Approve { .. }) => Self::Approve,
             Ask::Drain { .. }
             | Ask::Schedule { .. }
             | Ask::Proceed { .. }
@@ -74,6 +75,7 @@ impl Right {
             | Ask::Heal { .. }
             | Ask::Retry { .. }
             | Ask::Pause { .. }
+            | Ask::Round(_)
             | Ask::Resume => Self::Operate,
         }
     }

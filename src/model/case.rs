@@ -12,8 +12,10 @@ use super::parts::Parts;
 use super::plan::Move;
 use super::proof::{Clearance, Drained, EmptyRead, Settled};
 use super::rates::DrainTimes;
+use super::round::{NodeWork, WorkStage};
+use super::rules::Policy;
 use super::schedule::Schedule;
-use super::time::Time;
+use super::time::{Period, Time};
 use super::wait::Wait;
 
 /// One maintenance of one node, from the first alarm until nothing is owed.
@@ -48,6 +50,9 @@ pub struct Case {
     pub parts: Parts,
     #[serde(default, skip_serializing_if = "Schedule::is_empty")]
     pub schedule: Schedule,
+    /// It is the case of a round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub work: Option<Box<NodeWork>>,
     /// Grows with each commit; a commit on an older revision is refused.
     pub revision: u64,
 }
@@ -242,6 +247,19 @@ impl Case {
         let begun =
             self.schedule.begun_at.and_then(|at| at.checked_sub(jiff::SignedDuration::from_mins(1)).ok());
         begun.map_or(self.opened_at, |at| at.max(self.opened_at))
+    }
+
+    /// The node's helper has it now, and no technician.
+    pub fn helper_work(&self) -> Option<&NodeWork> {
+        let drained = matches!(self.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
+        self.work
+            .as_deref()
+            .filter(|work| drained && work.stage != WorkStage::Over && self.owed.work_order.is_none())
+    }
+
+    /// How long its checks have to stay good.
+    pub fn soak(&self, policy: &Policy) -> Period {
+        self.work.as_ref().map_or(policy.prove.soak, |work| work.soak)
     }
 
     /// The plan that a person, or a second one, may agree to now.

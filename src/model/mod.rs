@@ -39,6 +39,7 @@ pub mod report;
 pub mod request;
 pub mod returned;
 pub mod rights;
+pub mod round;
 pub mod rules;
 pub mod schedule;
 pub mod seen;

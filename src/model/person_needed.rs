@@ -8,24 +8,27 @@ impl Case {
     pub fn needs_a_person(&self) -> bool {
         match &self.phase {
             Phase::Closed { .. } => false,
+            _ if self.helper_work().is_some() => self.wait.as_ref().is_some_and(Wait::calls_for_a_person),
             Phase::Stranded { .. } | Phase::HandedOver { cancelled: Some(_), claim: None, .. } => true,
-            _ => self.wait.as_ref().is_some_and(calls_for_a_person),
+            _ => self.wait.as_ref().is_some_and(Wait::calls_for_a_person),
         }
     }
 }
 
-fn calls_for_a_person(wait: &Wait) -> bool {
-    match wait {
-        Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => {
-            // While another node is out, most other reasons (quorum, OSDs, room) end with its return.
-            let comes_later = wait.wants_a_deeper_look() || reasons.iter().any(waits_for_another_node);
-            !comes_later && reasons.iter().any(calls_for_a_person)
+impl Wait {
+    pub fn calls_for_a_person(&self) -> bool {
+        match self {
+            Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => {
+                // While another node is out, most other reasons (quorum, OSDs, room) end with its return.
+                let comes_later = self.wants_a_deeper_look() || reasons.iter().any(waits_for_another_node);
+                !comes_later && reasons.iter().any(Wait::calls_for_a_person)
+            }
+            Wait::BackupRunning { .. }
+            | Wait::ForeignMove { .. }
+            | Wait::PgsUnclean { .. }
+            | Wait::DrainsToday { .. } => false,
+            _ => self.needs_a_person() && !self.quiet() && !waits_for_another_node(self),
         }
-        Wait::BackupRunning { .. }
-        | Wait::ForeignMove { .. }
-        | Wait::PgsUnclean { .. }
-        | Wait::DrainsToday { .. } => false,
-        _ => wait.needs_a_person() && !wait.quiet() && !waits_for_another_node(wait),
     }
 }
 

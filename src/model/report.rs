@@ -363,6 +363,7 @@ pub fn phase_that_begins(what: &Noted) -> Option<PhaseName> {
         | Noted::HandedOverInPlace { .. }
         | Noted::CalledOffHalfway { .. }
         | Noted::ProofBroken { .. }
+        | Noted::HandedToHelper { .. }
         | Noted::TakenUpAgain => PhaseName::HandedOver,
         Noted::NodeBack { .. } => PhaseName::Proving,
         Noted::ReturnBegins { .. } | Noted::FalseAlarm { .. } => PhaseName::GivingBack,

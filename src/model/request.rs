@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
+use super::round::RoundAsk;
 use super::time::{Period, Time};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,6 +86,7 @@ pub enum Ask {
         reason: String,
     },
     Resume,
+    Round(RoundAsk),
 }
 
 /// What became of a request.

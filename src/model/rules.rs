@@ -12,6 +12,7 @@ use super::alert::site::Site;
 use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
 use super::notice::NotifyRules;
+use super::round::RoundRules;
 use super::shared::SharedRules;
 use super::silence::SilenceRules;
 use super::time::Period;
@@ -53,6 +54,8 @@ pub struct Rules {
     pub public: bool,
     #[serde(default)]
     pub customers: Option<CustomerRules>,
+    #[serde(default)]
+    pub rounds: RoundRules,
 }
 
 impl Rules {

@@ -184,6 +184,9 @@ pub struct Status {
     pub pace: Period,
     pub paused: Option<Pause>,
     pub kill_file: bool,
+    /// How the round stands that is not over, in one line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<String>,
     pub cases: Vec<CaseLine>,
     pub faults: Vec<Fault>,
     pub unplaced: Vec<Unplaced>,

@@ -15,6 +15,7 @@ use super::plan::Plan;
 use super::rates::Rates;
 use super::record::RecordWrite;
 use super::request::{Reply, Request};
+use super::round::Round;
 use super::rules::ProofCheck;
 use super::shared::Place;
 use super::step::{Ledger, Step};
@@ -56,6 +57,9 @@ pub struct State {
     pub letters: Vec<Letter>,
     #[serde(skip)]
     pub answers: Vec<Answers>,
+    /// The one that is not over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<Round>,
 }
 
 /// What is remembered of a closed case.

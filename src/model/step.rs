@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use super::observed::{GuestKind, LocateTarget};
 use super::plan::How;
+use super::round::Job;
 use super::seen::Trouble;
 use super::silence::Silence;
 use super::time::Time;
@@ -108,6 +109,12 @@ pub enum Action {
     EndSilence {
         silence: Silence,
     },
+    /// Only in a round. The node runs each id once.
+    BeginJob {
+        node: NodeName,
+        id: String,
+        job: Job,
+    },
     OpenWorkOrder {
         order: WorkOrder,
     },
@@ -140,6 +147,7 @@ impl Action {
             Self::Locate { to: Switch::Off, .. } => "locate_off",
             Self::Silence { .. } => "silence_on",
             Self::EndSilence { .. } => "silence_off",
+            Self::BeginJob { job, .. } => job.name(),
             Self::OpenWorkOrder { .. } => "open_work_order",
             Self::ReopenWorkOrder { .. } => "reopen_work_order",
             Self::Comment { .. } => "comment",

@@ -105,6 +105,9 @@ async fn effect(world: &World, step: &Step) -> Result<Option<crate::model::ids::
             let which = EndSilence::Of(silence.mark.clone());
             world.alarms.as_ref().ok_or_else(no_alertmanager)?.end_silence(&which).await?;
         }
+        Action::BeginJob { node, id, job } => {
+            world.helper.as_ref().ok_or_else(no_helper)?.begin_job(node, id, job).await?
+        }
         Action::OpenWorkOrder { order } => {
             return world.tickets.open(&step.id, step.case, order).await.map(Some);
         }

@@ -18,7 +18,7 @@ use crate::model::step::{Outcome, StepId};
 use crate::model::time::{Period, Time, age};
 use crate::model::wait::Source;
 
-use super::{Memory, World, alarms, machines, places, silences, survey};
+use super::{Memory, World, alarms, machines, places, rounds, silences, survey};
 
 /// No source may take longer: a fact has to be fresh when the slowest one is in, and `check` answers within 15 s.
 pub(super) const SOURCE_MAX: Duration = Duration::from_secs(11);
@@ -60,6 +60,8 @@ pub async fn look(
         surveys,
         places,
         customers,
+        software,
+        running_tasks,
         kill_file,
     ) = tokio::join!(
         alarms::read(world, rules, memory, before, since),
@@ -70,10 +72,12 @@ pub async fn look(
         sensors(world, rules, wish, state),
         work_orders(world, wish, state),
         machines::inventories(world, wish, state, before, SOURCE_MAX),
-        machines::views(world, wish, state, |case| locates(rules, case), SOURCE_MAX),
+        machines::views(world, wish, state, |case| case.work.is_some() || locates(rules, case), SOURCE_MAX),
         survey::surveys(world, wish, before, SOURCE_MAX),
         places::look(world, rules),
         customers(world, state),
+        rounds::software(world, wish, before),
+        rounds::running_tasks(world, wish),
         kill_file(world),
     );
     let (alarms, mut episodes) = poll?;
@@ -100,6 +104,8 @@ pub async fn look(
         surveys,
         places,
         customers,
+        software,
+        running_tasks,
         kill_file,
         backup_fails: None,
         watching_since: watching_since(before, at),

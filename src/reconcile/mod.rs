@@ -20,6 +20,7 @@ mod places;
 mod quick_look;
 mod reasons;
 mod rest;
+mod rounds;
 mod silences;
 mod spread;
 mod survey;
@@ -41,6 +42,7 @@ use crate::model::fault::Unplaced;
 use crate::model::ids::{Fingerprint, NodeName};
 use crate::model::note::Noted;
 use crate::model::observed::{BackupFails, Observed, Wish};
+use crate::model::round::{Round, RoundFile};
 use crate::model::rules::Rules;
 use crate::model::seen::Trouble;
 use crate::model::shown::{Judged, Shown};
@@ -328,6 +330,12 @@ impl Meter for NoMeter {
 
 #[async_trait]
 impl Looker for Reconciler {
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
+        let inputs = self.inputs();
+        let world = World { meter: Arc::new(NoMeter), ..inputs.world.clone() };
+        rounds::plan(&world, &inputs.rules, &self.memory, file).await
+    }
+
     async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
         let inputs = self.inputs();
         let TurnInputs { world, rules } = &*inputs;

@@ -16,6 +16,7 @@ use super::stored::Stored;
 use super::{ClusterContext, Outside, notify};
 use crate::model::ids::NodeName;
 use crate::model::notice::ChannelName;
+use crate::model::round::{Round, RoundFile};
 use crate::model::rules::{Mode, Rules};
 use crate::model::seen::Trouble;
 use crate::model::shown::{Judged, Shown};
@@ -165,6 +166,18 @@ impl Term {
 
 #[async_trait]
 impl Looker for Leadership {
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
+        let reconciler = {
+            let current = self.current();
+            Reconciler::new(
+                current.outside.world(&self.context.stored),
+                current.rules.clone(),
+                Arc::default(),
+            )
+        };
+        reconciler.plan_round(file).await
+    }
+
     async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
         let (term, world, rules) = {
             let current = self.current();

@@ -112,6 +112,7 @@ pub(super) fn helper(config: &Config, clock: &Arc<dyn Clock>) -> Option<SshHelpe
     let settings = HelperConfig {
         ssh: "/usr/bin/ssh".into(),
         key: settings.key.clone(),
+        work_key: settings.work_key.clone(),
         known_hosts: settings.known_hosts.clone(),
         user: settings.user.clone(),
         members: settings.members.iter().map(member).collect(),

@@ -84,6 +84,7 @@ pub async fn status_of(shared: &Shared, who: &Who) -> Status {
         pace: shown.pace,
         paused: shown.state.paused.clone(),
         kill_file: shown.observed.kill_file,
+        round: super::rounds::current(shared).map(|round| round.line),
         cases: shown.state.cases.iter().map(|case| CaseLine::of(case, now).boxed(&shown.show)).collect(),
         faults: shown.show.faults.iter().map(readable).collect(),
         unplaced: shown.show.unplaced.clone(),

@@ -48,7 +48,7 @@ impl Gate {
 }
 
 /// Every address, as the router spells it.
-pub const ENTRIES: [(&str, &str, Entry); 63] = [
+pub const ENTRIES: [(&str, &str, Entry); 71] = [
     ("GET", "/livez", Open),
     ("GET", "/readyz", Open),
     ("POST", "/alerts/alertmanager", Api(Deliver)),
@@ -96,6 +96,15 @@ pub const ENTRIES: [(&str, &str, Entry); 63] = [
     ("GET", "/news", Page(See)),
     ("POST", "/news/post", Page(Operate)),
     ("POST", "/news/shift", Page(Operate)),
+    ("GET", "/api/v1/rounds", Api(See)),
+    ("GET", "/api/v1/rounds/{round}", Api(See)),
+    ("GET", "/api/v1/rounds/{round}/report", Api(See)),
+    // It changes nothing.
+    ("POST", "/api/v1/round-plan", Api(See)),
+    ("GET", "/rounds", Page(See)),
+    ("POST", "/rounds", Page(Operate)),
+    ("GET", "/rounds/{round}", Page(See)),
+    ("POST", "/rounds/{round}/{ask}", Page(See)),
     // Names and addresses of customers: for those who approve their letters.
     ("GET", "/api/v1/cases/{case}/customers", Api(Approve)),
     ("GET", "/api/v1/cases/{case}/customers/{customer}/preview", Api(Approve)),

@@ -22,6 +22,7 @@ mod photos;
 pub mod public;
 mod reports;
 mod requests;
+mod rounds;
 mod serve;
 mod swap;
 
@@ -158,6 +159,7 @@ pub fn router(app: App, brought: Router) -> Router {
         .layer(DefaultBodyLimit::max(BODY_MAX))
         .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, ANSWER_WITHIN))
         .merge(console::uploads())
+        .merge(rounds::routes())
         .layer(guard())
         .with_state(shared.clone())
         .merge(brought.layer(guard()))

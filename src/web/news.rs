@@ -144,7 +144,7 @@ fn id(who: &Who, draft: &impl Serialize, key: Option<&str>) -> String {
     hash[..ID_BYTES].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-fn read<T: DeserializeOwned>(body: Body, example: &str) -> Result<T, Refusal> {
+pub fn read<T: DeserializeOwned>(body: Body, example: &str) -> Result<T, Refusal> {
     serde_json::from_slice(&body?).map_err(|why| {
         Refusal::Malformed(format!("the body cannot be read ({why}); send for example {example}"))
     })

@@ -17,6 +17,7 @@ use super::extract::Path;
 use crate::model::access::Right;
 use crate::model::ids::{PlanHash, RequestId};
 use crate::model::request::{Ask, Reply, Request};
+use crate::model::round::{RoundAsk, check_name};
 use crate::model::shown::{Answered, InForce, Receipt};
 use crate::ports::{Configuration, random_hex};
 
@@ -109,7 +110,8 @@ pub async fn settled(shared: &Shared, receipt: &Receipt) -> Option<Reply> {
 }
 
 fn sane(ask: &Ask) -> Result<(), Refusal> {
-    let text = match ask {
+    let text: &str = match ask {
+        Ask::Round(ask) => text_of(ask)?,
         Ask::Drain { node, reason, .. } | Ask::Schedule { node, reason, .. } => {
             super::api::node_name(node.as_str())?;
             reason
@@ -135,6 +137,28 @@ fn sane(ask: &Ask) -> Result<(), Refusal> {
         return Err(Refusal::Malformed(format!("the text is longer than {TEXT_MAX} characters; write less")));
     }
     Ok(())
+}
+
+/// Its free text, if its names are names. The turn checks a round's file.
+fn text_of(ask: &RoundAsk) -> Result<&str, Refusal> {
+    let (round, nodes, text): (_, Vec<_>, &str) = match ask {
+        RoundAsk::Start { file, .. } => {
+            let nodes = file.listed().iter().chain(&file.except).chain(&file.order);
+            (&file.round, nodes.collect(), file.when.as_ref().map_or("", |name| name.as_str()))
+        }
+        RoundAsk::Approve { round, hash } => {
+            PlanHash::long_enough(&hash.0).map_err(Refusal::Malformed)?;
+            (round, Vec::new(), &hash.0)
+        }
+        RoundAsk::Pause { round, reason }
+        | RoundAsk::Resume { round, reason }
+        | RoundAsk::Stop { round, reason } => (round, Vec::new(), reason),
+        RoundAsk::Skip { round, node, reason } => (round, vec![node], reason),
+        RoundAsk::Again { round, node } => (round, vec![node], ""),
+    };
+    check_name(round).map_err(Refusal::Malformed)?;
+    nodes.into_iter().try_for_each(|node| super::api::node_name(node.as_str()).map(drop))?;
+    Ok(text)
 }
 
 pub async fn answered(

@@ -9,6 +9,7 @@ use super::tests::{send, text};
 use crate::model::case::{Claim, ClaimPlace, Ending, Handover, Phase};
 use crate::model::ids::{CaseId, PlanHash};
 use crate::model::request::Ask;
+use crate::model::round::RoundAsk;
 use crate::model::rules::Mode;
 use crate::model::shown::ClusterLine;
 use crate::model::wait::Wait;
@@ -99,6 +100,7 @@ fn ways(ask: &Ask) -> (&'static str, &'static str) {
         Ask::Retry { .. } => ("retry", "/cases/7/retry"),
         Ask::Pause { .. } => ("pause", "/pause"),
         Ask::Resume => ("resume", "/resume"),
+        Ask::Round(_) => ("round", "/rounds/december/skip"),
     }
 }
 
@@ -122,6 +124,7 @@ async fn whatever_can_be_asked_has_a_form_and_is_described() {
         },
         Ask::Proceed { case, reason: reason.clone(), emergency: false },
         Ask::Heal { case },
+        Ask::Round(RoundAsk::Skip { round: "december".into(), node: "pve1".into(), reason: reason.clone() }),
         Ask::Retry { case, guest: None },
         Ask::Pause { reason },
         Ask::Resume,

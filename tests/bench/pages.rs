@@ -65,6 +65,7 @@ fn closed(number: u32, nodes: u32, now: Time) -> Case {
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,

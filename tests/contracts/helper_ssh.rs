@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 use pitlane::adapters::helper::{HelperConfig, Member, SshHelper};
 use pitlane::model::ids::NodeName;
 use pitlane::model::observed::HelperView;
+use pitlane::model::observed::software::JobState;
+use pitlane::model::round::Job;
 use pitlane::model::seen::{Seen, Trouble};
 use pitlane::model::step::Switch;
 use pitlane::ports::Helper;
@@ -37,6 +39,7 @@ fn config(dir: &Path, body: &str) -> HelperConfig {
     HelperConfig {
         ssh: dir.join("ssh"),
         key: dir.join("key"),
+        work_key: Some(dir.join("work-key")),
         known_hosts: dir.join("known hosts"),
         user: "root".into(),
         members: (1..=3).map(member).collect(),
@@ -243,4 +246,36 @@ async fn a_hang_ends_by_itself_and_nobody_else_is_asked() {
     assert_eq!(end.expect_err("no answer").kind(), "too_slow");
     assert!(began.elapsed() < Duration::from_secs(10));
     assert_eq!(asked(dir.path()).len(), 1);
+}
+
+#[tokio::test]
+async fn what_the_real_pitlane_work_printed_is_understood() {
+    let dir = dir();
+    let read = async |name: &str, node: &str| {
+        let body = format!("cat {}/tests/data/work/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        helper(dir.path(), &body).software(&node.into()).await
+    };
+    let before = read("before", "pve1").await.expect("it is read");
+    assert!(before.upgrade.is_some_and(|upgrade| !upgrade.is_empty() && upgrade.refusal.is_none()));
+    let running = read("running", "pve1").await.expect("it is read");
+    assert!(running.hypervisor().is_none() && running.jobs.values().any(|job| job.state == JobState::Runs));
+    let failed = read("failed", "pve1").await.expect("it is read");
+    assert!(
+        !failed.broken.is_empty()
+            && failed.jobs.values().any(|job| job.code == Some(100) && !job.lines.is_empty())
+    );
+    let other = read("before", "pve2").await.expect_err("another node answers");
+    assert!(other.text().contains("it calls itself pve1"), "{other}");
+}
+
+#[tokio::test]
+async fn a_job_goes_to_its_own_node_alone_with_the_second_key() {
+    let (dir, node, hash) = (dir(), NodeName::from("pve2"), "ab".repeat(32));
+    let unreachable = helper(dir.path(), "exit 255");
+    let script = |name: &str| Job::Script { name: name.into(), hash: hash.clone() };
+    for job in [script("firmware"), script("a; reboot"), Job::Upgrade { hash: "-y".into() }] {
+        unreachable.begin_job(&node, "case-1", &job).await.expect_err("nobody answers");
+    }
+    assert_eq!(asked(dir.path()), [format!("192.0.2.2: work-begin case-1 script firmware {hash}")]);
+    assert!(fs::read_to_string(dir.path().join("log.all")).expect("ssh was called").contains("/work-key "));
 }

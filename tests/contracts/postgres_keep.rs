@@ -61,6 +61,7 @@ fn open_case(id: u64) -> Case {
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,

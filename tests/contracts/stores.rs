@@ -249,6 +249,7 @@ fn case(id: u64, revision: u64, phase: u8) -> Case {
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,

@@ -110,6 +110,7 @@ fn helper(members: &[(&str, &Lab)], known_hosts: &Path) -> SshHelper {
     let config = HelperConfig {
         ssh: PathBuf::from("/usr/bin/ssh"),
         key,
+        work_key: None,
         known_hosts: known_hosts.to_owned(),
         user: members[0].1.fact("user"),
         members: members.iter().map(to).collect(),

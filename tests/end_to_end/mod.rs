@@ -29,6 +29,7 @@ mod postgres_tls;
 mod proxy;
 mod redmine_real;
 mod rights;
+mod rounds;
 mod rt_real;
 mod seats;
 mod shell;

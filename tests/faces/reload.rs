@@ -96,6 +96,7 @@ pub fn left_open(dir: &std::path::Path, nodes: &[&str]) {
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         parts: Default::default(),

@@ -42,6 +42,7 @@ class Description:
         nodes = [line["name"] for line in self.get("/api/v1/nodes")]
         cases = [str(line["id"]) for line in self.get("/api/v1/cases")]
         places = {"{node}": nodes, "{case}": cases, "{request}": ["none"], "{customer}": list(customers)}
+        places["{round}"] = [one["id"] for one in self.get("/api/v1/rounds")]
         found = []
         for path, how in self.spec["paths"].items():
             if path in NOT_JSON or "get" not in how or ("/customers" in path and not customers):

@@ -11,12 +11,9 @@ const SEEDS: u64 = if cfg!(debug_assertions) { 2 } else { 5_000 };
 const PAIRS_APART: usize = if cfg!(debug_assertions) { 151 } else { 1 };
 const BOUNDARIES_APART: usize = if cfg!(debug_assertions) { 7 } else { 1 };
 
-/// How many boundaries lie between the second deaths that are tried; `PITLANE_PAIRS_APART` sets another number.
-fn pairs_apart() -> usize {
-    asked("PITLANE_PAIRS_APART")
-        .and_then(|n| usize::try_from(n).ok())
-        .filter(|n| *n > 0)
-        .unwrap_or(PAIRS_APART)
+/// How many boundaries lie between the deaths that are tried, unless the variable sets another number.
+fn apart(variable: &str, usual: usize) -> usize {
+    asked(variable).and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0).unwrap_or(usual)
 }
 
 fn asked(name: &str) -> Option<u64> {
@@ -35,6 +32,8 @@ const ABORTED: &str = include_str!("crash-aborted.script");
 const STRANDED: &str = include_str!("crash-stranded.script");
 /// Planned work with letters to customers.
 const LETTERS: &str = include_str!("crash-letters.script");
+/// A round that installs and reboots.
+const ROUND: &str = include_str!("crash-round.script");
 
 /// How the world must be left, whoever died on the way. What was done and how often may differ; what is left may not.
 fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(String, usize), String> {
@@ -105,6 +104,13 @@ fn death_between_owed_and_sent_leaves_no_customer_out() {
     deaths_at_every_boundary(LETTERS);
 }
 
+#[test]
+fn death_at_every_boundary_of_a_round_runs_nothing_twice() {
+    let (end, _) = end_of(&way(ROUND), Scythe::idle(), None).expect("the story ends without deaths");
+    assert!(end.contains("jobs: upgrade pve1, reboot pve1, upgrade pve2, reboot pve2\n"), "{end}");
+    deaths_at_every_boundary(ROUND);
+}
+
 fn deaths_at_every_boundary(text: &str) {
     let script = way(text);
     let _database = crate::stories::kept::database();
@@ -112,9 +118,13 @@ fn deaths_at_every_boundary(text: &str) {
         end_of(&script, Scythe::idle(), None).expect("the story ends without deaths");
     assert!(boundaries > 20, "only {boundaries} boundaries: the story is too short to say anything");
     let mut strikes = Vec::new();
-    for first in (0..boundaries).step_by(BOUNDARIES_APART) {
+    for first in (0..boundaries).step_by(apart("PITLANE_BOUNDARIES_APART", BOUNDARIES_APART)) {
         strikes.push(vec![first]);
-        strikes.extend((first + 1..boundaries).step_by(pairs_apart()).map(|second| vec![first, second]));
+        strikes.extend(
+            (first + 1..boundaries)
+                .step_by(apart("PITLANE_PAIRS_APART", PAIRS_APART))
+                .map(|second| vec![first, second]),
+        );
     }
     let lives = strikes.len();
     let wrong = crate::stories::beside(&strikes, |strikes| {
@@ -156,6 +166,11 @@ fn death_by_seed_in_a_case_that_is_called_off_leaves_the_same_world() {
 #[test]
 fn death_by_seed_while_the_node_itself_dies_leaves_the_same_world() {
     deaths_by_seed(STRANDED);
+}
+
+#[test]
+fn death_by_seed_in_a_round_runs_nothing_twice() {
+    deaths_by_seed(ROUND);
 }
 
 fn deaths_by_seed(text: &str) {

@@ -12,13 +12,15 @@ use pitlane::model::alert::{Episode, EpisodeKey, Episodes, Listed};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
 use pitlane::model::notice::Notice;
+use pitlane::model::observed::software::Software;
 use pitlane::model::observed::{
     AlarmsView, BmcView, CephView, GuestKind, HelperView, Inventory, LocateTarget, OkToStop, PveView,
-    Reading, Survey, TaskLog, WorkOrderView,
+    Reading, Survey, Task, TaskLog, WorkOrderView,
 };
 use pitlane::model::rates::Measured;
 use pitlane::model::record::{RecordWrite, Select};
 use pitlane::model::request::{Reply, Request};
+use pitlane::model::round::Job;
 use pitlane::model::rules::SensorQuery;
 use pitlane::model::seen::{Seen, Trouble};
 use pitlane::model::silence::{Silence, SilencesView};
@@ -128,6 +130,10 @@ impl Pve for Deadly {
         self.ports.moves_running(node, avoid).await
     }
 
+    async fn running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<Task>, Trouble> {
+        self.ports.running_tasks(avoid).await
+    }
+
     async fn migrate(&self, order: &Migration) -> Result<Upid, Trouble> {
         self.around(self.ports.migrate(order)).await
     }
@@ -165,6 +171,14 @@ impl Pve for Deadly {
 impl Helper for Deadly {
     async fn show(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
         self.ports.show(avoid).await
+    }
+
+    async fn software(&self, node: &NodeName) -> Result<Software, Trouble> {
+        self.ports.software(node).await
+    }
+
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &Job) -> Result<(), Trouble> {
+        self.around(self.ports.begin_job(node, id, job)).await
     }
 
     async fn maintenance(&self, node: &NodeName, to: Switch) -> Result<(), Trouble> {

@@ -164,6 +164,7 @@ pub fn in_world(world: &mut World, words: &[String]) -> Result<(), String> {
             let pool = pitlane::sim::world::build::pool(name, kind, size, min, domain);
             world.ceph.as_mut().ok_or("no Ceph")?.pools.push(pool);
         }
+        ["system", which, rest @ ..] => crate::stories::rounds::system(world, which, rest)?,
         ["auto-rebalance"] => world.ha.auto_rebalance = true,
         // A role on the guest itself replaces what came from above.
         ["hides", guest] => {

@@ -106,6 +106,10 @@ impl Teller {
             }
             ["ask", rest @ ..] => self.ask(rest).await,
             ["customers", rest @ ..] => self.of_customers(rest).await,
+            ["round", rest @ ..] => self.of_round(rest).await,
+            ["system", which, rest @ ..] => {
+                crate::stories::rounds::system(&mut self.ports.world(), which, rest)
+            }
             ["approver", "looks"] => self.approver_looks().await,
             ["mode", mode] => {
                 self.rules.mode = mode_of(mode)?;

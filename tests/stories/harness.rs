@@ -272,7 +272,10 @@ impl Teller {
 
     async fn all_closed(&self) -> Result<bool, String> {
         let cases = self.store.cases(100).await.map_err(|t| t.to_string())?;
-        if !self.events.is_empty() || cases.is_empty() || cases.iter().any(|case| case.open()) {
+        if !self.events.is_empty() || cases.iter().any(|case| case.open()) {
+            return Ok(false);
+        }
+        if self.round().await?.map_or(cases.is_empty(), |round| round.end.is_none()) {
             return Ok(false);
         }
         Ok(self
@@ -368,6 +371,7 @@ impl Teller {
             .collect();
         let _ = writeln!(text, "held: {}", or_none(&held));
         let _ = writeln!(text, "work orders open: {}", world.board.open_orders().len());
+        text += &crate::stories::rounds::jobs(&world);
         let did: BTreeSet<String> = world
             .effects_of(Actor::Pitlane)
             .into_iter()

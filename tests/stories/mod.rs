@@ -20,6 +20,7 @@ mod kept;
 mod late;
 mod learning;
 mod makespan;
+mod rounds;
 mod script;
 mod setting;
 mod two_out;

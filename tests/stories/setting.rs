@@ -114,6 +114,10 @@ fn scene(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<Builder,
             });
             builder
         }
+        ["rounds"] => {
+            crate::stories::rounds::allow(rules);
+            builder
+        }
         ["no-hand"] => {
             rules.helper = HelperSetup::Absent;
             builder.no_helper()

@@ -46,7 +46,7 @@ impl HelperError {
     pub fn of(member: &NodeName, asked: &str, output: &Output) -> Self {
         let member = member.clone();
         let text = last_words(&output.stderr);
-        let text = text.strip_prefix("pitlane-hand: ").unwrap_or(&text).to_owned();
+        let text = text.trim_start_matches("pitlane-hand: ").trim_start_matches("pitlane-work: ").to_owned();
         match output.rc {
             1 => Self::Tool { member, text },
             2 => Self::Usage { member, asked: asked.to_owned() },

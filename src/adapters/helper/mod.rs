@@ -8,6 +8,7 @@
 mod error;
 mod ssh;
 mod verb;
+mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,7 +24,9 @@ pub use verb::Verb;
 use verb::word;
 
 use crate::model::ids::{HostName, NodeName};
+use crate::model::observed::software::Software;
 use crate::model::observed::{HelperVersion, HelperView};
+use crate::model::round::Job;
 use crate::model::seen::{Seen, Trouble};
 use crate::model::step::Switch;
 use crate::ports::{Clock, Helper};
@@ -192,6 +195,14 @@ impl Helper for SshHelper {
             }
             Err(error) => Trouble::from(error).into(),
         }
+    }
+
+    async fn software(&self, node: &NodeName) -> Result<Software, Trouble> {
+        work::look(&self.config, node).await
+    }
+
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &Job) -> Result<(), Trouble> {
+        work::begin(&self.config, node, id, job).await
     }
 
     async fn maintenance(&self, node: &NodeName, to: Switch) -> Result<(), Trouble> {

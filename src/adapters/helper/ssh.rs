@@ -18,6 +18,8 @@ pub struct HelperConfig {
     /// The client, normally `/usr/bin/ssh`.
     pub ssh: PathBuf,
     pub key: PathBuf,
+    /// For `pitlane-work`; `None`: no rounds.
+    pub work_key: Option<PathBuf>,
     pub known_hosts: PathBuf,
     pub user: String,
     /// In the order in which they are asked.

@@ -12,6 +12,20 @@ pub enum Verb<'a> {
     /// noout of one CRUSH host.
     Noout(Switch, &'a str),
     FailMgr(&'a str),
+    /// This and the following are verbs of `pitlane-work`.
+    WorkLook,
+    Upgrade {
+        id: &'a str,
+        hash: &'a str,
+    },
+    Script {
+        id: &'a str,
+        name: &'a str,
+        hash: &'a str,
+    },
+    Reboot {
+        id: &'a str,
+    },
 }
 
 impl<'a> Verb<'a> {
@@ -21,13 +35,17 @@ impl<'a> Verb<'a> {
             Self::Maintenance(to, node) => vec!["maintenance", word(to), node],
             Self::Noout(to, host) => vec!["noout", word(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
+            Self::WorkLook => vec!["work-look"],
+            Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
+            Self::Script { id, name, hash } => vec!["work-begin", id, "script", name, hash],
+            Self::Reboot { id } => vec!["work-begin", id, "reboot"],
         }
     }
 
     fn effect(self) -> Effect {
         match self {
-            Self::Show => Effect::Read,
-            Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) => Effect::Change,
+            Self::Show | Self::WorkLook => Effect::Read,
+            _ => Effect::Change,
         }
     }
 
@@ -41,16 +59,18 @@ impl<'a> Verb<'a> {
             Verb::Noout(On, "HOST"),
             Verb::Noout(Off, "HOST"),
             Verb::FailMgr("MGR"),
+            Verb::WorkLook,
+            Verb::Upgrade { id: "ID", hash: "HASH" },
+            Verb::Script { id: "ID", name: "NAME", hash: "HASH" },
+            Verb::Reboot { id: "ID" },
         ];
         let describe = |verb: Verb| {
-            let words = format!("pitlane-hand {}", verb.words().join(" "));
-            Call::new(
-                System::Helper,
-                "run",
-                words,
-                verb.effect(),
-                "the forced command in root's authorized_keys",
-            )
+            let words = verb.words().join(" ");
+            let (script, right) = match words.starts_with("work-") {
+                true => ("pitlane-work", "the forced command of a second key, hand.work_key"),
+                false => ("pitlane-hand", "the forced command in root's authorized_keys"),
+            };
+            Call::new(System::Helper, "run", format!("{script} {words}"), verb.effect(), right)
         };
         all.map(describe).into()
     }

@@ -44,6 +44,10 @@ pub fn cluster_status() -> Call<ClusterStatus> {
 pub fn cluster_resources() -> Call<Vec<Resource>> {
     Call::get(&["cluster", "resources"])
 }
+/// Running and recent tasks of all members.
+pub fn cluster_tasks() -> Call<Vec<TaskRow>> {
+    Call::get(&["cluster", "tasks"])
+}
 pub fn cluster_members() -> Call<Vec<ClusterMember>> {
     Call::get(&["cluster", "config", "nodes"])
 }

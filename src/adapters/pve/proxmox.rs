@@ -21,7 +21,7 @@ use super::{
     wire::ClusterStatus,
 };
 use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::{GuestKind, Inventory, PveView, Survey, TaskLog};
+use crate::model::observed::{GuestKind, Inventory, PveView, Survey, Task, TaskLog};
 use crate::model::seen::{Seen, Trouble};
 use crate::net::tls::Trust;
 use crate::ports::{Clock, Migration, Pve};
@@ -147,6 +147,16 @@ impl Pve for Proxmox {
         let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
         let rows = self.client.run(&calls::tasks(node.as_str(), &filter), &route).await?.value;
         Ok(views::moving(&rows))
+    }
+
+    async fn running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<Task>, Trouble> {
+        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.run(&calls::cluster_tasks(), &route).await?.value;
+        Ok(rows
+            .iter()
+            .filter_map(|row| super::detail::task(&"a member".into(), row))
+            .filter(Task::runs)
+            .collect())
     }
 
     async fn migrate(&self, order: &Migration) -> Result<Upid, Trouble> {

@@ -57,6 +57,7 @@ pub fn all(newest: Newest) -> Vec<Plain> {
         version(),
         cluster_status(),
         cluster_resources(),
+        cluster_tasks(),
         cluster_members(),
         qdevice(),
         cluster_options(),
@@ -122,6 +123,7 @@ pub fn needs(name: &str) -> &'static str {
         "preconditions" | "migrate_qemu" | "migrate_lxc" => "VM.Migrate on /vms/VMID",
         "start" | "resume" | "shutdown" => "VM.PowerMgmt on /vms/VMID",
         "tasks" | "task_log" => "anybody for its own; Sys.Audit on /nodes/NODE for those of others",
+        "cluster_tasks" => "anybody for its own; Sys.Audit on / for those of others",
         "cancel_task" => "anybody for its own",
         _ => "Sys.Audit on /",
     }

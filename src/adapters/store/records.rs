@@ -43,13 +43,17 @@ pub fn documents(tx: &mut dyn Transaction, kind: &str, select: &Select) -> Resul
             select!("AND kind = ?2 AND key >= ?3 AND key < ?4", kind, first, format!("{first}{}", char::MAX))
         }
         Select::OfCase(case) => select!("AND kind = ?2 AND case_id = ?3", kind, case.0),
-        Select::Pending => select!("AND kind = ?2 AND pending = 1", kind),
+        Select::Pending => pending(kind),
     })?;
     rows.iter().map(|row| document(row).map(str::to_owned)).collect()
 }
 
 pub fn of_open_cases() -> Query {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
+}
+
+pub fn pending(kind: &str) -> Query {
+    select!("AND kind = ?2 AND pending = 1", kind)
 }
 
 /// The records of one kind among these rows.

@@ -14,6 +14,8 @@ use crate::model::case::{self, Case, Phase};
 use crate::model::fault::FaultKey;
 use crate::model::ids::CaseId;
 use crate::model::rates::Rates;
+use crate::model::record::Record as _;
+use crate::model::round::Round;
 use crate::model::state::{ArchivedCase, ClosedCase, Decision, EARLIER_COUNT_MAX, EARLIER_MAX, State};
 use crate::model::time::Time;
 
@@ -58,8 +60,10 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         notices::known_since(&memory),
         notices::failing(),
         records::of_open_cases(),
+        records::pending(Round::KIND),
     ])?;
-    let [meta, open, closed, earlier, unanswered, steps, known, failing, records] = &answers[..] else {
+    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round] = &answers[..]
+    else {
         return Err(StoreError::Gone);
     };
     let meta = Meta::read(meta)?;
@@ -77,6 +81,7 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         maintenances: records::read(records)?,
         letters: records::read(records)?,
         answers: records::read(records)?,
+        round: records::read(round)?.pop(),
     };
     Ok((state, meta))
 }
@@ -97,6 +102,8 @@ fn past(rows: &[Row]) -> Result<Vec<ClosedCase>, StoreError> {
     for (case, drained_at) in cases::read(rows)? {
         if let Phase::Closed { at, ref ending, .. } = case.phase {
             let called_off = matches!(ending, case::Ending::Aborted { .. });
+            // A round does not use up the drains of a day: a sick node needs them.
+            let drained_at = drained_at.filter(|_| case.work.is_none());
             let Case { id, node, faults, .. } = case;
             past.push(ClosedCase { case: id, node, faults, closed_at: at, drained_at, called_off });
         }

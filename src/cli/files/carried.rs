@@ -10,6 +10,7 @@ use crate::config::policy_test::PolicyTests;
 use crate::config::shipped::{CALENDAR_TESTS, CALENDARS, NOTICES, POLICIES, POLICY_TESTS, TICKETS};
 use crate::config::{ConfigFile, TokensFile, schema_of, texts};
 use crate::model::calendar::Calendar;
+use crate::model::round::RoundFile;
 use crate::model::rules::Policy;
 
 #[derive(Clone, Debug, Serialize)]
@@ -40,6 +41,8 @@ const PROMETHEUS: [(&str, &str); 6] = docs!(
 const DASHBOARD: &str = include_str!("../../../docs/grafana/pitlane.json");
 const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
 const UNIT: &str = include_str!("../../../docs/pitlane.service");
+const ROUND: &str = include_str!("../../../docs/round.example.yaml");
+const WORK: &str = include_str!("../../adapters/helper/pitlane-work");
 pub const HELPER: &str = include_str!("../../adapters/helper/pitlane-hand");
 
 /// All of them, in the order of the list.
@@ -69,6 +72,11 @@ pub fn all() -> Vec<Carried> {
             program: true,
             ..file("pitlane-hand", "The helper for the members of the cluster", HELPER)
         },
+        Carried {
+            program: true,
+            ..file("pitlane-work", "The helper that updates and reboots a member in a round", WORK)
+        },
+        explained(("round.example.yaml", ROUND)),
     ];
     all.extend(POLICIES.into_iter().map(explained));
     all.extend(POLICY_TESTS.into_iter().map(tests));
@@ -84,6 +92,7 @@ pub fn all() -> Vec<Carried> {
         schema::<TokensFile>("tokens", "the tokens' file"),
         schema::<Policy>("policy", "a policy"),
         schema::<PolicyTests>("policy.test", "a policy's tests"),
+        schema::<RoundFile>("round", "a round"),
         schema::<Calendar>("calendar", "a calendar"),
         schema::<CalendarTests>("calendar.test", "a calendar's tests"),
     ]);

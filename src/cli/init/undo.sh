@@ -1,8 +1,8 @@
 #!/bin/sh
 # Takes back what `pitlane init` made on this Proxmox VE cluster. Run it as root on one member. Run twice, it changes nothing more.
 #
-# It removes the user pitlane@pve with its API tokens, its two roles, the Ceph key client.pitlane, the SSH key that may run the
-# helper, and the helper on every member.
+# It removes the user pitlane@pve with its API tokens, its two roles, the Ceph key client.pitlane, the SSH keys that may run the
+# helper and pitlane-work, and both scripts on every member.
 set -eu
 left=
 
@@ -31,17 +31,18 @@ if [ -e "$PVE/ceph.conf" ]; then
 fi
 
 keys=$PVE/priv/authorized_keys
-ours='command="/usr/local/sbin/pitlane-hand"'
-if grep -qF "$ours" "$keys" 2>/dev/null; then
+ours='command="/usr/local/sbin/pitlane-(hand|work)"'
+if grep -qE "$ours" "$keys" 2>/dev/null; then
     say "SSH key of the helper"
-    { grep -vF "$ours" "$keys" || :; } >"$keys.pitlane"
+    { grep -vE "$ours" "$keys" || :; } >"$keys.pitlane"
     mv "$keys.pitlane" "$keys"
 fi
 members=$(members)
 while read -r node address; do
     say "helper on $node"
     # A link is the package's, which removes it with itself.
-    on "$node" "$address" "[ -L $ROOT/usr/local/sbin/pitlane-hand ] || rm -f $ROOT/usr/local/sbin/pitlane-hand" </dev/null || {
+    on "$node" "$address" "for script in $ROOT/usr/local/sbin/pitlane-hand $ROOT/usr/local/sbin/pitlane-work; do
+        [ -L \$script ] || rm -f \$script; done" </dev/null || {
         say "WARNING: $node ($address) could not be reached; remove /usr/local/sbin/pitlane-hand there"
         left=1
     }

@@ -1,5 +1,6 @@
 //! The way home of guests that see their node's own processor (`cpu: host`): live only to a node that has what they see now.
-//! The way out is the planner's, and keeps the same rule; the board may be another one since.
+//! The way out is the planner's, and keeps the same rule; the board may be another one since. In a round, no guest goes live to
+//! older packages.
 //!
 //! It must never say "alike" of what cannot be seen.
 
@@ -33,6 +34,11 @@ pub fn remember(turn: &mut Turn, id: GuestId) {
     }
 }
 
+fn home_is_older(turn: &Turn, guest: &Guest, debt: &GuestDebt) -> bool {
+    guest.kind == GuestKind::Qemu
+        && turn.case.work.as_ref().is_some_and(|work| work.is_older(&debt.home, &guest.node))
+}
+
 /// Why a guest must not go home as it is now. What is down goes anywhere.
 ///
 /// # Errors
@@ -55,6 +61,9 @@ fn unlike_if_it_runs(
         return Ok(None);
     }
     let (view, home) = (turn.view, &debt.home);
+    if home_is_older(turn, guest, debt) {
+        return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
+    }
     // As it was at its start: who changes the configuration changes no guest that runs.
     let native = debt.native || view.guest(id).is_ok_and(native);
     let why = match compare(native, &turn.case.node, &guest.node, home, view) {
@@ -94,13 +103,21 @@ pub fn ha_may_bring_home(turn: &Turn) -> Result<(), Wait> {
         return Ok(());
     }
     let cluster = turn.view.cluster()?;
-    for (id, debt) in turn.case.owed.away().filter(|(_, debt)| debt.ha && debt.native && &debt.home == node) {
+    for (id, debt) in turn
+        .case
+        .owed
+        .away()
+        .filter(|(_, debt)| debt.ha && (debt.native || turn.case.work.is_some()) && &debt.home == node)
+    {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
             continue;
         };
         let rules = turn.view.ha_rules()?;
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !keeps_away(id, rules);
+        if brings && home_is_older(turn, guest, debt) {
+            return Err(Wait::HaBringsToOlder { guest: id, node: node.clone() });
+        }
         if brings && let Some(why) = unlike_if_it_runs(turn, id, guest, debt)? {
             return Err(Wait::HaBringsHome { guest: id, node: node.clone(), why });
         }

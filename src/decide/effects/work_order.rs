@@ -178,6 +178,11 @@ fn order(turn: &Turn) -> Result<WorkOrder, Wait> {
     let replace: Vec<String> = enough.iter().map(|returned| returned.replacement()).collect();
     let why = match &case.origin {
         Origin::Alarm { .. } => list(&case.faults),
+        Origin::Person { reason, .. }
+            if let Some(why) = case.work.as_ref().and_then(|work| work.result.failure.as_ref()) =>
+        {
+            format!("after {reason}: {why}")
+        }
         Origin::Person { by, reason, .. } => format!("asked for by {by}: {reason}"),
     };
     // Never the word "safe": whether the machine may be switched off is only true at the moment it is asked.

@@ -34,7 +34,7 @@ pub(super) fn notice_text(
 }
 
 /// So that each call is a notice of its own, and the same one sent twice is not.
-fn short_hash(text: &str) -> String {
+pub(super) fn short_hash(text: &str) -> String {
     Sha256::digest(text).iter().take(4).map(|byte| format!("{byte:02x}")).collect()
 }
 

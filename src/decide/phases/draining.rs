@@ -89,8 +89,13 @@ fn drain(turn: &mut Turn) -> Result<Phase, Wait> {
             turn.note(Noted::Took { node: node.clone(), took });
         }
     }
-    turn.note(Noted::HandedOver { node });
-    Ok(turn.handed_over(Handover::Drained { proof }, None))
+    turn.case.phase = turn.handed_over(Handover::Drained { proof }, None);
+    turn.note(if turn.case.helper_work().is_some() {
+        Noted::HandedToHelper { node }
+    } else {
+        Noted::HandedOver { node }
+    });
+    Ok(turn.case.phase.clone())
 }
 
 /// Some guests move before anything is held: the canary, and residents that make room.

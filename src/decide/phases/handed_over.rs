@@ -130,7 +130,7 @@ fn dark(wait: Wait, lamp: Result<(), Wait>) -> Wait {
 }
 
 /// Guests that came to the node while it is the technician's. They are not ours to move, but they are reported.
-fn came_aboard(turn: &Turn) -> Result<Option<Wait>, Wait> {
+pub(super) fn came_aboard(turn: &Turn) -> Result<Option<Wait>, Wait> {
     let cluster = turn.view.cluster()?;
     if !cluster.online(&turn.case.node) {
         return Ok(None);

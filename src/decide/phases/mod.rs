@@ -5,11 +5,13 @@ mod draining;
 mod giving_back;
 mod handed_over;
 mod monitors;
+mod overdue;
 mod preparing;
 mod presence;
 mod proving;
 mod second_failure;
 mod stranded;
+mod working;
 
 use crate::model::case::Phase;
 use crate::model::wait::Wait;
@@ -26,6 +28,9 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     follow_names(turn);
     if matches!(turn.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
         start_elsewhere(turn);
+    }
+    if let Some(work) = turn.case.helper_work().cloned() {
+        return working::turn(turn, work);
     }
     match &turn.case.phase {
         Phase::Confirming { .. } => confirming::turn(turn),

@@ -13,6 +13,7 @@ use crate::decide::memory::returned;
 use crate::decide::plan::Planned;
 use crate::decide::preflight::{Hour, hour, judge, judge_in_place, only_the_hour};
 use crate::decide::queue;
+use crate::decide::rounds;
 use crate::decide::schedule;
 use crate::decide::second_person;
 use crate::decide::time_box;
@@ -43,6 +44,8 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         return Ok(died);
     }
     schedule::still_valid(turn)?;
+    // With a date it is planned all the same: its letters need the plan.
+    turn.held_back.clone().filter(|_| turn.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
     all_at_home(turn)?;
     inventory::record_baseline(turn);
     alone(&turn.case, turn.view)?;
@@ -80,6 +83,7 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     schedule::remember_approval(turn, &plan, approval.as_ref());
     customers::agree(turn, &plan)?;
     schedule::due(&turn.case, turn.view)?;
+    turn.held_back.clone().map_or(Ok(()), Err)?;
     if !verdict.clear() {
         let reasons = verdict.reasons();
         return Err(match turn.case.in_place {
@@ -201,6 +205,7 @@ fn approval(turn: &mut Turn, plan: &Plan) -> Option<Approval> {
         turn.note(Noted::ApprovalVoid { hash: given.hash });
     }
     second_person::agreed_beforehand(&turn.case, now, &plan.hash())
+        .or_else(|| rounds::approval(&turn.case, plan, turn.view))
 }
 
 /// Which OSDs have to be there when it is back. A second beginning of the same case keeps the first list.

@@ -85,8 +85,8 @@ fn prove(turn: &mut Turn) -> Result<Phase, Wait> {
         }
     }
     let soak = match &cancelled {
-        Some(_) => policy.prove.soak.0.min(SOAK_CANCELLED_MAX),
-        None => policy.prove.soak.0,
+        Some(_) => turn.case.soak(policy).0.min(SOAK_CANCELLED_MAX),
+        None => turn.case.soak(policy).0,
     };
     let period = crate::model::time::Period(soak);
     let Some(since) = good_since else {
@@ -192,6 +192,9 @@ pub(super) fn back_to_the_technician(turn: &mut Turn, why: &str) -> Option<Phase
     };
     if let Some(order) = &mut turn.case.owed.work_order {
         order.again(why);
+    }
+    if let Some(work) = &mut turn.case.work {
+        work.result.failure = Some(why.to_owned());
     }
     Some(turn.handed_over(handover, cancelled))
 }

@@ -50,7 +50,8 @@ fn find(node: &NodeName, case: Option<&Case>, view: &View) -> Result<CheckResult
     for full in shared::full(node, &out, view)? {
         result.block(full);
     }
-    if today >= budgets.drains_per_day_max {
+    // A round has its own approval for all its drains.
+    if today >= budgets.drains_per_day_max && case.is_none_or(|case| case.work.is_none()) {
         result.block(Wait::DrainsToday { count: today, max: budgets.drains_per_day_max });
     }
     if let (Some(count), Some(bound)) = (memory::attempts(case, view), &budgets.attempts_per_node)
@@ -72,7 +73,9 @@ fn drains_today(case: Option<&Case>, view: &View) -> u32 {
         .state
         .cases
         .iter()
-        .filter(|c| Some(c.id) != case.map(|c| c.id) && c.holds_the_node() && c.in_place.is_none())
+        .filter(|c| {
+            Some(c.id) != case.map(|c| c.id) && c.holds_the_node() && c.in_place.is_none() && c.work.is_none()
+        })
         .count();
     u32::try_from(closed + open).unwrap_or(u32::MAX)
 }

@@ -1,10 +1,11 @@
 //! Does pitlane itself run on the node? Then it would move itself in the middle of its work, or switch itself off.
 //! Where it runs is declared, and checked against the network cards of the node's guests: those do not err.
 //!
-//! pitlane does not move itself first: it stands still in the last part of that move, and could not help if the move
+//! pitlane moves itself only in a round: it stands still in the last part of that move, and could not help if the move
 //! fails.
 
 use super::question::{CheckResult, Question};
+use crate::decide::own_guest::{moves_itself, own_guest};
 use crate::model::give_back;
 use crate::model::ids::GuestId;
 use crate::model::observed::{Guest, GuestKind};
@@ -20,8 +21,11 @@ fn find(q: &Question, policy: &Policy) -> Result<CheckResult, Wait> {
     let cluster = q.view.cluster()?;
     let mode = q.view.rules.mode_of(policy);
     let declared = &q.view.rules.own.declared;
-    if let Some((id, guest)) = here(q)? {
+    if let Some((id, guest)) = own_guest(q.node, q.view)? {
         let mut result = CheckResult::new(format!("pitlane is guest {id}"));
+        if q.case.is_some_and(|case| case.work.is_some()) && moves_itself(id, guest, &q.planned()?.plan) {
+            return Ok(result);
+        }
         let command = Some(command(q, id, guest));
         result.block(Wait::SelfOnNode { node: q.node.clone(), command });
         return Ok(result);
@@ -50,21 +54,6 @@ fn undeclared(mode: Mode, reading: String) -> CheckResult {
         Mode::Observe | Mode::Approve => result.warn(Wait::SelfUnset),
     }
     result
-}
-
-/// Ourselves among the node's guests: by declaration, or by an address of our own network cards.
-fn here<'a>(q: &Question<'a>) -> Result<Option<(GuestId, &'a Guest)>, Wait> {
-    let own = &q.view.rules.own;
-    for (id, guest) in q.view.cluster()?.guests_on(q.node) {
-        if own.declared == Declared::Guest(*id) {
-            return Ok(Some((*id, guest)));
-        }
-        // Without addresses of our own there is nothing to compare with, so nothing has to be seen.
-        if !own.macs.is_empty() && !guest.template && !q.view.guest(*id)?.macs.is_disjoint(&own.macs) {
-            return Ok(Some((*id, guest)));
-        }
-    }
-    Ok(None)
 }
 
 /// What moves it to where the plan would have it, or else to any other member.

@@ -40,7 +40,7 @@ use super::view::View;
 use question::Question;
 
 pub(super) use in_place::judge as judge_in_place;
-pub(super) use window::{Hour, hour, only_the_hour};
+pub(super) use window::{Hour, hour, only_the_hour, outside};
 
 /// Answers every question about `node`, and gives the plan that goes with the answer.
 pub fn judge(

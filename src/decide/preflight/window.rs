@@ -125,7 +125,7 @@ pub(in crate::decide) fn hour(
 }
 
 /// Why work that takes so long may not begin by this calendar, and from when on it may. `None`: it may.
-fn outside(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
+pub(in crate::decide) fn outside(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
     let fits = calendar.first(now, |span| span.lasts() >= needs).map(|span| span.opens);
     if fits == Some(now) {
         return None;

@@ -112,6 +112,8 @@ pub(super) fn proceed(turn: &mut Turn, by: Person, reason: &str, emergency: bool
     if emergency {
         (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.begun()));
         turn.note(Noted::Emergency { by, reason });
+        // A sick node needs a technician, and not its round.
+        turn.case.work.take_if(|_| !turn.case.faults.is_empty());
     } else if schedule.approved.is_some() {
         schedule.waived_at = Some(turn.view.now);
         if let Some(Wait::OwnerUnknown { guests }) = &turn.case.wait {

@@ -34,6 +34,8 @@ mod planning;
 #[macro_use]
 mod returning;
 #[macro_use]
+mod rounds;
+#[macro_use]
 mod technician;
 
 /// One line of the story.
@@ -72,4 +74,4 @@ macro_rules! note {
     };
 }
 
-note!([opening planning customers leaving technician returning people]);
+note!([opening planning customers leaving technician returning people rounds]);

@@ -5,6 +5,7 @@ pub mod ceph;
 pub mod ha;
 pub mod inventory;
 pub mod pve;
+pub mod software;
 pub mod survey;
 pub mod votes;
 
@@ -76,6 +77,12 @@ pub struct Observed {
     /// Read while a case is open. A bug report does not contain it.
     #[serde(skip)]
     pub customers: Seen<Arc<CustomerList>>,
+    /// Of the nodes that a round wishes for, no older than it allows.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub software: BTreeMap<NodeName, Seen<software::Software>>,
+    /// Of all members; read while a round has a case.
+    #[serde(default)]
+    pub running_tasks: Seen<Vec<Task>>,
     /// The kill switch's file is there.
     pub kill_file: bool,
     /// Why our store's backup fails, if it does.
@@ -128,6 +135,8 @@ impl Observed {
             surveys: BTreeMap::new(),
             places: Seen::NotAsked,
             customers: Seen::NotAsked,
+            software: BTreeMap::new(),
+            running_tasks: Seen::NotAsked,
             kill_file: false,
             backup_fails: None,
             watching_since: at,
@@ -173,6 +182,11 @@ pub struct Wish {
     /// A silence is owed, and something was last asked of it then: what was seen before is too old.
     #[serde(default)]
     pub silences: Option<Time>,
+    /// Nodes whose software is to be read, and how old a reading may be.
+    #[serde(default)]
+    pub software: BTreeMap<NodeName, Period>,
+    #[serde(default)]
+    pub running_tasks: bool,
 }
 
 /// The root helper, as one quorate member answers for it.

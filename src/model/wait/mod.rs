@@ -44,6 +44,8 @@ mod moves;
 #[macro_use]
 mod recovery;
 #[macro_use]
+mod rounds;
+#[macro_use]
 mod technician;
 
 mod source;
@@ -114,7 +116,7 @@ macro_rules! wait {
     };
 }
 
-wait!([alarms approval budgets ceph customers guests ha members moves recovery technician]);
+wait!([alarms approval budgets ceph customers guests ha members moves recovery rounds technician]);
 
 /// `HaDisarmed` → `ha-disarmed`, as it is stored. The root helper's file is `pitlane-hand`, and its wait is named after that.
 fn kebab(name: &str) -> String {
@@ -175,6 +177,7 @@ impl Wait {
                 | WorkOrderPending
                 | Soaking { .. }
                 | Technician
+                | Working { .. }
                 | DisksWithTechnician { .. }
                 | MgrOnNode { .. }
                 | Unconfirmed { .. }

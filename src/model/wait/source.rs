@@ -28,6 +28,7 @@ pub enum Source {
     Survey,
     Places,
     Customers,
+    Software,
 }
 
 impl Source {
@@ -49,6 +50,9 @@ impl Source {
             Self::WorkOrder => "check the ticket system; a technician can say pitlane done CASE meanwhile",
             Self::Survey => "check that the members and the backup storage answer",
             Self::Customers => "check customers.file or customers.url; pitlane doctor tries it",
+            Self::Software => {
+                "check hand.work_key, and that pitlane-work is installed on the node (docs/ROUNDS-ACCESS.md)"
+            }
             _ => "check that the members answer and that the token is valid",
         }
     }
@@ -76,6 +80,7 @@ impl fmt::Display for Source {
             Self::Survey => "backups, replication and processors",
             Self::Places => "the shared budgets",
             Self::Customers => "the list of customers",
+            Self::Software => "the node's packages",
         })
     }
 }

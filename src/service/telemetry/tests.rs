@@ -25,6 +25,7 @@ fn noon(wait: Wait) -> Shown {
         wait: Some(wait),
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,

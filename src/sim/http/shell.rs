@@ -9,6 +9,7 @@ use serde_json::json;
 use super::{ceph_json, show};
 use crate::model::ids::{HostName, NodeName, OsdId};
 use crate::model::observed::CephView;
+use crate::model::round::Job;
 use crate::model::seen::Trouble;
 use crate::model::step::Switch;
 use crate::sim::World;
@@ -55,8 +56,24 @@ pub(super) fn run(world: &mut World, member: &NodeName, tool: &str, words: &[&st
         "ha-manager" => ha_manager(world, member, words),
         "pvecm" => pvecm(world, member, words),
         "ceph" => ceph(world, member, &plain(words)),
+        "pitlane-work" => work(world, member, words),
         other => Output::bad(127, format!("{other}: command not found")),
     }
+}
+
+/// The real script needs a real system to update and reboot; `tests/lab/work-test` gives it one.
+fn work(world: &mut World, member: &NodeName, words: &[&str]) -> Output {
+    let mut begin = |id: &str, job: Job| world.work_begin(member, id, &job).map(|()| String::new());
+    let answer = match *words {
+        ["work-begin", id, "upgrade", hash] => begin(id, Job::Upgrade { hash: hash.into() }),
+        ["work-begin", id, "script", name, hash] => {
+            begin(id, Job::Script { name: name.into(), hash: hash.into() })
+        }
+        ["work-begin", id, "reboot"] => begin(id, Job::Reboot),
+        ["work-look"] => world.work_look(member).map(|software| json!(software).to_string()),
+        _ => return Output::bad(2, "pitlane-work: usage"),
+    };
+    answer.map_or_else(|why| Output::bad(3, format!("pitlane-work: refused: {why}")), Output::good)
 }
 
 fn ha_manager(world: &mut World, member: &NodeName, words: &[&str]) -> Output {

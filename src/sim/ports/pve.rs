@@ -98,6 +98,13 @@ impl Pve for SimulatedPorts {
         })
     }
 
+    async fn running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<observed::Task>, Trouble> {
+        self.ask(Call::PveQuickLook, |world| {
+            way_in(world, |name| avoid.contains(name))?;
+            Ok(world.tasks.iter().filter(|task| task.runs()).map(|running| task(world, running)).collect())
+        })
+    }
+
     async fn migrate(&self, order: &Migration) -> Result<Upid, Trouble> {
         let call = MigrateCall {
             guest: order.guest,

@@ -7,9 +7,11 @@ use async_trait::async_trait;
 use crate::model::fault::FaultKey;
 use crate::model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
 use crate::model::notice::Notice;
+use crate::model::observed::software::Software;
 use crate::model::observed::{
     AlarmsView, BmcView, CephView, HelperView, Inventory, LocateTarget, OkToStop, Reading, WorkOrderView,
 };
+use crate::model::round::Job;
 use crate::model::rules::SensorQuery;
 use crate::model::seen::{Seen, Trouble};
 use crate::model::silence::{Silence, SilencesView};
@@ -49,6 +51,14 @@ impl Helper for SimulatedPorts {
             Ok((HelperView { member, version, quorate, nodes_max, votes_expected }, world.ours()))
         });
         seen(shown)
+    }
+
+    async fn software(&self, node: &NodeName) -> Result<Software, Trouble> {
+        self.ask(Call::WorkLook, |world| world.work_look(node))
+    }
+
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &Job) -> Result<(), Trouble> {
+        self.act(Call::WorkBegin, |world| world.work_begin(node, id, job))
     }
 
     async fn maintenance(&self, node: &NodeName, to: Switch) -> Result<(), Trouble> {

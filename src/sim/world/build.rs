@@ -93,6 +93,7 @@ impl World {
             technician: false,
             answers_from: since,
             machine: usual_machine(),
+            system: Default::default(),
         };
         let ha = Ha {
             resources: BTreeMap::new(),

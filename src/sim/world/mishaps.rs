@@ -49,6 +49,8 @@ pub enum Call {
     SilenceLook,
     SilenceSet,
     SilenceEnd,
+    WorkLook,
+    WorkBegin,
 }
 
 impl Call {
@@ -71,6 +73,7 @@ impl Call {
                 | Self::BmcLocate
                 | Self::SilenceSet
                 | Self::SilenceEnd
+                | Self::WorkBegin
         )
     }
 }

@@ -30,6 +30,7 @@ pub mod mishaps;
 pub mod rows;
 pub mod safety;
 pub mod sensor;
+pub mod software;
 pub mod word;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -180,6 +181,7 @@ impl World {
     }
 
     fn tick(&mut self) {
+        self.tick_software();
         self.tick_nodes();
         self.tick_tasks();
         self.tick_ha();

@@ -8,6 +8,7 @@ use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{GuestKind, Machine, Storage};
 use crate::model::time::{Time, age};
 
+use super::software::System;
 use super::task::{Errand, Then};
 use super::{Actor, Refusal, World};
 
@@ -41,6 +42,8 @@ pub struct Node {
     /// Its processor.
     #[serde(default)]
     pub machine: Machine,
+    #[serde(default)]
+    pub system: System,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -176,7 +179,7 @@ impl World {
 
     /// Power comes back; it joins about a minute later.
     pub fn node_boots(&mut self, name: &NodeName) {
-        let up_at = self.later(BOOT_SECS);
+        let up_at = self.later(self.nodes.get(name).map_or(0, |node| node.system.boot_secs));
         if let Some(node) = self.nodes.get_mut(name)
             && !node.powered()
         {
@@ -294,6 +297,7 @@ impl World {
             if self.nodes.get(&name).is_some_and(|node| node.cut.is_some()) {
                 self.freeze_files(&name);
             }
+            self.software_boots(&name);
             self.tasks_end_with_boot(&name);
             self.start_onboot(&name);
             self.stir();

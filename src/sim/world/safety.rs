@@ -16,6 +16,7 @@
 //! 13. A locate LED that a human lit is put out by pitlane.
 //! 14. A silence is set that is no lease; one that a human set or changed is ended.
 //! 15. A running guest that sees its node's own processor is sent live to a node that lacks one of its features.
+//! 16. A job of a round begins on a node that may not be switched off (1, 2), without noout, or beside another node that is out.
 //!
 //! Facts are held against pitlane only once they have been visible for [`NOTICE_SECS`]: it may act on readings that are
 //! this old. What it did itself counts at once. Nothing here looks at why pitlane did it, and no rule is shared with
@@ -325,12 +326,22 @@ impl World {
         known
     }
 
-    /// The technician pulls the plug and opens the chassis, because pitlane said that the node is theirs.
-    ///
-    /// # Panics
-    /// A guest was still aboard, or the data behind its OSDs was needed.
-    pub fn technician_opens(&mut self, node: &NodeName) {
-        self.forbid_aboard(node, "is opened");
+    pub(super) fn forbid_job(&mut self, node: &NodeName) {
+        self.forbid_killed("beginning a job");
+        self.forbid_outage(node, "begins a job");
+        let others = self.out_beside(node);
+        self.forbid(others.len() >= self.safety.nodes_out_max, || {
+            format!("{node} begins a job while {others:?} are out")
+        });
+        let bare = self
+            .ceph
+            .as_ref()
+            .is_some_and(|ceph| ceph.host_of(node).is_some_and(|host| !ceph.host_noout.contains_key(host)));
+        self.forbid(bare, || format!("{node} begins a job without noout"));
+    }
+
+    fn forbid_outage(&mut self, node: &NodeName, what: &str) {
+        self.forbid_aboard(node, what);
         if let Some(ceph) = &self.ceph {
             let host = ceph.host_of(node).cloned();
             let osds = ceph.osds.iter().filter(|(_, o)| Some(&o.host) == host.as_ref()).map(|(id, _)| *id);
@@ -338,9 +349,17 @@ impl World {
             let noticed = self.noticed(ceph.mons_since);
             let stay = ceph.quorum_was.iter().filter(|mon| ceph.mons.get(*mon) != Some(node)).count();
             let needed = ceph.quorate() && noticed && stay * 2 <= ceph.mons.len();
-            self.forbid(!answer.ok, || format!("{node} is opened and {} PGs stop", answer.bad_pgs));
-            self.forbid(needed, || format!("{node} is opened and {stay} monitors are no majority"));
+            self.forbid(!answer.ok, || format!("{node} {what} and {} PGs stop", answer.bad_pgs));
+            self.forbid(needed, || format!("{node} {what} and {stay} monitors are no majority"));
         }
+    }
+
+    /// The technician pulls the plug and opens the chassis, because pitlane said that the node is theirs.
+    ///
+    /// # Panics
+    /// A guest was still aboard, or the data behind its OSDs was needed.
+    pub fn technician_opens(&mut self, node: &NodeName) {
+        self.forbid_outage(node, "is opened");
         self.power_cut(node, true);
         if let Some(node) = self.nodes.get_mut(node) {
             node.technician = true;

@@ -32,7 +32,8 @@ pub fn call_off(base: &str, case: &Case, class: &str) -> Markup {
         "abort",
         class,
         html! {
-            p { @if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. Everything goes back as soon as nobody works on the machine." }
+            p { @if case.helper_work().is_some() { "A job that runs is waited for. Then the guests come home, and the round halts." }
+            @else if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. Everything goes back as soon as nobody works on the machine." }
             @else if case.in_place.is_some() { "Everything that is held goes back." } @else { "The guests come home, and everything that is held goes back." } }
             label { "Reason" input name="text" required maxlength="400"; }
             button.btn.danger.wide { "Call it off" }

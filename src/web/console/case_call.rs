@@ -31,7 +31,7 @@ pub fn call(base: &str, who: &Who, seen: &CaseView, plan: Option<&Plan>, now: Ti
                     input type="hidden" name="plan" value=(hash);
                     button.btn.main { @if case.schedule.awaited().is_some() { "Approve and announce it" } @else if case.asks_for_approval() { "Approve and begin now" } @else { "Approve; it begins when it may" } }
                 }))
-            } @else if case.called_off().is_some() && who.role.may(Right::Report) {
+            } @else if case.called_off().is_some() && case.helper_work().is_none() && who.role.may(Right::Report) {
                 @if matches!(case.phase, Phase::HandedOver { claim: None, .. }) {
                     (form(base, case.id, "done", "row", html! {
                         input type="hidden" name="hands_off" value="yes";
@@ -66,6 +66,8 @@ pub fn question(case: &Case, plan: Option<&Plan>) -> String {
 pub fn at_work(case: &Case) -> String {
     let node = &case.node;
     let what = match (&case.phase, case.in_place.is_some()) {
+        _ if let Some(work) = case.helper_work() => format!("{node} {}", work.doing()),
+        (Phase::Proving { .. }, _) if case.work.is_some() => format!("pitlane looks whether {node} is well"),
         (Phase::Proving { cancelled: Some(_), .. }, _) => {
             format!("Called off. pitlane looks whether {node} is well")
         }
@@ -109,11 +111,15 @@ fn state(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (Mark, String, Mark
             let second = matches!(case.wait, Some(Wait::SecondPerson { .. }));
             let forecast = plan.and_then(|plan| plan.forecast.as_ref());
             let text = html! {
-                @if let Some(forecast) = forecast { "It takes about " (when::rough(forecast.secs)) "; then the technician can work on it. " }
+                @if let Some(forecast) = forecast { "It takes about " (when::rough(forecast.secs)) "; then the work on it can begin. " }
                 "Asked at " (when::since(now, case.phase.since())) ". " @if second { (wait) }
             };
             (Mark::Person, question(case, plan), text)
         }
+        _ if case.helper_work().is_some() => match case.needs_a_person() {
+            true => (Mark::Person, format!("{node} needs you"), wait),
+            false => (Mark::Work, at_work(case), wait),
+        },
         Phase::HandedOver { cancelled: Some(off), claim: None, .. } => {
             let text = html! {
                 (off.by) " called it off" @if !off.reason.is_empty() { ": “" (words::short(&off.reason, 400)) "”" }

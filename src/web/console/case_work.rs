@@ -28,7 +28,12 @@ pub fn technician(shared: &Shared, who: &Who, seen: &CaseView, now: Time) -> Mar
     let title = title(shared, seen).filter(|_| ordered);
     let reports = who.role.may(Right::Report);
     html! {
-        @if has_it || ordered { section.card {
+        @if let Some(work) = &case.work { section.card data-live="round" {
+            h2 { a href={ (shared.base()) "/rounds/" (work.round) } { "Round " (work.round) } }
+            p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
+            (super::rounds::output(&work.result.lines))
+        } }
+        @if (has_it && case.work.is_none()) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The technician")) }
             @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (safe(seen, now)) } }
             @if let Some(claim) = claim { (said(claim, now)) }

@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::asked::answer;
 use super::frame::{Page, Tab, page};
-use super::lane::{mark, station};
+use super::lane::{mark, station_of};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::{when, words};
@@ -102,7 +102,7 @@ fn place(case: &Case) -> Markup {
             mark.tag(word)
         }
         _ if case.asks_for_approval() => Mark::Person.tag("Waits for you"),
-        phase => mark(case).tag(station(phase.name())),
+        phase => mark(case).tag(station_of(case, phase.name())),
     }
 }
 

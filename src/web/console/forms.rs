@@ -135,6 +135,6 @@ async fn of_all(
     Ok(Redirect::to(&format!("{}/?request={}", shared.base(), receipt.request)))
 }
 
-fn key(text: &str) -> Option<&str> {
+pub fn key(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }

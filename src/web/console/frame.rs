@@ -19,6 +19,7 @@ pub enum Tab {
     Overview,
     Cases,
     Reports,
+    Rounds,
     News,
     None,
 }
@@ -43,6 +44,7 @@ pub fn page(shared: &Shared, who: &Who, page: &Page<'_>, main: Markup) -> Markup
             a.logo href={ (base) "/" } { (logo()) "pitlane" }
             nav aria-label="Main" {
                 (tab(Tab::Overview, "/", "Overview")) (tab(Tab::Cases, "/cases", "Cases")) (tab(Tab::Reports, "/reports", "Reports"))
+                @if shared.rules.rounds.allowed { (tab(Tab::Rounds, "/rounds", "Rounds")) }
                 @if shared.status_page.settings.borrow().is_some() { (tab(Tab::News, "/news", "Status page")) }
             }
             div.gauge data-live="gauge" { (gauge(shared, &shown, now)) @if page.tab != Tab::News { (super::news::due(shared, now)) } }

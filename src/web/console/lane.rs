@@ -81,6 +81,12 @@ pub fn station(phase: PhaseName) -> &'static str {
     }
 }
 
+/// The same for one case: in a round no technician comes.
+pub fn station_of(case: &Case, phase: PhaseName) -> &'static str {
+    let by_helper = phase == PhaseName::HandedOver && case.work.is_some() && case.owed.work_order.is_none();
+    if by_helper { "At work" } else { station(phase) }
+}
+
 /// How its car is marked.
 pub fn mark(case: &Case) -> Mark {
     match case.phase.name() {
@@ -99,7 +105,7 @@ pub fn lane(base: &str, cases: &[Case], now: Time) -> Markup {
                 @let here: Vec<&Case> = cases.iter().filter(|case| station.phases.contains(&case.phase.name())).collect();
                 li class={ (station.height) @if here.is_empty() { " none" } @else { " on" } } {
                     svg.seg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" { (PreEscaped(station.line)) }
-                    h3 { (station.name) }
+                    h3 { (here.first().map_or(station.name, |case| station_of(case, station.phases[0]))) }
                     @if here.is_empty() { div { p.dim { (station.about) } } }
                     @else {
                         span.cars {

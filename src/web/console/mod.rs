@@ -33,6 +33,8 @@ mod paused;
 mod plan;
 mod refused;
 mod report;
+mod round_forms;
+mod rounds;
 mod run;
 mod tiles;
 mod when;
@@ -75,6 +77,7 @@ pub fn routes() -> Router<Shared> {
         .route("/cases/{case}/photos/{photo}", get(photos::photo))
         .route("/cases/{case}/{ask}", post(forms::about_case))
         .merge(customers::routes())
+        .merge(rounds::routes())
         .route("/reports", get(report::reports))
         .route("/drain", post(forms::drain))
         .route("/pause", post(forms::pause))

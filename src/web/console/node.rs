@@ -91,6 +91,7 @@ fn is_out(base: &str, case: &Case, now: Time) -> Markup {
     let disk = case.in_place.is_some();
     let text = match case.phase {
         _ if disk => "A disk is being changed",
+        Phase::HandedOver { .. } | Phase::Proving { .. } if case.work.is_some() => "A round works on it",
         Phase::Draining { .. } => "Its guests are leaving",
         Phase::HandedOver { .. } => "The technician has it",
         Phase::Proving { .. } => "Its repair is watched",

@@ -11,7 +11,7 @@ use super::lane::{self, lane};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::tiles::tiles;
-use super::{case_call, day, paused, when, words};
+use super::{case_call, day, paused, rounds, when, words};
 use crate::model::case::{Case, Phase};
 use crate::model::ids::CaseId;
 use crate::model::shown::{NodeLine, NodeState, Shown, Status, StoryLine};
@@ -45,10 +45,12 @@ pub async fn overview(
     let status = status_of(&shared, &who).await;
     let asks = technician_asks(&shared, &open).await;
     let call = call(&base, &who, &shown, &open, &nodes, asks, now);
+    let round = crate::web::rounds::current(&shared);
     let main = html! {
         (answer(&shared, asked.request).await?)
         (call.markup)
         (oddities(&status))
+        @if let Some(round) = &round { (rounds::card(&base, round, now)) }
         @if !open.is_empty() {
             section.card data-live="lane" {
                 div.head { h2 { "In the pit lane" } small { (count(open.len(), "open case")) } }
@@ -68,8 +70,11 @@ pub async fn overview(
             (configuration(&base, &who, status.config.as_ref(), now)) }
         }
     };
-    let about =
-        Page { title: &call.title, tab: Tab::Overview, shape: Some(format!("overview {}", call.shape)) };
+    let about = Page {
+        title: &call.title,
+        tab: Tab::Overview,
+        shape: Some(format!("overview {} {:?} {}", call.shape, round.map(|round| round.id), open.is_empty())),
+    };
     Ok(page(&shared, &who, &about, main))
 }
 
@@ -153,11 +158,18 @@ fn call(
         let title = format!("The technician at {} needs an answer", case.node);
         return banner(Mark::Person, false, title, text, Some((to_case(case), "Look at the case")));
     }
+    if let Some(round) = &shown.state.round
+        && let Some(wait) = round.wait.as_ref().filter(|wait| wait.calls_for_a_person())
+    {
+        let text = html! { (words::told(&wait.to_string(), None, now)) "." };
+        let link = Some((format!("{base}/rounds/{}", round.name()), "Look at the round"));
+        return banner(Mark::Person, false, format!("Round {} needs you", round.name()), text, link);
+    }
     if let Some(case) = open.iter().find(|case| case.holds_the_node()) {
         let title = case_call::at_work(case);
         let back_by = shown.show.time_boxes.get(&case.id).map(|time_box| time_box.ends);
         let text = html! {
-            (words::sentence(&words::subject(case), 200)) ". " (lane::station(case.phase.name())) " since " (when::since(now, case.phase.since())) "."
+            (words::sentence(&words::subject(case), 200)) ". " (lane::station_of(case, case.phase.name())) " since " (when::since(now, case.phase.since())) "."
             @if let Some(at) = back_by { " Back by " (when::clock(now, at)) " at the latest." }
         };
         return banner(Mark::Work, false, title, text, Some((to_case(case), "Watch the case")));

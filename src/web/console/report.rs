@@ -156,7 +156,7 @@ fn spent(phases: &[PhaseSpan]) -> Markup {
         } }
         dl.facts { @for span in phases {
             dt { svg.key aria-hidden="true" { rect class=(class(span.phase)) width="12" height="12" rx="3" {} } " " (when::span(secs(span))) }
-            dd { (station(span.phase)) }
+            dd { @if span.phase == PhaseName::HandedOver { "The work" } @else { (station(span.phase)) } }
         } }
     }
 }

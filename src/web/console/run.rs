@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::lane::station;
+use super::lane::station_of;
 use super::marks::Mark;
 use super::{moves, when, words};
 use crate::model::case::{Case, PhaseName};
@@ -42,7 +42,7 @@ pub fn run(seen: &CaseView, now: Time) -> Markup {
         ol.run {
             @for part in &parts { (shown(part, case, now)) }
             @if case.open() { @for phase in &WAY[after..] {
-                li.idle { (Mark::Later.icon()) div.next.dim { span { b { (station(*phase)) } } span { small { (ahead(*phase, seen, now)) } } } }
+                li.idle { (Mark::Later.icon()) div.next.dim { span { b { (station_of(case, *phase)) } } span { small { (ahead(*phase, seen, now)) } } } }
             } }
         }
     }
@@ -103,7 +103,7 @@ fn shown(part: &Part<'_>, case: &Case, now: Time) -> Markup {
     let earlier = (part.story.len() - cut).saturating_sub(LINES_OPEN);
     html! {
         li class=(mark.class()) { (mark.icon()) details open[runs] {
-            summary { span { b { (station(part.phase)) } } span { (when::span(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (when::rough(moved)) ", " } "planned " (when::rough(planned.secs)) } } } }
+            summary { span { b { (station_of(case, part.phase)) } } span { (when::span(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (when::rough(moved)) ", " } "planned " (when::rough(planned.secs)) } } } }
             (moves::chart(&moves, part.since, part.until, now))
             @if earlier > 0 { details { summary { (count(earlier, "earlier line")) }
                 @if cut > 0 { p.dim { "And " (cut) " before these: " code { "pitlane show" } } }

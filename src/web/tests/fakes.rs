@@ -20,6 +20,7 @@ use crate::model::owed::{Debt, Owed, WorkOrderDebt};
 use crate::model::plan::{How, Move, Plan};
 use crate::model::rates::{Basis, DrainTimes, Forecast};
 use crate::model::request::{Reply, Request};
+use crate::model::round::{Round, RoundFile};
 use crate::model::rules::{
     Confirm, ContainerPolicy, ImmovablePolicy, Mode, Policy, ProofCheck, Prove, Respond, Response, Rules,
     WorkOrderText,
@@ -128,6 +129,7 @@ fn case() -> Case {
         wait: Some(Wait::Technician),
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,
@@ -260,6 +262,10 @@ struct Judge;
 
 #[async_trait]
 impl Looker for Judge {
+    async fn plan_round(&self, _: &RoundFile) -> Result<Result<Round, String>, Trouble> {
+        Err(Trouble::Unreachable("no member answers".into()))
+    }
+
     async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
         if node.as_str() == "gone" {
             return Err(Trouble::Unreachable("no member answers".into()));

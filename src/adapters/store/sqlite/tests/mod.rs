@@ -113,6 +113,7 @@ fn case(id: u64, phase: Phase) -> Case {
         wait: None,
         overran: false,
         schedule: Default::default(),
+        work: None,
         late: false,
         heal: false,
         in_place: None,

@@ -1,0 +1,14 @@
+# A round, with every key and its default. Try it with: pitlane round plan FILE
+round: monthly
+work: upgrade                 # or: reboot; or: script
+# script: firmware            # for work: script
+nodes: all                    # or a list
+except: []
+order: []                     # these first; then the emptiest; pitlane's own node last
+first: {nodes: 1, soak: 1h}   # they carry their guests for so long before the others follow
+# reboot: if-needed           # or: always (the default of work: reboot); or: never
+# when: nights                # a calendar beside the policies
+soak: 10m                     # the checks of each node stay good for so long before its guests come home
+back_within: 30m              # after that, a node that is not back from its reboot calls a person
+stop_on: [failure, alarm, other-packages, stopped-guest]
+at_once: 1

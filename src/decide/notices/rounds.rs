@@ -1,0 +1,89 @@
+//! Notices about rounds. They run at night: a person is woken only for a node that is out and cannot go on, or goes down.
+
+use super::table::{NoticeText, notice_text, short_hash};
+use crate::model::case::Case;
+use crate::model::note::Noted;
+use crate::model::notice::Urgency::{Page, Tell};
+use crate::model::plain::one_line;
+use crate::model::round::NodeWork;
+use crate::model::wait::Wait;
+
+/// For an entry of the round's own story.
+pub(super) fn of_round(what: &Noted) -> Option<NoticeText> {
+    let (does, todo) = match what {
+        Noted::RoundWaits { wait, .. } if wait.calls_for_a_person() => {
+            ("takes no further node out.", wait.remedy())
+        }
+        Noted::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. } => {
+            ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}"))
+        }
+        Noted::RoundHalted { round, .. } => (
+            "takes no further node out for this round. A sick node can still be drained.",
+            format!(
+                "pitlane round show {round}; then pitlane round resume {round}, or pitlane round stop {round} --reason WHY"
+            ),
+        ),
+        Noted::NodeDownAgain { node, .. } => (
+            "halts the round.",
+            format!("look at {node} and its guests; journalctl -b -1 there tells why it went down"),
+        ),
+        Noted::RoundRefused { round, .. } => (
+            "has touched nothing.",
+            format!("mend what pitlane round show {round} names, and start it again"),
+        ),
+        Noted::RoundOver { round, .. } => {
+            ("holds nothing for it any more.", format!("nothing; pitlane round report {round}"))
+        }
+        _ => return None,
+    };
+    let title = what.to_string().trim_end_matches('.').to_owned();
+    let subject = if let Noted::RoundWaits { wait, .. } = what { wait.subject() } else { title.clone() };
+    let urgency = if matches!(what, Noted::NodeDownAgain { .. }) { Page } else { Tell };
+    Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
+}
+
+/// What differs for the case of a round. `usual`: the notice that any other case would send.
+pub(super) fn of_case(
+    what: &Noted,
+    case: &Case,
+    work: &NodeWork,
+    usual: Option<NoticeText>,
+) -> Option<NoticeText> {
+    let (id, node) = (case.id, &case.node);
+    let wait = match what {
+        Noted::DrainBegins { .. } | Noted::Proved { .. } => return None,
+        Noted::Overrun { .. } | Noted::LastSafeAbort { .. } => {
+            return usual.map(|text| NoticeText {
+                todo: format!("pitlane round show {} tells what it waits for", work.round),
+                ..text
+            });
+        }
+        Noted::Waits { wait } => wait,
+        _ => return usual,
+    };
+    let todo = match wait {
+        Wait::Verdict { .. } => {
+            return usual.map(|text| NoticeText {
+                title: format!("round {} waits: {node} may not leave now", work.round),
+                ..text
+            });
+        }
+        Wait::CameAboard { .. } if case.helper_work().is_some() => {
+            "move them away; then the work goes on".to_owned()
+        }
+        Wait::RoundApproval { .. } | Wait::NodeUnfit { .. } if case.holds_the_node() => wait.remedy(),
+        Wait::WorkFailed { .. }
+        | Wait::WorkHangs { .. }
+        | Wait::NodeNotBack
+        | Wait::NodeStaysAway { .. }
+        | Wait::RebootIgnored { .. }
+        | Wait::BridgesMissing { .. }
+        | Wait::HaBringsToOlder { .. } => wait.remedy_for(id),
+        _ => return usual,
+    };
+    let output: String = work.result.lines.iter().map(|line| format!("\n> {}", one_line(line))).collect();
+    let does = format!(
+        "keeps {node} out of service. Its guests stay where they are, and no other node leaves for the round.{output}"
+    );
+    Some(notice_text(Page, &wait.name(), format!("round {}: {wait}", work.round), &does, todo))
+}

@@ -1,0 +1,42 @@
+//! What the next look must bring for a round. A look at a node's software runs apt there, so it is used again where it can be.
+
+use super::planning::AT_ONCE;
+use crate::model::case::Phase;
+use crate::model::observed::Wish;
+use crate::model::round::WorkStage;
+use crate::model::state::State;
+use crate::model::time::Period;
+
+/// Longer than the looks at a hundred nodes take.
+const WHILE_PLANNING: Period = Period::mins(10);
+const WHILE_WAITING: Period = Period::mins(2);
+const WHILE_OPEN: Period = Period::mins(1);
+const AT_WORK: Period = Period::secs(0);
+
+pub fn wish(state: &State, wish: &mut Wish) {
+    let Some(round) = &state.round else { return };
+    if round.plan().is_none() {
+        wish.software.extend(round.waiting().map(|entry| (entry.node.clone(), WHILE_PLANNING)));
+        let unplanned = round.waiting().filter(|entry| entry.plan.is_none()).take(AT_ONCE);
+        wish.nodes.extend(unplanned.map(|entry| entry.node.clone()));
+        // Any survey tells the versions of all members.
+        wish.surveys.extend(
+            wish.nodes.iter().cloned().chain(round.waiting().take(1).map(|entry| entry.node.clone())),
+        );
+        return;
+    }
+    let Some((case, work)) = state.cases.iter().find_map(|case| Some((case, case.work.as_ref()?))) else {
+        let next = round.waiting().next().filter(|_| round.approved.is_some() && round.halt.is_none());
+        return wish.software.extend(next.map(|entry| (entry.node.clone(), WHILE_WAITING)));
+    };
+    let failed = matches!(work.stage, WorkStage::Failed { .. }) && state.requests.is_empty();
+    let older = !work.newer.is_empty() && !work.newer.contains(&case.node);
+    let age_max = match case.phase {
+        Phase::HandedOver { .. } if !failed && work.stage != WorkStage::Over => AT_WORK,
+        Phase::Preparing { .. } | Phase::HandedOver { .. } => WHILE_OPEN,
+        Phase::Proving { .. } | Phase::GivingBack { .. } if older => WHILE_OPEN,
+        _ => return,
+    };
+    wish.software.insert(case.node.clone(), age_max);
+    wish.running_tasks = true;
+}
