@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::model::case::{Cancelled, Case, Ending, Handover, Phase};
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::note::{Note, Noted};
+use crate::model::notice::retry_at;
 use crate::model::plan::Plan;
 use crate::model::rules::Mode;
 use crate::model::step::{Action, Attempt, Outcome, Step, StepId};
@@ -14,11 +15,6 @@ use crate::model::verdict::Verdict;
 use crate::model::wait::Wait;
 
 use super::view::View;
-
-/// A failed effect is tried again after this, doubled each time …
-const RETRY_FIRST: Duration = Duration::from_secs(5);
-/// … up to this.
-const RETRY_MAX: Duration = Duration::from_secs(300);
 
 pub(super) struct Turn<'a> {
     pub view: &'a View<'a>,
@@ -103,11 +99,7 @@ impl<'a> Turn<'a> {
             Outcome::Done { .. } => passed >= settle,
             Outcome::Failed { .. } => {
                 let tries = self.count(id, last);
-                tries == 0
-                    || passed
-                        >= RETRY_FIRST
-                            .saturating_mul(2_u32.saturating_pow(tries.saturating_sub(1)))
-                            .min(RETRY_MAX)
+                tries == 0 || self.view.now >= retry_at(last.at, tries)
             }
         }
     }

@@ -107,7 +107,7 @@ pub struct Silent {
     pub trouble: Trouble,
 }
 
-/// When a delivery is due again that has failed so often: after 5 s, doubled each time, up to five minutes.
+/// When a delivery or a step is due again that has failed so often: after 5 s, doubled each time, up to five minutes.
 pub fn retry_at(last: Time, failures: u32) -> Time {
     let pause = Duration::from_secs(5).saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
     after(last, pause.min(Duration::from_secs(300)))

@@ -95,7 +95,11 @@ fn every_call_stands_in_the_list() {
         (System::RequestTracker, "src/adapters/tickets/rt/calls.rs", "pub enum ApiCall<'a> {", 9),
     ] {
         let word = |call: &Call| {
-            format!("{} {}", call.method, call.path).split(' ').take(words + 1).collect::<Vec<_>>().join(" ")
+            format!("{} {}", call.method, call.path.replace("work-begin ID ", ""))
+                .split(' ')
+                .take(words + 1)
+                .collect::<Vec<_>>()
+                .join(" ")
         };
         let told: BTreeSet<String> = statement().iter().filter(|c| c.system == system).map(word).collect();
         assert_eq!(told.len(), variants(file, head), "{told:?}");
@@ -212,6 +216,9 @@ fn nothing_that_is_said_destroys() {
         "run pitlane-hand mgr-fail MGR",
         "run pitlane-hand noout off HOST",
         "run pitlane-hand noout on HOST",
+        "run pitlane-work work-begin ID reboot",
+        "run pitlane-work work-begin ID script NAME HASH",
+        "run pitlane-work work-begin ID upgrade HASH",
     ];
     assert_eq!(orders(System::Helper), set(&hand));
     let bmc = [

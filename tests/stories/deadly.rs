@@ -302,6 +302,10 @@ impl Store for Deadly {
         self.store.load().await
     }
 
+    async fn written(&self) -> Result<Option<u64>, Trouble> {
+        self.store.written().await
+    }
+
     async fn episodes(&self, since: Time) -> Result<Episodes, Trouble> {
         self.store.episodes(since).await
     }

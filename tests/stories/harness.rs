@@ -213,10 +213,10 @@ impl Teller {
                 self.written.entry(seq).or_insert(at);
             }
         }
-        let cases = self.store.cases(100).await.map_err(|t| t.to_string())?;
+        let cases = self.store.all_cases().await?;
         let notices = self.store.notices();
         self.untold.look(&self.ports.world(), &cases, &notices)?;
-        for case in cases {
+        for case in cases.iter() {
             let phase = case.phase.name().to_string();
             if self.stood.insert(case.id, phase.clone()).as_ref() == Some(&phase) {
                 continue;
@@ -271,7 +271,7 @@ impl Teller {
     }
 
     async fn all_closed(&self) -> Result<bool, String> {
-        let cases = self.store.cases(100).await.map_err(|t| t.to_string())?;
+        let cases = self.store.all_cases().await?;
         if !self.events.is_empty() || cases.iter().any(|case| case.open()) {
             return Ok(false);
         }
@@ -334,7 +334,7 @@ impl Teller {
 
     /// The end of the world, in lines.
     pub async fn left_behind(&self) -> Result<String, String> {
-        let cases = self.store.cases(100).await.map_err(|t| t.to_string())?;
+        let cases = self.store.all_cases().await?;
         let mut text = String::new();
         for case in cases.iter().rev() {
             let wait =

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pitlane::adapters::store::{self, MemoryStore};
+use pitlane::model::case::Case;
 use pitlane::model::notice::{Notice, NoticeId};
 use pitlane::ports::{Archive, Lease, Outbox, Records, Store};
 use pitlane::sim::SimulatedPorts;
@@ -24,6 +25,8 @@ pub struct Kept {
     pub all: Arc<dyn Remembers>,
     /// Every notice that was written, in its first words.
     told: Mutex<BTreeMap<NoticeId, Notice>>,
+    /// With the count of writes at which they were read.
+    cases: Mutex<Option<(u64, Arc<[Case]>)>>,
     place: Place,
 }
 
@@ -56,12 +59,12 @@ impl Kept {
             }
             other => panic!("PITLANE_STORE={other}: write sqlite or postgres, or leave it away for memory"),
         };
-        Arc::new(Self { all, told: Mutex::default(), place })
+        Arc::new(Self { all, told: Mutex::default(), cases: Mutex::default(), place })
     }
 
     pub fn in_memory(ports: &SimulatedPorts) -> Arc<Self> {
         let all = Arc::new(MemoryStore::in_memory(Arc::new(ports.clone())));
-        Arc::new(Self { all, told: Mutex::default(), place: Place::Memory })
+        Arc::new(Self { all, told: Mutex::default(), cases: Mutex::default(), place: Place::Memory })
     }
 
     pub fn in_file(&self) -> bool {
@@ -72,10 +75,22 @@ impl Kept {
     pub fn again(old: Arc<Self>, ports: &SimulatedPorts) -> Arc<Self> {
         let Place::File(dir) = &old.place else { return old };
         let dir = dir.path().to_owned();
-        let Self { all, told, place } = Arc::into_inner(old).expect("nothing of the old process is left");
+        let Self { all, told, place, .. } = Arc::into_inner(old).expect("nothing of the old process is left");
         // With its lock.
         drop(all);
-        Arc::new(Self { all: in_file(&dir, ports), told, place })
+        Arc::new(Self { all: in_file(&dir, ports), told, cases: Mutex::default(), place })
+    }
+
+    /// Asked in every turn, and read again only after a write: reading takes longer than the turn.
+    pub async fn all_cases(&self) -> Result<Arc<[Case]>, String> {
+        let written = self.written().await.map_err(|why| why.to_string())?;
+        let known = self.cases.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some((_, cases)) = known.filter(|(at, _)| Some(*at) == written) {
+            return Ok(cases);
+        }
+        let cases: Arc<[Case]> = self.all.cases(100).await.map_err(|why| why.to_string())?.into();
+        *self.cases.lock().unwrap_or_else(PoisonError::into_inner) = written.map(|at| (at, cases.clone()));
+        Ok(cases)
     }
 
     pub fn told(&self, notices: &[Notice]) {

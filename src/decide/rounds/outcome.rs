@@ -109,7 +109,10 @@ fn close(turn: &mut RoundTurn, case: &Turn, work: &NodeWork, ending: &Ending) {
         _ => {
             entry.left_at = None;
             if turn.round.stop.is_none() {
-                turn.halt(format!("the case of {node} ended before its time, {ending}"), Some(node));
+                turn.halt(
+                    format!("the case of {node} closed with the work unfinished ({ending})"),
+                    Some(node),
+                );
             }
         }
     }
