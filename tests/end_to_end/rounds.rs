@@ -34,13 +34,13 @@ enum Operator {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "six minutes: tests/run long_end_to_end"]
+#[ignore = "ten minutes: tests/run long_end_to_end"]
 async fn a_round_from_the_command_line() {
     round(Operator::AtTheCommandLine).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "six minutes: tests/run long_end_to_end"]
+#[ignore = "ten minutes: tests/run long_end_to_end"]
 async fn a_round_from_the_pages() {
     round(Operator::InABrowser).await;
 }

@@ -37,7 +37,7 @@ class Description:
     def get(self, path: str) -> Any:
         return self.ask.get(self.base + path, headers=self.headers).json()
 
-    def faults(self, customers: Sequence[str] = ()) -> list[str]:
+    def faults(self, customers: Sequence[str] = (), status_page: bool = True) -> list[str]:
         """Asks for everything that can be read now."""
         nodes = [line["name"] for line in self.get("/api/v1/nodes")]
         cases = [str(line["id"]) for line in self.get("/api/v1/cases")]
@@ -45,7 +45,7 @@ class Description:
         places["{round}"] = [one["id"] for one in self.get("/api/v1/rounds")]
         found = []
         for path, how in self.spec["paths"].items():
-            if path in NOT_JSON or "get" not in how or ("/customers" in path and not customers):
+            if path in NOT_JSON or "get" not in how or ("/customers" in path and not customers) or ("/news" in path and not status_page):
                 continue
             addresses = [path]
             for holder in (name for name in places if name in path):

@@ -22,7 +22,7 @@ def start(walk: Walk, page: Page) -> None:
     page.get_by_role("button", name="Make the plan").click()
     expect(page.get_by_text("No guest stops")).to_be_visible(timeout=PATIENCE)
     walk.look("round-plan", "/rounds/december")
-    walk.describe("planned")
+    walk.describe("planned", status_page=False)
     page.get_by_role("button", name="Approve the round").click()
     expect(page.get_by_text("Accepted.")).to_be_visible(timeout=PATIENCE)
 
@@ -46,7 +46,7 @@ def report(walk: Walk, page: Page) -> None:
     page.get_by_role("link", name="Round december: 6 of 6 done, finished").click()
     expect(page.locator("tbody tr")).to_have_count(6)
     walk.look("round-report", "/rounds/december")
-    walk.describe("finished")
+    walk.describe("finished", status_page=False)
 
 
 def main() -> None:

@@ -86,10 +86,10 @@ class Walk:
             if self.pictures:
                 page.screenshot(path=self.pictures / f"{name}-{screen}.png", full_page=True)
 
-    def describe(self, state: str) -> None:
+    def describe(self, state: str, status_page: bool = True) -> None:
         """Every answer of the API, as it is now."""
         self.looked += 1
-        for fault in self.description.faults():
+        for fault in self.description.faults(status_page=status_page):
             self.fault(f"{state}: {fault}")
 
     def judge(self, name: str, page: Page) -> None:

@@ -44,7 +44,7 @@ pub async fn overview(
     let base = shared.base();
     let status = status_of(&shared, &who).await;
     let asks = technician_asks(&shared, &open).await;
-    let call = call(&base, &who, &shown, &open, &nodes, asks, now);
+    let call = call(&shared, &who, &shown, &open, &nodes, asks, now);
     let round = crate::web::rounds::current(&shared);
     let main = html! {
         (answer(&shared, asked.request).await?)
@@ -100,7 +100,7 @@ async fn technician_asks(shared: &Shared, open: &[Case]) -> Option<(CaseId, Stri
 }
 
 fn call(
-    base: &str,
+    shared: &Shared,
     who: &Who,
     shown: &Shown,
     open: &[Case],
@@ -108,6 +108,7 @@ fn call(
     asks: Option<(CaseId, String)>,
     now: Time,
 ) -> Call {
+    let base = &shared.base();
     let banner = |mark: Mark, calm: bool, title: String, text: Markup, link: Option<(String, &str)>| {
         let markup = html! {
             section class={ "call " (mark.class()) @if calm { " calm" } } data-live="call" {
@@ -157,6 +158,18 @@ fn call(
         let text = html! { "“" (words::short(&call, 400)) "”" };
         let title = format!("The technician at {} needs an answer", case.node);
         return banner(Mark::Person, false, title, text, Some((to_case(case), "Look at the case")));
+    }
+    if let Some(promise) =
+        shared.status_page.edition.borrow().as_ref().and_then(|edition| edition.site.next_post(now))
+    {
+        let text = html! { "Customers were promised an update by " (when::clock(now, promise.by)) "." };
+        return banner(
+            Mark::Person,
+            false,
+            "An incident is open".to_owned(),
+            text,
+            Some((format!("{base}/news"), "Post an update")),
+        );
     }
     if let Some(round) = &shown.state.round
         && let Some(wait) = round.wait.as_ref().filter(|wait| wait.calls_for_a_person())

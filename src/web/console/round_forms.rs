@@ -147,7 +147,7 @@ pub fn new_round(shared: &Shared, last: Option<&RoundFile>) -> Markup {
                 (text("Back within", "later, a person is called", "back_within", last.back_within.to_string()))
                 label.pick { input type="checkbox" name="other_packages" value="yes"; span { "Take newer packages that appear meanwhile, without asking" } }
             }
-            p { button.btn.main { "Make the plan" } " " small { "Nothing is touched before you approve it." } }
+            p.row { button.btn.main { "Make the plan" } small { "Nothing is touched before you approve it." } }
         })) }
     }
 }

@@ -75,6 +75,8 @@ async fn one(
         None if round.needs_a_person => Mark::Person,
         None => Mark::Work,
     };
+    let plan = round.plan.as_ref().map(|found| plan(&round, found)).unwrap_or_default();
+    let nodes = html! { section.card data-live="nodes" { (nodes(&base, &round, now)) } };
     let main = html! {
         p { a href={ (base) "/rounds" } { "Rounds" } " " span.dim { "/ " (round.file.work_in_words()) ", started by " (stored.by) " " (when::since(now, round.started_at)) } }
         (answer(&shared, asked.request).await?)
@@ -88,8 +90,7 @@ async fn one(
         }
         div.cols {
             div {
-                section.card data-live="nodes" { (nodes(&base, &round, now)) }
-                @if let Some(found) = &round.plan { (plan(&round, found)) }
+                @if round.to_approve.is_some() || round.is_refused() { (plan) (nodes) } @else { (nodes) (plan) }
                 @if !runs && !round.is_refused() { (report(&rounds::report_of(&shared, &stored).await?, now)) }
             }
             div {
