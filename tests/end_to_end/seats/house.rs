@@ -209,8 +209,15 @@ impl House {
     /// Asks for the drain; opens the machine and closes it when that is safe; says done; sees it closed. All of whoever answers.
     pub async fn there_and_back(&self) {
         let drain = json!({"ask": "drain", "node": "pve1", "reason": "dust", "yes": true});
+        let tries = AtomicU32::new(0);
         self.until(async |site| {
-            site.ask("alice", &drain, "drain").await?;
+            let key = format!("drain-{}", tries.load(Ordering::SeqCst));
+            let receipt = site.ask("alice", &drain, &key).await?;
+            let reply = site.get(&format!("/api/v1/requests/{}", receipt["request"].as_str()?)).await?;
+            // A leader that is cut off from the cluster refuses, and the same key would always get that answer.
+            if reply["reply"]["why"].as_str().is_some_and(|why| why.starts_with("cannot see the cluster")) {
+                tries.fetch_add(1, Ordering::SeqCst);
+            }
             site.get("/api/v1/cases/1").await.map(drop)
         })
         .await;
