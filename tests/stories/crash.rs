@@ -46,7 +46,10 @@ fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(Str
         world.mishaps.by_chance = 5;
     }
     runtime.block_on(async {
-        teller.run(&script.until).await?;
+        if let Err(why) = teller.run(&script.until).await {
+            let history = teller.history().await?;
+            return Err(format!("{why}\n{}", history.lines().take(60).collect::<Vec<_>>().join("\n")));
+        }
         let untold = teller.everybody_is_told().await?;
         let (letters, copies) = (teller.customers.titles(), teller.customers.lock().second_copies);
         if copies > teller.scythe.deaths() {
