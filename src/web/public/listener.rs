@@ -11,15 +11,13 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use rustix::process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::web::{Bounds, Listening, serve_within};
 
-/// The lowest priority: on a core that the service needs, visitors get less than 2 % of the time.
-const NICE: i32 = 19;
 const CONNECTIONS_MAX: u64 = 2_048;
 /// The limit of open files that is asked for. systemd starts services with 1,024.
 const DESCRIPTORS: u64 = 65_536;
@@ -42,12 +40,8 @@ pub fn serve(
     // Many, because behind a proxy all visitors have one address.
     let bounds = Bounds { connections_max, per_address_max: connections_max / 4, ..Bounds::default() };
     let serve = move || -> io::Result<()> {
-        // Only Linux has a priority for each thread.
-        if cfg!(target_os = "linux")
-            && let Err(why) = setpriority_process(None, NICE)
-        {
-            tracing::debug!("the public listener keeps the priority of the service: {why}");
-        }
+        #[cfg(target_os = "linux")]
+        give_way();
         Builder::new_current_thread().enable_all().build()?.block_on(async {
             serve_within(bounds, listening.on_this_runtime()?, router, stop).await;
             Ok(())
@@ -55,6 +49,19 @@ pub fn serve(
     };
     let logged = move || serve().inspect_err(|why| tracing::error!("the public pages are not served: {why}"));
     std::thread::Builder::new().name("public".to_owned()).spawn(logged).map(drop)
+}
+
+/// This thread leaves its core as soon as another one wakes. With a high nice value it would first use up its time slice, and each
+/// alert would wait for that.
+#[cfg(target_os = "linux")]
+fn give_way() {
+    // SAFETY: `sched_param` holds only integers, and the call only reads it.
+    let error =
+        unsafe { libc::pthread_setschedparam(libc::pthread_self(), libc::SCHED_IDLE, &std::mem::zeroed()) };
+    if error != 0 {
+        let why = io::Error::from_raw_os_error(error);
+        tracing::debug!("the public listener keeps the priority of the service: {why}");
+    }
 }
 
 /// Raises the limit of open files where that is allowed, and returns it.
