@@ -13,6 +13,14 @@ const SOON_MAX: f64 = 10.0;
 /// longer than this.
 const REST_MAX: Duration = Duration::from_secs(1);
 
+/// Each turn after a delivery reads all known alerts again. With thousands of them that costs more than taking the new ones, so a
+/// wake waits longer, and more deliveries share one turn.
+pub fn for_alerts(known: usize) -> Duration {
+    const EACH: Duration = Duration::from_micros(200);
+    const MAX: Duration = Duration::from_secs(2);
+    EACH.saturating_mul(u32::try_from(known).unwrap_or(u32::MAX)).min(MAX)
+}
+
 /// The least time between two turns: short for a few, longer for many.
 pub struct TurnGap {
     left: f64,
@@ -57,6 +65,12 @@ mod tests {
         assert_eq!(storm[10..], [TURNS_APART; 2]);
         let later = began + Duration::from_secs(1);
         assert_eq!(rests(&mut apart, later).iter().filter(|rest| **rest == SOON).count(), 5);
+    }
+
+    #[test]
+    fn usual_alerts_delay_nothing_and_a_flood_two_seconds_at_most() {
+        assert!(for_alerts(50) <= SOON);
+        assert_eq!([10_000, usize::MAX].map(for_alerts), [Duration::from_secs(2); 2]);
     }
 
     #[test]

@@ -42,6 +42,8 @@ struct Cache {
     state: Option<Arc<State>>,
     /// With the instant from which on they are all there.
     episodes: Option<(Time, Episodes)>,
+    /// How many episodes were last read.
+    alerts: usize,
 }
 
 impl Memory {
@@ -75,8 +77,13 @@ impl Memory {
             });
         }
         let episodes = outside.store.episodes(since).await?;
+        self.cache().alerts = episodes.len();
         self.keep(written, |cache| cache.episodes = Some((since, episodes.clone())));
         Ok(episodes)
+    }
+
+    pub(super) fn alerts(&self) -> usize {
+        self.cache().alerts
     }
 
     /// Forgets what is old, or was read before something else was written. The answer is the store's count.
@@ -85,7 +92,7 @@ impl Memory {
         let now = outside.clock.ran();
         let mut cache = self.cache();
         if written.is_none() || cache.written != written || now.saturating_sub(cache.at) >= KEPT_MAX {
-            *cache = Cache { written, at: now, ..Cache::default() };
+            *cache = Cache { written, at: now, alerts: cache.alerts, ..Cache::default() };
         }
         Ok(written)
     }

@@ -308,10 +308,15 @@ impl Reconciler {
                     patience.next_backoff().unwrap_or(AT_ONCE)
                 }
             };
+            let wakes_from = tokio::time::Instant::now() + gap::for_alerts(self.memory.alerts());
+            let woken = async {
+                tokio::time::sleep_until(wakes_from).await;
+                self.wake.notified().await;
+            };
             tokio::time::sleep(gap.rest(began, Instant::now())).await;
             tokio::select! {
                 () = self.rest(pause) => {}
-                () = self.wake.notified() => {}
+                () = woken => {}
                 () = stop.cancelled() => {}
             }
         }

@@ -225,7 +225,7 @@ async fn looks(nodes: u32, guests: u32) {
             std::thread::sleep(Duration::from_millis(400 + n as u64 * 37 % 300));
             // The turns that follow from the one before are over.
             let sent = Instant::now();
-            let body = alerts::delivered(8 + n, 1, &at);
+            let body = alerts::delivered(alerts::Size::Usual, 8 + n, 1, &at);
             line.ask(&body).expect("taken");
             let began = loop {
                 let all = watch.all();
@@ -252,7 +252,8 @@ async fn calls(nodes: u32, guests: u32) {
     bench.reconciler.turn().await.expect("a turn");
     let at = bench.now();
     let told_of =
-        alertmanager::parse(alerts::delivered(16, 1, &at).as_bytes(), bench.ports.now()).expect("good");
+        alertmanager::parse(alerts::delivered(alerts::Size::Usual, 16, 1, &at).as_bytes(), bench.ports.now())
+            .expect("good");
     bench.store.ingest(told_of.episodes).await.expect("stored");
     let mut spans = Vec::new();
     let began = Instant::now();
@@ -294,9 +295,12 @@ async fn storm(nodes: u32) {
     let mut body = Vec::new();
     for node in 1..=nodes as usize {
         body.extend(
-            alertmanager::parse(alerts::delivered(node * 8, 1, &bench.now()).as_bytes(), bench.ports.now())
-                .expect("good")
-                .episodes,
+            alertmanager::parse(
+                alerts::delivered(alerts::Size::Usual, node * 8, 1, &bench.now()).as_bytes(),
+                bench.ports.now(),
+            )
+            .expect("good")
+            .episodes,
         );
     }
     let before = cpu();

@@ -2,9 +2,24 @@
 
 use std::fmt::Write;
 
+#[derive(Clone, Copy, PartialEq)]
+pub enum Size {
+    /// Eleven labels and three annotations.
+    Usual,
+    /// Four labels.
+    Short,
+}
+
 /// Label sets and annotations of one alert; `n` makes it distinct.
-fn told(n: usize, out: &mut String) {
+fn labels(n: usize, size: Size, out: &mut String) {
     let (node, fan) = (n / 8, n % 8);
+    if size == Size::Short {
+        let _ = write!(
+            out,
+            r#""labels":{{"alertname":"IpmiFanFailed","alarm_class":"fan","node":"pve{node}","name":"FAN{fan}"}}"#
+        );
+        return;
+    }
     let _ = write!(
         out,
         "\"labels\":{{\"alertname\":\"IpmiFanFailed\",\"alarm_class\":\"fan\",\"severity\":\"warning\",\
@@ -23,11 +38,11 @@ fn told(n: usize, out: &mut String) {
 const LINK: &str = "http://prometheus.example.net:9090/graph?g0.expr=ipmi_fan_speed_state+%3D%3D+2&g0.tab=1";
 
 /// What Alertmanager takes: `POST /api/v2/alerts`.
-pub fn posted(first: usize, count: usize, starts_at: &str) -> String {
+pub fn posted(size: Size, first: usize, count: usize, starts_at: &str) -> String {
     let mut out = String::from("[");
     for n in first..first + count {
         out.push_str(if n > first { ",{" } else { "{" });
-        told(n, &mut out);
+        labels(n, size, &mut out);
         let _ = write!(out, ",\"startsAt\":\"{starts_at}\",\"generatorURL\":\"{LINK}\"}}");
     }
     out.push(']');
@@ -35,11 +50,11 @@ pub fn posted(first: usize, count: usize, starts_at: &str) -> String {
 }
 
 /// What Alertmanager sends to a webhook, and pitlane takes.
-pub fn delivered(first: usize, count: usize, starts_at: &str) -> String {
+pub fn delivered(size: Size, first: usize, count: usize, starts_at: &str) -> String {
     let mut out = String::from("{\"receiver\":\"pitlane\",\"status\":\"firing\",\"alerts\":[");
     for n in first..first + count {
         out.push_str(if n > first { ",{\"status\":\"firing\"," } else { "{\"status\":\"firing\"," });
-        told(n, &mut out);
+        labels(n, size, &mut out);
         let _ = write!(
             out,
             ",\"startsAt\":\"{starts_at}\",\"endsAt\":\"0001-01-01T00:00:00Z\",\"generatorURL\":\"{LINK}\",\

@@ -35,7 +35,7 @@ async fn alarmed(state: &Path, cases: usize) {
     let began = now();
     // The first alert of each node: eight fans each.
     for node in 1..=cases {
-        let body = alerts::delivered(node * 8, 1, &began);
+        let body = alerts::delivered(alerts::Size::Usual, node * 8, 1, &began);
         let told = alertmanager::parse(body.as_bytes(), present).expect("good");
         store.ingest(told.episodes).await.expect("stored");
     }

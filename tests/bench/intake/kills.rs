@@ -28,7 +28,7 @@ pub fn kills(program: &Path, root: &Path, times: usize) {
                 std::thread::spawn(move || {
                     let Ok(mut line) = Line::to(&target) else { return 0 };
                     for n in (first + sender..).step_by(SENDERS) {
-                        match line.ask(&alerts::delivered(n * EACH, EACH, &began)) {
+                        match line.ask(&alerts::delivered(alerts::Size::Usual, n * EACH, EACH, &began)) {
                             Ok((200, _)) => said.lock().expect("no sender panics").push(n),
                             Ok((status, text)) => panic!("{status}: {text}"),
                             Err(_) => return 1,
@@ -50,7 +50,8 @@ pub fn kills(program: &Path, root: &Path, times: usize) {
         let server = server::pitlane(program, root, true);
         let mut line = Line::to(&server.target).expect("it listens");
         for n in &said {
-            let (status, text) = line.ask(&alerts::delivered(n * EACH, EACH, &began)).expect("an answer");
+            let (status, text) =
+                line.ask(&alerts::delivered(alerts::Size::Usual, n * EACH, EACH, &began)).expect("an answer");
             assert_eq!(
                 (status, text.trim()),
                 (200, "0 new, 0 resolved, 8 known"),

@@ -1,7 +1,7 @@
 //! How much alerts cost: pitlane's webhook beside Alertmanager's own intake, the same label sets, in turns on the same
 //! machine. Prints a table; docs/PERFORMANCE.md tells how to repeat it.
 //!
-//!   cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [WHAT ...]
+//!   cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--short] [WHAT ...]
 //!
 //! WHAT: `batches` (64 a request), `singles` (one a request), `body` (10,000 in one), `rest` (start, memory, idling),
 //! and when asked for, `overload` (100 senders at once, 10,000 alerts each) and `kills` (200 kills under load; nothing that was
@@ -35,6 +35,8 @@ struct Asked {
     pitlane: PathBuf,
     alertmanager: PathBuf,
     runs: usize,
+    connections: usize,
+    size: alerts::Size,
     what: Vec<String>,
     dir: PathBuf,
 }
@@ -44,6 +46,8 @@ fn asked() -> Asked {
         pitlane: option_env!("CARGO_BIN_EXE_pitlane").unwrap_or("target/release/pitlane").into(),
         alertmanager: "/usr/bin/prometheus-alertmanager".into(),
         runs: 5,
+        connections: LINES,
+        size: alerts::Size::Usual,
         what: Vec::new(),
         dir: std::env::temp_dir().join(format!("pitlane-bench-{}", std::process::id())),
     };
@@ -54,6 +58,8 @@ fn asked() -> Asked {
             "--pitlane" => asked.pitlane = std::path::absolute(value()).expect("a path"),
             "--alertmanager" => asked.alertmanager = value().into(),
             "--runs" => asked.runs = value().parse().expect("a number"),
+            "--connections" => asked.connections = value().parse().expect("a number"),
+            "--short" => asked.size = alerts::Size::Short,
             // What cargo adds by itself.
             "--bench" => {}
             _ => asked.what.push(word),
@@ -140,16 +146,16 @@ fn median(figures: impl Iterator<Item = f64>) -> f64 {
 
 fn side_by_side(asked: &Asked, what: &str, each: usize, requests: usize) {
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-    let lines = LINES.min(requests);
+    let (lines, size) = (asked.connections.min(requests), asked.size);
     for _ in 0..asked.runs {
         let at = now();
         let server = server::pitlane(&asked.pitlane, &asked.dir, false);
-        let body = move |n: usize| alerts::delivered(n * each, each, &at);
+        let body = move |n: usize| alerts::delivered(size, n * each, each, &at);
         ours.push(did(&server, each * requests, |target| send(target, lines, requests, body)));
         drop(server);
         let at = now();
         let server = server::alertmanager(&asked.alertmanager, &asked.dir);
-        let body = move |n: usize| alerts::posted(n * each, each, &at);
+        let body = move |n: usize| alerts::posted(size, n * each, each, &at);
         theirs.push(did(&server, each * requests, |target| send(target, lines, requests, body)));
     }
     let (ours, theirs) = (medians(&ours), medians(&theirs));
@@ -179,7 +185,7 @@ fn line(name: &str, did: &Did) {
 fn overload(asked: &Asked) {
     const SENDERS: usize = 100;
     let server = server::pitlane(&asked.pitlane, &asked.dir, false);
-    let body = Arc::new(alerts::delivered(0, 10_000, &now()));
+    let body = Arc::new(alerts::delivered(alerts::Size::Usual, 0, 10_000, &now()));
     let senders: Vec<_> = (0..SENDERS)
         .map(|_| {
             let (target, body) = (server.target.clone(), body.clone());
@@ -225,7 +231,9 @@ fn rest(asked: &Asked) {
                 let at = now();
                 // Behind those that the cases are about.
                 let first = CASES * 8 + 8;
-                send(&server.target, 1, alerts / 500, move |n| alerts::delivered(first + n * 500, 500, &at));
+                send(&server.target, 1, alerts / 500, move |n| {
+                    alerts::delivered(alerts::Size::Usual, first + n * 500, 500, &at)
+                });
             }
             let server = server::pitlane(&asked.pitlane, &asked.dir, *alerts > 0);
             let ready = millis(server.ready_after);

@@ -119,7 +119,10 @@ fn of_value(value: &Value) -> ToSqlOutput<'_> {
 
 fn value(found: ValueRef<'_>) -> Value {
     match found {
-        ValueRef::Text(text) => Value::Text(String::from_utf8_lossy(text).into_owned()),
+        // The strict check is several times faster, and only a damaged file fails it.
+        ValueRef::Text(text) => Value::Text(
+            str::from_utf8(text).map_or_else(|_| String::from_utf8_lossy(text).into_owned(), str::to_owned),
+        ),
         ValueRef::Integer(number) => Value::Number(number),
         ValueRef::Blob(bytes) => Value::Bytes(bytes.to_vec()),
         ValueRef::Null | ValueRef::Real(_) => Value::Null(Kind::Text),
