@@ -142,7 +142,6 @@ def in_a_browser(lab: Lab) -> None:
         until("the correction", lambda: "A switch" in text(lab.public) and "swich" not in text(lab.public))
         page.goto(lab.console)
         expect(page.locator("header")).to_contain_text("Status update due by")
-        expect(page.locator("[data-live=call]")).to_contain_text("An incident is open")
         walk.look("news", "/news")
         walk.faults += walk.description.judge("/api/v1/news", walk.description.spec["paths"]["/api/v1/news"]["get"])
         walk.base = lab.public

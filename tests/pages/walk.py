@@ -327,8 +327,16 @@ def called_off(walk: Walk) -> None:
     wait_for(page, case, "Everything was given back", "")
     wait_for(page, walk.base, "Nobody is needed, and nothing is held", "")
     assert not fan.dealt_with()
+    an_incident_needs_a_person(walk, page)
     ask_for_a_drain(page, walk.base, "pve1")
     walk.looked += 1
+
+
+def an_incident_needs_a_person(walk: Walk, page: Page) -> None:
+    page.goto(f"{walk.base}/news")
+    page.fill("textarea[name=text]", "A switch has failed.")
+    page.click("text=Publish the incident")
+    wait_for(page, walk.base, "An incident is open", "")
 
 
 def no_name_is_public(walk: Walk) -> None:
