@@ -18,6 +18,7 @@ use crate::model::time::{Time, age};
 
 /// Processes of ssh in one look. The other nodes are read by the next ones.
 const AT_ONCE: usize = 8;
+const SLOW_LOOKS_MAX: usize = 3;
 
 pub(super) async fn software(
     world: &World,
@@ -75,14 +76,15 @@ pub(super) async fn plan(
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
-    // Each look brings at least one node.
-    let mut looks_left = round.nodes.len();
+    // Each look brings at least one node, unless it took too long.
+    let mut looks_left = round.nodes.len() + SLOW_LOOKS_MAX;
     loop {
         state.round = Some(round.clone());
         seen = look(world, rules, memory, &decide::wish(&state), &state, &seen).await?;
         round = match decide::plan_round_further(round, &state, &seen, rules) {
-            (round, Ok(())) => return Ok(Ok(round)),
+            (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.wants_a_deeper_look() && looks_left > 0 => round,
+            (round, Err(wait)) if wait.is_stale() && looks_left > 0 => Round { wait: Some(wait), ..round },
             (_, Err(wait)) => return Err(Trouble::Unreachable(format!("{wait}; {}", wait.remedy()))),
         };
         looks_left -= 1;

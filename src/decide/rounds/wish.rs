@@ -6,6 +6,7 @@ use crate::model::observed::Wish;
 use crate::model::round::WorkStage;
 use crate::model::state::State;
 use crate::model::time::Period;
+use crate::model::wait::Wait;
 
 /// Longer than the looks at a hundred nodes take.
 const WHILE_PLANNING: Period = Period::mins(10);
@@ -17,7 +18,9 @@ pub fn wish(state: &State, wish: &mut Wish) {
     let Some(round) = &state.round else { return };
     if round.plan().is_none() {
         wish.software.extend(round.waiting().map(|entry| (entry.node.clone(), WHILE_PLANNING)));
-        let unplanned = round.waiting().filter(|entry| entry.plan.is_none()).take(AT_ONCE);
+        // On a slow cluster, a look at several nodes is too old when it ends.
+        let at_once = if round.wait.as_ref().is_some_and(Wait::is_stale) { 1 } else { AT_ONCE };
+        let unplanned = round.waiting().filter(|entry| entry.plan.is_none()).take(at_once);
         wish.nodes.extend(unplanned.map(|entry| entry.node.clone()));
         // Any survey tells the versions of all members.
         wish.surveys.extend(
@@ -39,4 +42,32 @@ pub fn wish(state: &State, wish: &mut Wish) {
     };
     wish.software.insert(case.node.clone(), age_max);
     wish.running_tasks = true;
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::model::round::{NodeStanding, WorkResult};
+    use crate::model::seen::Blind;
+    use crate::model::wait::Source;
+
+    fn nodes_read_after(wait: Option<&Wait>) -> usize {
+        let nodes = ["pve1", "pve2", "pve3"].map(|node| json!({"node": node, "state": NodeStanding::Waiting, "cases": [], "result": WorkResult::default()}));
+        let round = json!({
+            "file": {"round": "december", "work": "upgrade"}, "by": "operator", "started_at": "2026-03-01T10:00:00Z",
+            "yes": false, "nodes": nodes, "wait": wait, "known_faults": [], "story": [],
+        });
+        let state = State { round: serde_json::from_value(round).expect("a round"), ..State::default() };
+        let mut wished = Wish::default();
+        wish(&state, &mut wished);
+        wished.nodes.len()
+    }
+
+    #[test]
+    fn after_a_look_that_took_too_long_one_node_is_read() {
+        let stale = Wait::CannotSee { source: Source::Cluster, why: Blind::Stale { age: Period::secs(20) } };
+        assert_eq!((nodes_read_after(None), nodes_read_after(Some(&stale))), (3, 1));
+    }
 }

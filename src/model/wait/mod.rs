@@ -198,6 +198,11 @@ impl Wait {
         matches!(self, Self::ForeignMoves { .. })
     }
 
+    /// A reading was too old when it was needed.
+    pub fn is_stale(&self) -> bool {
+        matches!(self, Self::CannotSee { why: Blind::Stale { .. }, .. })
+    }
+
     /// Only because it was not read yet: the next look reads it, so it should come at once.
     pub fn wants_a_deeper_look(&self) -> bool {
         match self {
