@@ -34,7 +34,7 @@ pub struct Kept {
 enum Place {
     Memory,
     File(TempDir),
-    Database { _lease: Arc<dyn Lease> },
+    Database { _lease: Arc<dyn Lease>, _server: Arc<Database> },
 }
 
 impl Deref for Kept {
@@ -54,8 +54,9 @@ impl Kept {
                 (in_file(dir.path(), ports), Place::File(dir))
             }
             "postgres" => {
-                let (store, lease) = in_postgres(postgres::database(), ports.clone());
-                (store, Place::Database { _lease: lease })
+                let server = postgres::database();
+                let (store, lease) = in_postgres(server.clone(), ports.clone());
+                (store, Place::Database { _lease: lease, _server: server })
             }
             other => panic!("PITLANE_STORE={other}: write sqlite or postgres, or leave it away for memory"),
         };
