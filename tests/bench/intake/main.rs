@@ -28,8 +28,8 @@ use server::Server;
 
 /// Connections at once.
 const LINES: usize = 16;
-/// What is still to be done after the last answer is counted, too.
-const SETTLES: Duration = Duration::from_secs(1);
+/// What is still to be done after the last answer is counted, too: the last turn may begin two seconds later.
+const SETTLES: Duration = Duration::from_secs(3);
 
 struct Asked {
     pitlane: PathBuf,
