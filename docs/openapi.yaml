@@ -172,6 +172,15 @@ paths:
       responses:
         "200": {description: Stored, content: {application/json: {schema: {type: object, properties: {added: {type: integer}}}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/recovery:
+    get:
+      summary: How each guest would come back, and a node's plan
+      parameters:
+        - {name: node, in: query, description: Only this node's cards and its plan, schema: {type: string}}
+        - {name: trial, in: query, description: The guest whose trial restore is wanted, schema: {type: integer}}
+      responses:
+        "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds:
     get:
       summary: The newest 50 rounds, newest first
@@ -181,14 +190,14 @@ paths:
   /api/v1/rounds/{round}:
     get:
       summary: How a round stands
-      parameters: [{name: round, in: path, required: true, description: Founds name or its id, schema: {type: string}}]
+      parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}]
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Round"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds/{round}/report:
     get:
       summary: The report of a round
-      parameters: [{name: round, in: path, required: true, description: Founds name or its id, schema: {type: string}}]
+      parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}]
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/RoundReport"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -307,6 +316,8 @@ components:
           properties: {by: {type: string}, at: {$ref: "#/components/schemas/Time"}, reason: {type: string}}
         kill_file: {type: boolean}
         round: {type: string, description: How the round stands that is not over}
+        outages: {type: object, additionalProperties: {type: string}}
+        red_cards: {type: integer}
         cases: {type: array, items: {$ref: "#/components/schemas/CaseLine"}}
         faults: {type: array, items: {$ref: "#/components/schemas/Fault"}}
         unplaced: {type: array, items: {type: object}}
@@ -531,7 +542,7 @@ components:
       required: [customer, case, number, occasion, update, guests, delivery]
       additionalProperties: true
       properties:
-        occasion: {enum: [announced, reminder, moved, changed, postponed, cancelled, begun, late, finished]}
+        occasion: {enum: [announced, reminder, moved, changed, postponed, cancelled, begun, late, finished, outage, outage-update, recovered]}
     Route: {type: object, required: [channel, address], properties: {channel: {type: string}, address: {type: string}}}
     Preview:
       type: object
@@ -635,6 +646,8 @@ components:
               "off": {$ref: "#/components/schemas/Span"}
         late: {type: array, items: {$ref: "#/components/schemas/Line"}}
         written: {type: array, items: {$ref: "#/components/schemas/Line"}, description: What people wrote about the work}
+        recovered: {type: array, items: {$ref: "#/components/schemas/GuestOutcome"}}
+        vendor: {type: array, items: {$ref: "#/components/schemas/Line"}}
         phases:
           type: array
           items: {type: object, properties: {phase: {$ref: "#/components/schemas/Phase"}, since: {$ref: "#/components/schemas/Time"}, took: {$ref: "#/components/schemas/Span"}}}
@@ -686,7 +699,20 @@ components:
       type: object
       required: [ask]
       properties:
-        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, retire, accept, heal, retry, pause, resume, round]}
+        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
+        recovery: {enum: [begin, "off", done, failed, skip, close, tried]}
+        storages: {type: array, items: {type: string}}
+        serial: {type: string}
+        from: {type: string}
+        to: {type: string}
+        took: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        number: {type: [string, "null"]}
+        opened_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        promised: {type: [string, "null"]}
+        promised_by: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        next: {type: [string, "null"]}
+        next_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        delivered: {type: boolean}
         do: {enum: [start, approve, pause, resume, stop, skip, again], description: What is asked about a round}
         round: {type: string}
         file: {$ref: "#/components/schemas/RoundFile"}
@@ -704,6 +730,128 @@ components:
         call: {type: boolean}
         part: {type: string}
         guest: {type: [integer, "null"]}
+    Recovery:
+      type: object
+      properties:
+        read_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        outages: {type: object, additionalProperties: {type: string}}
+        cards: {type: array, items: {$ref: "#/components/schemas/GuestCard"}}
+        plan: {anyOf: [{$ref: "#/components/schemas/RecoveryPlan"}, {type: "null"}]}
+        trial: {anyOf: [{$ref: "#/components/schemas/TrialPlan"}, {type: "null"}]}
+        trials: {type: array, items: {$ref: "#/components/schemas/Trial"}}
+    GuestCard:
+      type: object
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        node: {type: string}
+        owner: {type: [string, "null"]}
+        colour: {enum: [red, yellow, green]}
+        way_back: {$ref: "#/components/schemas/WayBack"}
+        back_in: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        lost: {type: string}
+        backup: {type: object, required: [backup]}
+        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        disks: {type: array, items: {$ref: "#/components/schemas/Disk"}}
+        start_order: {type: [integer, "null"]}
+        network: {type: object, additionalProperties: {type: string}}
+    WayBack:
+      type: object
+      properties:
+        way: {enum: [ha, move, replica, restore, none]}
+        job: {type: string}
+        without: {type: array, items: {type: string}}
+        from: {type: string}
+        volume: {type: [string, "null"]}
+        to: {type: string}
+        why: {type: string}
+        target: {type: [string, "null"]}
+        takes: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        basis: {type: [string, "null"]}
+        data: {anyOf: [{enum: [whole, unknown]}, {type: object, properties: {as-of: {$ref: "#/components/schemas/Time"}}}]}
+        obstacle: {type: [string, "null"]}
+        notes: {type: array, items: {type: string}}
+    Finding:
+      type: object
+      properties:
+        kind: {type: string}
+        text: {type: string}
+        remedy: {type: string}
+    Disk:
+      type: object
+      properties:
+        key: {type: string}
+        volume: {type: string}
+        bytes: {type: integer}
+        backed_up: {type: boolean}
+        replicated: {type: boolean}
+    RecoveryPlan:
+      type: object
+      properties:
+        node: {type: string}
+        at: {$ref: "#/components/schemas/Time"}
+        headline: {type: string}
+        since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        offline: {type: boolean}
+        case: {type: [integer, "null"]}
+        begun: {type: boolean}
+        first: {type: array, items: {$ref: "#/components/schemas/Advice"}}
+        witnesses: {type: array, items: {$ref: "#/components/schemas/Witness"}}
+        lines: {type: array, items: {$ref: "#/components/schemas/RecoveryLine"}}
+        home: {type: array, items: {$ref: "#/components/schemas/Advice"}}
+    Witness:
+      type: object
+      properties:
+        witness: {type: string}
+        proves: {type: boolean}
+        says: {type: string}
+    Advice:
+      type: object
+      properties:
+        text: {type: string}
+        commands: {type: array, items: {type: string}}
+    RecoveryLine:
+      type: object
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        owner: {type: [string, "null"]}
+        state: {enum: [waits, ready, left-to-ha, under-way, no-way, done, skipped]}
+        way: {type: string}
+        takes: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        back_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        lost: {type: string}
+        notes: {type: array, items: {type: string}}
+        todo: {anyOf: [{$ref: "#/components/schemas/Advice"}, {type: "null"}]}
+    TrialPlan:
+      type: object
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        from: {type: string}
+        to: {type: string}
+        steps: {type: array, items: {$ref: "#/components/schemas/Advice"}}
+    Trial:
+      type: object
+      properties:
+        guest: {type: integer}
+        from: {type: string}
+        to: {type: string}
+        bytes: {type: integer}
+        took: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        at: {$ref: "#/components/schemas/Time"}
+        by: {type: string}
+    GuestOutcome:
+      type: object
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        way: {type: string}
+        down: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        forecast: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        promised: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        lost: {type: string}
+        red_since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
     RoundFile:
       description: The keys of round.example.yaml; `pitlane files` writes its whole schema
       type: object

@@ -127,8 +127,18 @@ limits:
   # ceph_benign: [OSD_BACKFILLFULL] # further health codes that do not stop a drain; see CEPH.md
   # backup_max_age: 36h             # an older backup gives a warning
   # replication_max_lag: 1h         # a replication that is further behind gives a warning
-  # restore_rate: 100MiB            # bytes per second of a restore, as you measured it; without it the time is unknown
+  # restore_rate: 100MiB            # bytes per second of a restore, where neither a trial nor recovery.rates tells it
   # require_backup: false           # true: every guest needs a good backup before the node may leave
+
+recovery:                           # see RED-CARDS.md
+  trial_every: 7d                   # how often you are reminded to try a restore
+  # rates: [{from: pbs, to: tank, rate: 200MiB}]
+  # first: [100, 102]               # guests that the recovery itself needs
+  # served_by: {pbs: 105}           # the guest that serves a storage
+  # back_within: 4h                 # a guest that needs longer has a red card
+  # promised: {acme: 30m}           # the same for one customer's guests
+  # accept: [900]                   # guests whose cards are never red
+  # enabled: true
 
 packing:
   # cpu_overcommit: 4               # vCPUs for each core

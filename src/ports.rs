@@ -21,11 +21,12 @@ use crate::model::note::Note;
 use crate::model::notice::{ChannelName, Notice, NoticeId, Undelivered};
 use crate::model::observed::software::Software;
 use crate::model::observed::{
-    AlarmsView, BmcView, CephView, GuestKind, HelperView, Inventory, LocateTarget, OkToStop, PveView,
-    Reading, Survey, Task, TaskLog, WorkOrderView,
+    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, Inventory,
+    LocateTarget, OkToStop, PveView, Reading, Replica, Survey, Task, TaskLog, WorkOrderView,
 };
 use crate::model::plan::How;
 use crate::model::rates::Measured;
+use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::request::{Reply, Request};
 use crate::model::round::{Job, Round, RoundFile};
 use crate::model::rules::SensorQuery;
@@ -66,6 +67,20 @@ pub trait Pve: Send + Sync {
     /// What only a judgement of the node needs: backups, replication, processors. Slow; ask seldom. Parts that could
     /// not be read say so; the call never fails. `avoid`: nodes never to be asked through.
     async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey;
+
+    /// For a guest's will, in one call.
+    async fn guest_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestSetup, Trouble>;
+
+    /// The jobs of this node's guests, in one call.
+    async fn replication(&self, node: &NodeName, avoid: &BTreeSet<NodeName>)
+    -> Result<Vec<Replica>, Trouble>;
+
+    async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble>;
 
     /// Guests whose migrations run on this node now, in one cheap call: what wakes the loop between two looks.
     async fn moves_running(
@@ -381,6 +396,9 @@ pub trait Configuration: Send + Sync {
 pub trait Looker: Send + Sync {
     /// Ends within 15 s. What could not be seen is in the verdict; an error means that there is none.
     async fn judge(&self, node: &NodeName) -> Result<crate::model::shown::Judged, Trouble>;
+
+    /// From the stored wills. Only a node's plan looks at the cluster, and is shown also if that fails.
+    async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble>;
 
     /// Takes some seconds for every few nodes. The inner error: what is wrong with the file.
     async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble>;

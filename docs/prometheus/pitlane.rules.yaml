@@ -109,3 +109,20 @@ groups:
         annotations:
           summary: "pitlane cannot deliver its notices through {{ $value }} of its channels"
           action: "pitlane config check --send tries every channel and says what is wrong with it."
+
+      # pitlane pages a new red card itself. This is for those that stay.
+      - alert: PitlaneRedCards
+        expr: max_over_time(pitlane_recovery_cards{colour="red"}[15m]) > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} guests would come back late, or not at all, if their node died"
+          action: "pitlane recovery names each guest and what to do."
+
+      - alert: PitlaneCardsOld
+        expr: time() - pitlane_recovery_read_timestamp_seconds > 2 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "pitlane has not read backups and replication for two hours"
+          action: "pitlane status and the log say what cannot be read."

@@ -48,6 +48,9 @@ tests:
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '0x3000'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a", cluster="uncopied"}', values: '60x3000'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a", cluster="mute"}', values: '1x3000'}
+      - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="risky", colour="red"}', values: '2x3000'}
+      - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a", cluster="unread"}', values: '60x3000'}
+      - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="unread", colour="yellow"}', values: '2x3000'}
     promql_expr_test:
       # Nobody is called for the first minute.
       - expr: ALERTS{alertstate="firing"}
@@ -67,6 +70,8 @@ tests:
           - {value: 1, labels: '{alertname="PitlaneReloadRefused", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneBackupOld", cluster="uncopied", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCannotNotify", cluster="mute", instance="a", severity="critical"}'}
+          - {value: 1, labels: '{alertname="PitlaneRedCards", cluster="risky", instance="a", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneCardsOld", cluster="unread", instance="a", severity="warning"}'}
     alert_rule_test:
       # Four hours, in spite of the ten minutes without a sample.
       - {alertname: PitlaneWaitsForPerson, eval_time: 3h, exp_alerts: []}

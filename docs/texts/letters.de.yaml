@@ -60,3 +60,17 @@ answer.choose: Wählen Sie eine der drei Antworten.
 answer.outdated: Der Plan hat sich geändert, seit Sie diese Seite geöffnet haben. Bitte lesen Sie ihn und antworten Sie erneut.
 answer.too_late: Ihre Antwort wurde nicht angenommen, weil die Arbeiten begonnen haben oder entfallen. Bitte wenden Sie sich an uns.
 answer.expired: Dieser Link ist ungültig oder abgelaufen
+
+# An outage
+letter.title.outage: Server von Ihnen sind ausgefallen
+letter.title.outage_update: Neues zu Ihren Servern
+letter.title.recovered: Die Wiederherstellung ist beendet
+letter.intro.outage: Eine Maschine, auf der Server von Ihnen laufen, ist ausgefallen. Wir stellen die Server wieder her und bitten um Entschuldigung.
+letter.intro.outage_update: Wir stellen Ihre Server noch wieder her. Das ist der Stand.
+letter.intro.recovered: Wir haben die Wiederherstellung beendet. Bitte prüfen Sie Ihre Server und deren neueste Daten.
+letter.outage.down: Ausgefallen.
+letter.outage.back: Läuft wieder.
+letter.outage.left: Weiterhin ausgefallen. Bitte melden Sie sich bei uns.
+letter.data.whole: Die Festplatten sind nicht betroffen.
+letter.data.as_of: "Daten, die nach {time} geschrieben wurden, können fehlen."
+letter.data.unknown: Neuere Daten können fehlen.

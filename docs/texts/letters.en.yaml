@@ -60,3 +60,17 @@ answer.choose: Choose one of the three answers.
 answer.outdated: The plan has changed since you opened this page. Please read it and answer again.
 answer.too_late: Your answer was not taken, because the work has begun or is called off. Please contact us.
 answer.expired: This link is not valid, or has expired
+
+# An outage
+letter.title.outage: Servers of yours are down
+letter.title.outage_update: News about your servers
+letter.title.recovered: The recovery is over
+letter.intro.outage: A machine that carries servers of yours has failed. We are bringing them back, and we are sorry.
+letter.intro.outage_update: We are still bringing your servers back. This is how it stands.
+letter.intro.recovered: We have finished the recovery. Please check your servers and their newest data.
+letter.outage.down: Down.
+letter.outage.back: Runs again.
+letter.outage.left: Still down. Please contact us.
+letter.data.whole: Its disks are not affected.
+letter.data.as_of: "Data written after {time} may be missing."
+letter.data.unknown: Recent data may be missing.

@@ -60,3 +60,17 @@ answer.choose: Choisissez l’une des trois réponses.
 answer.outdated: Le plan a changé depuis l’ouverture de cette page. Merci de la relire et de répondre à nouveau.
 answer.too_late: Votre réponse n’a pas été enregistrée, car l’intervention a commencé ou n’a pas lieu. Merci de nous contacter.
 answer.expired: Ce lien n’est pas valable ou a expiré
+
+# An outage
+letter.title.outage: Certains de vos serveurs sont en panne
+letter.title.outage_update: Des nouvelles de vos serveurs
+letter.title.recovered: La remise en service est terminée
+letter.intro.outage: Une machine qui héberge certains de vos serveurs est tombée en panne. Nous les remettons en service et vous prions de nous excuser.
+letter.intro.outage_update: La remise en service de vos serveurs se poursuit. Voici où nous en sommes.
+letter.intro.recovered: Nous avons terminé la remise en service. Veuillez vérifier vos serveurs et leurs données les plus récentes.
+letter.outage.down: En panne.
+letter.outage.back: De nouveau en service.
+letter.outage.left: Toujours en panne. Veuillez nous contacter.
+letter.data.whole: Ses disques ne sont pas touchés.
+letter.data.as_of: "Les données écrites après {time} peuvent manquer."
+letter.data.unknown: Des données récentes peuvent manquer.

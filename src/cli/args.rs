@@ -14,7 +14,9 @@ use super::date::{DateArgs, ProceedArgs};
 use super::exit::HELP;
 use super::files::FilesArgs;
 use super::meant::Meant;
+use super::recovery::RecoveryArgs;
 use super::round::RoundCommand;
+use super::vendor::VendorArgs;
 use crate::config::LogFormat;
 use crate::model::time::Period;
 
@@ -200,6 +202,10 @@ pub enum Command {
     /// Update or reboot every node, one after the other.
     #[command(subcommand)]
     Round(RoundCommand),
+    /// How each guest comes back when its node does not: cards, plans, trial restores.
+    Recovery(RecoveryArgs),
+    /// Note what a vendor has promised for a case, and who is asked next.
+    Vendor(VendorArgs),
     /// Letters to customers, their answers, and their data.
     #[command(subcommand)]
     Customers(CustomersCommand),

@@ -35,7 +35,7 @@ pub struct ProceedArgs {
     emergency: bool,
 }
 
-fn time(text: &str) -> Result<Time, String> {
+pub fn time(text: &str) -> Result<Time, String> {
     typed_time(text, &TimeZone::system(), Time::now())
 }
 

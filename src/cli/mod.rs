@@ -29,12 +29,14 @@ mod owed;
 mod planner;
 mod policy_test;
 mod progress;
+mod recovery;
 mod resolve;
 mod round;
 mod screen;
 mod text;
 mod tryout;
 mod unit;
+mod vendor;
 mod verdict;
 mod whole_file;
 
@@ -238,6 +240,8 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
             None => ask::drain(&client()?, args, say).await,
         },
         Command::Proceed(args) => date::proceed(&client()?, args, say).await,
+        Command::Recovery(args) => recovery::run(&client()?, args, say).await,
+        Command::Vendor(args) => vendor::run(&client()?, args, say).await,
         Command::Round(command) => round::run(client, command, say).await,
         Command::Customers(command) => customers::run(&client()?, command, say).await,
         Command::Status => {

@@ -141,6 +141,12 @@ pub fn status(status: &Status) -> String {
     status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&unseen(why)));
     out.push_str(&alerts(status));
     out.extend(status.round.iter().map(|line| format!("Round {line}.\n")));
+    out.extend(
+        status.outages.iter().map(|(node, line)| format!("{line}. The plan: pitlane recovery {node}\n")),
+    );
+    out.extend(
+        (status.red_cards > 0).then(|| format!("Red cards: {}. See pitlane recovery\n", status.red_cards)),
+    );
     out.push_str(&cases(&status.cases));
     out
 }

@@ -23,6 +23,7 @@ use super::store::{StoreSettings, state_dir};
 use super::tickets::TicketSettings;
 use super::{alarms, bmc, cluster, http, notify, own, store, tickets};
 use crate::model::ids::{BudgetName, ClusterName, NodeName};
+use crate::model::recovery::RecoveryRules;
 use crate::model::rules::{Budgets, Limits, Mode, Packing};
 use crate::model::tickets::fit_for_correlation;
 
@@ -79,6 +80,9 @@ pub struct ConfigFile {
     pub limits: Limits,
     #[serde(default)]
     pub packing: Packing,
+    /// How guests come back when their node does not.
+    #[serde(default)]
+    pub recovery: RecoveryRules,
     #[serde(default)]
     pub notify: NotifySettings,
     pub customers: Option<CustomerSettings>,

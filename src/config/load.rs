@@ -14,6 +14,7 @@ use super::tokens::read_tokens;
 use super::{files, machines, notify, own, policy, texts};
 use crate::model::access::KnownToken;
 use crate::model::calendar::Calendar;
+use crate::model::recovery::RecoveryRules;
 use crate::model::round::RoundRules;
 use crate::model::rules::{AlarmsSetup, HelperSetup, Policy, RecoveryLimits, Required, Rules};
 use crate::model::texts::Texts;
@@ -164,6 +165,11 @@ fn rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> 
         shared: None,
         public: file.public.is_some(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
+        recovery: RecoveryRules {
+            machines: file.jobs.machines.clone(),
+            service: file.public.as_ref().and_then(|public| public.services.first().cloned()),
+            ..file.recovery.clone()
+        },
         rounds: RoundRules {
             allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()),
             calendars,

@@ -127,6 +127,7 @@ pub fn rules_of(policies: Vec<Policy>) -> Rules {
         public: false,
         customers: None,
         rounds: Default::default(),
+        recovery: Default::default(),
     }
 }
 

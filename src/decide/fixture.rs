@@ -81,6 +81,7 @@ pub fn rules() -> Rules {
         shared: None,
         public: false,
         rounds: Default::default(),
+        recovery: Default::default(),
         customers: None,
     }
 }

@@ -27,7 +27,7 @@ mod preflight;
 mod processors;
 mod promised;
 mod queue;
-mod recovery;
+pub mod recovery;
 mod requests;
 mod residents;
 mod resolve;
@@ -62,6 +62,7 @@ pub use preflight::NEEDED_PRIVILEGES;
 pub use resolve::{Cluster, ResolveStep, explain as explain_alert};
 pub use rounds::{draft as draft_round, plan_further as plan_round_further};
 
+use recovery::Outages;
 use rounds::RoundTurn;
 use turn::Turn;
 use view::View;
@@ -74,6 +75,7 @@ pub fn wish(state: &State) -> Wish {
     let mut wish = wish::wish(state);
     effects::wish_guests(state, &mut wish);
     rounds::wish(state, &mut wish);
+    recovery::wish(state, &mut wish);
     wish
 }
 
@@ -84,11 +86,13 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
     let mut next_case = state.next_case;
     let mut turns: Vec<Turn> = state.cases.iter().map(|case| Turn::new(&view, case.clone())).collect();
     let mut round = state.round.clone().map(|round| RoundTurn::new(&view, round));
+    let mut outages = Outages::observe(&view, &mut out);
 
     for request in &state.requests {
-        requests::apply(request, &mut turns, &mut round, &mut next_case, &view, &mut out);
+        requests::apply(request, &mut turns, &mut round, &mut outages, &mut next_case, &view, &mut out);
     }
     open_cases(&mut turns, &mut next_case, &view);
+    outages.advance(&mut turns, &mut out);
 
     // A pause asked for in this turn holds from this turn on.
     let paused = match &out.pause {
@@ -137,11 +141,12 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
         collect(turn, state, &mut out);
     }
     let round_is_busy = round.is_some_and(|round| round.collect(&mut out));
+    let guests_are_down = outages.collect(&mut out);
     notices::of_faults(&view, &mut out);
     notices::of_pitlane(&view, &mut out);
     out.places = shared::wanted(&out, &view);
     out.pace = pace(&out, &view);
-    if round_is_busy {
+    if round_is_busy || guests_are_down {
         out.pace = out.pace.min(rules.limits.turn_busy);
     }
     out
@@ -269,6 +274,9 @@ fn advance(turn: &mut Turn) {
 /// Puts what changed into the decision; a case that is as it was is no change.
 fn collect(turn: Turn, state: &State, out: &mut Decision) {
     notices::of_case(&turn, out);
+    if let Some(entry) = recovery::vendor::of(&turn) {
+        notices::recovery::of_vendor(entry, &turn, out);
+    }
     let Turn { case, notes, steps, .. } = turn;
     let before: Option<&Case> = state.cases.iter().find(|old| old.id == case.id);
     if before != Some(&case) {

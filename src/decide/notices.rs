@@ -4,6 +4,7 @@
 //! One notice for each event. An event that happens again in a case is sent again, [`SAME_MAX`] times in all.
 
 mod planned;
+pub(super) mod recovery;
 mod rounds;
 mod table;
 

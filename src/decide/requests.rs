@@ -3,6 +3,7 @@
 mod dates;
 mod retry;
 
+use super::recovery::{self, Outages};
 use crate::model::case::{Approval, Cancelled, Case, Claim, ClaimPlace, Ending, Handover, Origin, Phase};
 use crate::model::ids::{CaseId, NodeName, PolicyName};
 use crate::model::note::{Note, Noted};
@@ -29,6 +30,7 @@ pub(super) fn apply<'a>(
     request: &Request,
     turns: &mut Vec<Turn<'a>>,
     round: &mut Option<RoundTurn<'a>>,
+    outages: &mut Outages<'a>,
     next_case: &mut u64,
     view: &'a View<'a>,
     out: &mut Decision,
@@ -50,6 +52,7 @@ pub(super) fn apply<'a>(
             })
         }
         Ask::Round(ask) => rounds::apply(ask, &request.by, round, turns, view).map(|()| None),
+        Ask::Recovery(ask) => recovery::apply(ask, &request.by, outages, turns, next_case, out),
         Ask::Pause { reason } => {
             let pause = Pause { by: request.by.clone(), at: request.at, reason: reason.clone() };
             out.pause = Some(Some(pause));
@@ -69,8 +72,9 @@ pub(super) fn apply<'a>(
         | Ask::Accept { case, .. }
         | Ask::Retry { case, .. }
         | Ask::Proceed { case, .. }
+        | Ask::Vendor { case, .. }
         | Ask::Heal { case } => match turns.iter_mut().find(|turn| turn.case.id == *case) {
-            Some(turn) => on_case(request, turn).map(|()| Some(*case)),
+            Some(turn) => on_case(request, turn, out).map(|()| Some(*case)),
             None => Err(format!("there is no open case {case}; pitlane cases lists them")),
         },
     };
@@ -87,8 +91,9 @@ pub(super) fn apply<'a>(
                 | Ask::Accept { case, .. }
                 | Ask::Retry { case, .. }
                 | Ask::Proceed { case, .. }
+                | Ask::Vendor { case, .. }
                 | Ask::Heal { case } => turn.case.id == *case,
-                Ask::Pause { .. } | Ask::Resume | Ask::Round(_) => false,
+                Ask::Pause { .. } | Ask::Resume | Ask::Round(_) | Ask::Recovery(_) => false,
             });
             let case = about.map(|turn| turn.case.id);
             let what = Noted::Refused { by: request.by.clone(), why: why.clone() };
@@ -176,7 +181,7 @@ fn drain<'a>(
     Ok(Some(id))
 }
 
-fn on_case(request: &Request, turn: &mut Turn) -> Result<(), String> {
+fn on_case(request: &Request, turn: &mut Turn, out: &mut Decision) -> Result<(), String> {
     let (by, at) = (request.by.clone(), request.at);
     let id = turn.case.id;
     match &request.ask {
@@ -256,9 +261,15 @@ fn on_case(request: &Request, turn: &mut Turn) -> Result<(), String> {
             }
             (None, _) => Err(format!("case {id} holds no noout; Ceph is free to heal")),
         },
+        Ask::Vendor { entry, .. } => recovery::vendor::note(turn, by, entry, out),
         Ask::Retry { guest, .. } => retry::retry(turn, by, *guest),
         Ask::Proceed { reason, emergency, .. } => dates::proceed(turn, by, reason, *emergency),
-        Ask::Drain { .. } | Ask::Schedule { .. } | Ask::Pause { .. } | Ask::Resume | Ask::Round(_) => Ok(()),
+        Ask::Drain { .. }
+        | Ask::Schedule { .. }
+        | Ask::Pause { .. }
+        | Ask::Resume
+        | Ask::Round(_)
+        | Ask::Recovery(_) => Ok(()),
     }
 }
 

@@ -328,6 +328,7 @@ mod tests {
             shared: None,
             public: false,
             rounds: Default::default(),
+            recovery: Default::default(),
             customers: None,
             packing: Default::default(),
         }

@@ -33,6 +33,8 @@ pub(super) struct Turn<'a> {
     pub approved: bool,
     /// Why its round does not let it begin in this turn.
     pub held_back: Option<Wait>,
+    /// While its node or a storage of it is gone: the guests that are not back yet.
+    pub down: Option<Vec<GuestId>>,
 }
 
 impl<'a> Turn<'a> {
@@ -49,6 +51,7 @@ impl<'a> Turn<'a> {
             judged: None,
             approved: false,
             held_back: None,
+            down: None,
         }
     }
 

@@ -143,6 +143,7 @@ impl Stage {
             clock: clock.clone(),
             meter: metrics.clone(),
             fleet: None,
+            records: Arc::new(store.clone()),
             mailing: None,
             kill_files: vec![dir.join("kill")],
         };

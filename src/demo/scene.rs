@@ -1,13 +1,15 @@
 //! The demo's cluster and rules: five nodes, forty guests, a fan that will come and go.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
 use crate::config::{Mistakes, policy};
-use crate::model::ids::GuestId;
+use crate::model::ids::{GuestId, NodeName};
 use crate::model::jobs::{Jobs, Machine};
 use crate::model::observed::GuestKind;
+use crate::model::recovery::RecoveryRules;
 use crate::model::round::RoundRules;
 use crate::model::rules::{Budgets, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Mode, Rules};
 use crate::model::time::Period;
@@ -22,13 +24,17 @@ pub const NODE: &str = "pve2";
 const NAMES: [&str; 8] = ["shop", "mail", "db", "web", "wiki", "cache", "build", "archive"];
 
 /// Where the machines of the simulated cluster would stand.
-pub fn jobs(secret: &str, pages: String, photos: PathBuf) -> Jobs {
+fn machines() -> BTreeMap<NodeName, Machine> {
     let machine = |n: usize| Machine {
         place: format!("hall B, rack 14, unit {}", 18 + 2 * n),
         serial: Some(format!("5N81-4D{n}W")),
     };
+    (1..=5).map(|n| (format!("pve{n}").as_str().into(), machine(n))).collect()
+}
+
+pub fn jobs(secret: &str, pages: String, photos: PathBuf) -> Jobs {
     let mut jobs = Jobs::new(secret, Some(pages));
-    jobs.machines = (1..=5).map(|n| (format!("pve{n}").as_str().into(), machine(n))).collect();
+    jobs.machines = machines();
     jobs.phone = Some("+44 1632 960123".to_owned());
     jobs.photos = Some(photos);
     jobs
@@ -85,6 +91,7 @@ pub fn rules() -> Rules {
         ceph: CephSetup::Hyperconverged,
         helper: HelperSetup::Installed,
         public: true,
+        recovery: RecoveryRules { machines: machines(), ..RecoveryRules::default() },
         rounds: RoundRules { allowed: true, calendars: Vec::new() },
         budgets: Budgets { drains_per_day_max: 20, ..Budgets::default() },
         ..policy::rules_of(policies)

@@ -64,7 +64,7 @@ impl Right {
     /// What a request needs.
     pub fn for_asking(ask: &Ask) -> Self {
         match ask {
-            Ask::Done { .. } | Ask::Note { .. } => Self::Report,
+            Ask::Done { .. } | Ask::Note { .. } | Ask::Vendor { .. } => Self::Report,
             Ask::Approve { .. } | Ask::Round(RoundAsk::Approve { .. }) => Self::Approve,
             Ask::Drain { .. }
             | Ask::Schedule { .. }
@@ -76,6 +76,7 @@ impl Right {
             | Ask::Retry { .. }
             | Ask::Pause { .. }
             | Ask::Round(_)
+            | Ask::Recovery(_)
             | Ask::Resume => Self::Operate,
         }
     }

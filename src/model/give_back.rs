@@ -4,6 +4,7 @@ use super::ids::{GuestId, NodeName};
 use super::observed::{GuestKind, Power};
 use super::owed::{GuestDebt, Owed, Whereabouts};
 use super::plain::plain;
+use super::plain::shell_word as word;
 use super::time::to_the_second;
 
 /// In the order in which it is safe: noout first (only once the OSDs are up), then HA, then the guests.
@@ -117,17 +118,6 @@ fn service(kind: GuestKind) -> &'static str {
     match kind {
         GuestKind::Qemu => "vm",
         GuestKind::Lxc => "ct",
-    }
-}
-
-/// One word for a shell, whatever the text is: names come from outside.
-fn word(text: &str) -> String {
-    let text = plain(text);
-    let harmless = |c: char| c.is_ascii_alphanumeric() || "/._:-".contains(c);
-    if !text.is_empty() && text.chars().all(harmless) {
-        text
-    } else {
-        format!("'{}'", text.replace('\'', "'\\''"))
     }
 }
 

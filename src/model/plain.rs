@@ -44,6 +44,17 @@ pub fn printable(text: &str) -> String {
     text.chars().map(|c| if keeps(c) { c } else { '\u{fffd}' }).collect()
 }
 
+/// One word for a shell, whatever the text is: names come from outside.
+pub fn shell_word(text: &str) -> String {
+    let text = plain(text);
+    let harmless = |c: char| c.is_ascii_alphanumeric() || "/._:-".contains(c);
+    if !text.is_empty() && text.chars().all(harmless) {
+        text
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

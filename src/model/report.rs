@@ -4,6 +4,7 @@
 mod list;
 mod people;
 mod post_mortem;
+mod recovery;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -20,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::case::PhaseName;
 use super::ids::{CaseId, NodeName};
 use super::note::{Note, Noted};
+use super::recovery::GuestOutcome;
 use super::time::{Period, Time, after, age};
 use super::wait::Wait;
 
@@ -47,6 +49,12 @@ pub struct Report {
     /// What single guests went through, the longest break first.
     #[serde(default)]
     pub touched: Vec<GuestImpact>,
+    /// What became of each guest of an outage.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recovered: Vec<GuestOutcome>,
+    /// Each setting of the vendor's clock.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vendor: Vec<Line>,
     /// When it was known that something does not go as planned, and until when there was a way back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub late: Vec<Line>,
@@ -130,7 +138,7 @@ impl Report {
             _ => None,
         });
         let end = closed.as_ref().map_or(now, |(at, _)| *at);
-        let promises = promises(notes, end, closed.is_some());
+        let promises = [promises(notes, end, closed.is_some()), recovery::promises(notes, end)].concat();
         Self {
             case,
             node,
@@ -143,6 +151,8 @@ impl Report {
             held: held(notes),
             guests: guests(notes),
             touched: touched::touched(notes, end),
+            recovered: recovery::outcomes(notes),
+            vendor: recovery::vendor(notes),
             written: people::written(notes),
             phases: phases(notes, end),
             late: notes.iter().filter(|note| tells_late(&note.what)).map(Line::from).collect(),
@@ -280,6 +290,7 @@ fn ends_a_wait(what: &Noted) -> bool {
         what,
         Noted::Remark { .. }
             | Noted::Calls { .. }
+            | Noted::VendorNoted { .. }
             | Noted::Refused { .. }
             | Noted::Warned { .. }
             | Noted::WouldNotify { .. }
@@ -344,6 +355,9 @@ fn guests(notes: &[Note]) -> Guests {
             Noted::StaysAway { .. } | Noted::LeftThere { .. } => seen.stay += 1,
             Noted::MoveFailed { .. } => seen.moves_failed += 1,
             Noted::Died { aboard, .. } => seen.aboard_when_it_died += aboard,
+            Noted::RecoveryBegun { guests, .. } => {
+                seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests)
+            }
             _ => {}
         }
     }
@@ -367,7 +381,7 @@ pub fn phase_that_begins(what: &Noted) -> Option<PhaseName> {
         | Noted::TakenUpAgain => PhaseName::HandedOver,
         Noted::NodeBack { .. } => PhaseName::Proving,
         Noted::ReturnBegins { .. } | Noted::FalseAlarm { .. } => PhaseName::GivingBack,
-        Noted::Died { .. } => PhaseName::Stranded,
+        Noted::Died { .. } | Noted::RecoveryBegun { .. } => PhaseName::Stranded,
         _ => return None,
     })
 }

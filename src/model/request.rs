@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
+use super::recovery::{RecoveryAsk, VendorEntry};
 use super::round::RoundAsk;
 use super::time::{Period, Time};
 
@@ -87,6 +88,13 @@ pub enum Ask {
     },
     Resume,
     Round(RoundAsk),
+    Recovery(RecoveryAsk),
+    /// Set the vendor's clock.
+    Vendor {
+        case: CaseId,
+        #[serde(flatten)]
+        entry: Box<VendorEntry>,
+    },
 }
 
 /// What became of a request.

@@ -12,6 +12,8 @@ use super::alert::site::Site;
 use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
 use super::notice::NotifyRules;
+use super::observed::GuestKind;
+use super::recovery::RecoveryRules;
 use super::round::RoundRules;
 use super::shared::SharedRules;
 use super::silence::SilenceRules;
@@ -56,6 +58,8 @@ pub struct Rules {
     pub customers: Option<CustomerRules>,
     #[serde(default)]
     pub rounds: RoundRules,
+    #[serde(default)]
+    pub recovery: RecoveryRules,
 }
 
 impl Rules {
@@ -278,8 +282,7 @@ pub struct RecoveryLimits {
     pub backup_max_age: Period,
     /// A guest whose replication is further behind is warned of.
     pub replication_max_lag: Period,
-    /// Bytes that a restore brings back each second, as you have seen it. Without it, how long a restore takes is
-    /// unknown.
+    /// Bytes of whole disks that a restore brings back each second, where no trial and none of `recovery.rates` tells it.
     #[schemars(with = "Option<Size>")]
     pub restore_rate: Option<u64>,
     /// Without a good backup of every guest, away from what would be lost with it, a node does not leave. A warning
@@ -373,6 +376,12 @@ pub struct Size(pub String);
 pub struct Mbps(pub u32);
 
 impl Packing {
+    /// Memory that a running guest costs its node, bytes.
+    pub fn cost(&self, kind: GuestKind, memory: u64) -> u64 {
+        let overhead = self.guest_overhead + memory / 100 * u64::from(self.guest_overhead_percent);
+        if kind == GuestKind::Qemu { memory.saturating_add(overhead) } else { memory }
+    }
+
     /// The network of one node, bytes per second, as far as the configuration says.
     pub fn nic(&self, node: &NodeName) -> Option<u64> {
         self.nics.get(node).copied().or(self.nic)

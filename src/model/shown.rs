@@ -187,6 +187,11 @@ pub struct Status {
     /// How the round stands that is not over, in one line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<String>,
+    /// Node → how its outage stands.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub outages: BTreeMap<NodeName, String>,
+    #[serde(default)]
+    pub red_cards: usize,
     pub cases: Vec<CaseLine>,
     pub faults: Vec<Fault>,
     pub unplaced: Vec<Unplaced>,

@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::case::Case;
 use super::customers::{Answers, Letter, Outlook};
 use super::fault::{Fault, FaultKey, Unplaced};
-use super::ids::{CaseId, NodeName, Person, RequestId};
+use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
 use super::maintenance::Maintenance;
 use super::note::Note;
 use super::notice::{ChannelName, Notice, NoticeId, Silent};
 use super::plan::Plan;
 use super::rates::Rates;
 use super::record::RecordWrite;
+use super::recovery::{CardCounts, Outage, Trial, VendorCase, VendorEntry};
 use super::request::{Reply, Request};
 use super::round::Round;
 use super::rules::ProofCheck;
@@ -60,6 +61,36 @@ pub struct State {
     /// The one that is not over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<Round>,
+    /// Oldest first. They name customers.
+    #[serde(skip)]
+    pub outages: Vec<Outage>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub trials: Vec<Trial>,
+    #[serde(skip)]
+    pub card_counts: CardCounts,
+    /// Of the open cases.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vendors: Vec<VendorCase>,
+}
+
+impl State {
+    pub fn vendor(&self, case: CaseId) -> Option<&VendorEntry> {
+        self.vendors.iter().find(|vendor| vendor.case == case).map(|vendor| &vendor.entry)
+    }
+
+    /// It has a line in a plan that is not closed.
+    pub fn in_outage(&self, guest: GuestId) -> bool {
+        self.outages.iter().any(|outage| !outage.closed && outage.line(guest).is_some())
+    }
+
+    /// Node → how its newest outage stands.
+    pub fn shown_outages(&self) -> BTreeMap<NodeName, String> {
+        self.outages
+            .iter()
+            .filter(|outage| outage.is_shown())
+            .map(|outage| (outage.node.clone(), outage.headline()))
+            .collect()
+    }
 }
 
 /// What is remembered of a closed case.

@@ -65,6 +65,11 @@ impl Period {
         Self::secs(mins * 60)
     }
 
+    /// Rounded up, and at least one.
+    pub fn whole_minutes(span: Duration) -> Self {
+        Self::secs(span.as_secs().div_ceil(60).max(1).saturating_mul(60))
+    }
+
     pub const fn hours(hours: u64) -> Self {
         Self::mins(hours * 60)
     }

@@ -18,7 +18,7 @@ use crate::model::step::{Outcome, StepId};
 use crate::model::time::{Period, Time, age};
 use crate::model::wait::Source;
 
-use super::{Memory, World, alarms, machines, places, rounds, silences, survey};
+use super::{Memory, World, alarms, machines, places, rounds, silences, survey, wills};
 
 /// No source may take longer: a fact has to be fresh when the slowest one is in, and `check` answers within 15 s.
 pub(super) const SOURCE_MAX: Duration = Duration::from_secs(11);
@@ -107,6 +107,8 @@ pub async fn look(
         software,
         running_tasks,
         kill_file,
+        wills: Seen::NotAsked,
+        posts: Vec::new(),
         backup_fails: None,
         watching_since: watching_since(before, at),
         blind_since: None,
@@ -121,6 +123,7 @@ pub async fn look(
     if observed.blind().is_some() {
         observed.blind_since = before.blind_since.or(Some(at));
     }
+    wills::add(world, rules, state, before, &mut observed).await;
     count(world, &observed);
     Ok(observed)
 }

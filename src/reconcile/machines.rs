@@ -117,7 +117,10 @@ pub(super) async fn views(
     limit: Duration,
 ) -> BTreeMap<NodeName, Seen<BmcView>> {
     let Some(bmc) = &world.bmc else { return BTreeMap::new() };
-    let asks = |node: &&NodeName| state.cases.iter().any(|case| &case.node == *node && wanted(case));
+    let asks = |node: &&NodeName| {
+        state.cases.iter().any(|case| &case.node == *node && wanted(case))
+            || state.outages.iter().any(|outage| &outage.node == *node)
+    };
     let answers = wish
         .bmc
         .iter()

@@ -24,6 +24,7 @@ mod rounds;
 mod silences;
 mod spread;
 mod survey;
+mod wills;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -42,12 +43,13 @@ use crate::model::fault::Unplaced;
 use crate::model::ids::{Fingerprint, NodeName};
 use crate::model::note::Noted;
 use crate::model::observed::{BackupFails, Observed, Wish};
+use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::round::{Round, RoundFile};
 use crate::model::rules::Rules;
 use crate::model::seen::Trouble;
 use crate::model::shown::{Judged, Shown};
 use crate::model::state::Decision;
-use crate::model::time::Period;
+use crate::model::time::{Period, just};
 use gap::TurnGap;
 use heartbeat::Heartbeat;
 use memory::Memory;
@@ -55,8 +57,8 @@ use quick_look::QuickLook;
 pub use spread::Spread;
 
 use crate::ports::{
-    Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Mailing, Meter, Pve, Sensors, Store,
-    Tickets, Uncommitted,
+    Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Mailing, Meter, Pve, Records, Sensors,
+    Store, Tickets, Uncommitted,
 };
 
 /// A turn that wants to be followed at once comes after this: the systems need a moment to change.
@@ -79,6 +81,7 @@ pub struct World {
     pub tickets: Arc<dyn Tickets>,
     pub mailing: Option<Arc<Mailing>>,
     pub store: Arc<dyn Store>,
+    pub records: Arc<dyn Records>,
     /// Where there are other clusters, with which budgets are shared.
     pub fleet: Option<Arc<dyn Fleet>>,
     /// Asked immediately before each effect.
@@ -108,6 +111,8 @@ pub struct Reconciler {
     log_reader: tokio::sync::Mutex<learn::LogReader>,
     /// Held while letters are sent; a turn never asks for it.
     letters: tokio::sync::Mutex<letters::LetterSender>,
+    /// Held while the wills are renewed; a turn never asks for it.
+    wills: tokio::sync::Mutex<wills::LastRenewal>,
     /// Why tasks failed.
     reasons: tokio::sync::Mutex<reasons::Reasons>,
     /// What runs between two turns.
@@ -144,6 +149,7 @@ impl Reconciler {
             shown,
             delivery: Arc::default(),
             letters: Default::default(),
+            wills: Default::default(),
             quick_look,
             log_reader,
             reasons,
@@ -262,7 +268,7 @@ impl Reconciler {
         self.log_reader.lock().await.round(&inputs.world, &shown).await;
     }
 
-    /// Turns until `stop`. A turn that has begun is finished; learning and letters go on beside them, and are torn.
+    /// Turns until `stop`. A turn that has begun is finished; learning, letters and wills go on beside them, and are torn.
     pub async fn run(&self, stop: CancellationToken) {
         let mut shown = self.shown.subscribe();
         let learning = async {
@@ -274,6 +280,7 @@ impl Reconciler {
             () = self.turns(stop) => {}
             () = learning => {}
             () = self.keep_sending() => {}
+            () = self.keep_wills() => {}
         }
     }
 
@@ -335,6 +342,21 @@ impl Meter for NoMeter {
 
 #[async_trait]
 impl Looker for Reconciler {
+    async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble> {
+        let (inputs, shown) = (self.inputs(), Arc::clone(&self.shown.borrow()));
+        let (world, rules) = (&World { meter: Arc::new(NoMeter), ..inputs.world.clone() }, &inputs.rules);
+        let (state, mut seen) = (self.memory.state(world).await?, shown.observed.clone());
+        if !just(world.clock.now(), seen.at, rules.limits.fresh_for.0) {
+            let mut wish = Wish::default();
+            decide::recovery::wish(&state, &mut wish);
+            seen = match query.node {
+                Some(_) => look::look(world, rules, &self.memory, &wish, &state, &seen).await?,
+                None => Observed { at: world.clock.now(), ..seen },
+            };
+        }
+        Ok(decide::recovery::show(query, &wills::load(world).await?, &state, &seen, rules))
+    }
+
     async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
         let inputs = self.inputs();
         let world = World { meter: Arc::new(NoMeter), ..inputs.world.clone() };

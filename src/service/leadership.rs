@@ -16,6 +16,7 @@ use super::stored::Stored;
 use super::{ClusterContext, Outside, notify};
 use crate::model::ids::NodeName;
 use crate::model::notice::ChannelName;
+use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::round::{Round, RoundFile};
 use crate::model::rules::{Mode, Rules};
 use crate::model::seen::Trouble;
@@ -167,26 +168,29 @@ impl Term {
 #[async_trait]
 impl Looker for Leadership {
     async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
-        let reconciler = {
-            let current = self.current();
-            Reconciler::new(
-                current.outside.world(&self.context.stored),
-                current.rules.clone(),
-                Arc::default(),
-            )
-        };
-        reconciler.plan_round(file).await
+        self.looker().plan_round(file).await
     }
 
     async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
-        let (term, world, rules) = {
-            let current = self.current();
-            (current.term.clone(), current.outside.world(&self.context.stored), current.rules.clone())
-        };
-        match term {
-            Some(term) => term.reconciler.judge(node).await,
-            // An instance without the lease may look, and nothing more.
-            None => Reconciler::new(world, rules, Arc::default()).judge(node).await,
+        self.looker().judge(node).await
+    }
+
+    async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble> {
+        self.looker().recovery(query).await
+    }
+}
+
+impl Leadership {
+    /// An instance without the lease may look, and nothing more.
+    fn looker(&self) -> Arc<Reconciler> {
+        let current = self.current();
+        match &current.term {
+            Some(term) => term.reconciler.clone(),
+            None => Arc::new(Reconciler::new(
+                current.outside.world(&self.context.stored),
+                current.rules.clone(),
+                Arc::default(),
+            )),
         }
     }
 }

@@ -93,6 +93,7 @@ pub fn outside(config: &Config, context: &ClusterContext) -> Result<Outside, Sto
         clock,
         meter: context.meter.clone(),
         fleet: stored.fleet.clone(),
+        records: stored.records.clone(),
         mailing: super::customers::mailing(config, stored.records.clone())?,
         kill_files: config.kill_files.clone(),
     };

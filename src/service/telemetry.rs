@@ -5,6 +5,7 @@
 
 mod backups;
 mod lines;
+mod recovery;
 #[cfg(test)]
 mod tests;
 
@@ -68,6 +69,7 @@ pub struct Metrics {
     config_good: IntGauge,
     config_read: Gauge,
     config_restart: IntGauge,
+    recovery: recovery::Recovery,
 }
 
 /// Why a metric cannot be made: two of one name, which is a mistake in this file.
@@ -193,6 +195,7 @@ impl Metrics {
                 "pitlane_config_last_reload_successful",
                 "0 while the configuration on disk is wrong and the one from before counts.",
             )?,
+            recovery: recovery::Recovery::new(&registry)?,
             config_read,
             config_restart: gauge(
                 "pitlane_config_needs_restart",
@@ -264,6 +267,7 @@ impl Metrics {
         refill(&self.waits, waits.iter().map(|(wait, n)| (wait.as_str(), *n)));
         refill(&self.owed, owed);
         self.overdue.set(overdue);
+        self.recovery.show(&shown.state);
         let mut unplaced = [("no_policy", 0), ("no_node", 0), ("conflict", 0), ("unseen", 0)];
         for (kind, count) in &mut unplaced {
             let listed = shown.show.unplaced.iter().filter(|alert| alert.why.kind() == *kind).count();

@@ -18,6 +18,7 @@ use crate::model::ids::{CaseId, NodeName};
 use crate::model::labels::Labels;
 use crate::model::note::Note;
 use crate::model::plan::Effect;
+use crate::model::recovery::Colour;
 use crate::model::seen::Trouble;
 use crate::model::shown::{
     CaseLine, CaseView, InForce, Judged, NodeLine, OwedView, PartHistory, Progress, Recorded, RefusedConfig,
@@ -85,6 +86,8 @@ pub async fn status_of(shared: &Shared, who: &Who) -> Status {
         paused: shown.state.paused.clone(),
         kill_file: shown.observed.kill_file,
         round: super::rounds::current(shared).map(|round| round.line),
+        outages: shown.state.shown_outages(),
+        red_cards: shown.state.card_counts.of(Colour::Red),
         cases: shown.state.cases.iter().map(|case| CaseLine::of(case, now).boxed(&shown.show)).collect(),
         faults: shown.show.faults.iter().map(readable).collect(),
         unplaced: shown.show.unplaced.clone(),

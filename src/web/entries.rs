@@ -48,7 +48,7 @@ impl Gate {
 }
 
 /// Every address, as the router spells it.
-pub const ENTRIES: [(&str, &str, Entry); 71] = [
+pub const ENTRIES: [(&str, &str, Entry); 77] = [
     ("GET", "/livez", Open),
     ("GET", "/readyz", Open),
     ("POST", "/alerts/alertmanager", Api(Deliver)),
@@ -105,6 +105,12 @@ pub const ENTRIES: [(&str, &str, Entry); 71] = [
     ("POST", "/rounds", Page(Operate)),
     ("GET", "/rounds/{round}", Page(See)),
     ("POST", "/rounds/{round}/{ask}", Page(See)),
+    ("GET", "/api/v1/recovery", Api(See)),
+    ("GET", "/recovery", Page(See)),
+    ("POST", "/recovery", Page(Operate)),
+    ("GET", "/recovery/{node}", Page(See)),
+    ("POST", "/recovery/{node}/{ask}", Page(Operate)),
+    ("POST", "/cases/{case}/vendor", Page(Right::Report)),
     // Names and addresses of customers: for those who approve their letters.
     ("GET", "/api/v1/cases/{case}/customers", Api(Approve)),
     ("GET", "/api/v1/cases/{case}/customers/{customer}/preview", Api(Approve)),

@@ -20,6 +20,7 @@ mod pace;
 mod patient;
 mod photos;
 pub mod public;
+mod recovery;
 mod reports;
 mod requests;
 mod rounds;
@@ -135,6 +136,7 @@ pub fn router(app: App, brought: Router) -> Router {
         .route("/api/v1/cases", get(api::cases))
         .route("/api/v1/cases/{case}", get(api::case))
         .route("/api/v1/cases/{case}/report", get(reports::report))
+        .route("/api/v1/recovery", get(recovery::show))
         .route("/api/v1/reports", get(reports::reports))
         .route("/api/v1/journal", get(api::journal))
         .route("/api/v1/events", get(events::events))

@@ -112,6 +112,8 @@ pub async fn settled(shared: &Shared, receipt: &Receipt) -> Option<Reply> {
 fn sane(ask: &Ask) -> Result<(), Refusal> {
     let text: &str = match ask {
         Ask::Round(ask) => text_of(ask)?,
+        Ask::Recovery(ask) => &ask.texts().join(" "),
+        Ask::Vendor { entry, .. } => &entry.to_string(),
         Ask::Drain { node, reason, .. } | Ask::Schedule { node, reason, .. } => {
             super::api::node_name(node.as_str())?;
             reason

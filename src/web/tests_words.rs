@@ -8,6 +8,7 @@ use super::tests::fakes::{Parts, at, parts};
 use super::tests::{send, text};
 use crate::model::case::{Claim, ClaimPlace, Ending, Handover, Phase};
 use crate::model::ids::{CaseId, PlanHash};
+use crate::model::recovery::RecoveryAsk;
 use crate::model::request::Ask;
 use crate::model::round::RoundAsk;
 use crate::model::rules::Mode;
@@ -100,6 +101,8 @@ fn ways(ask: &Ask) -> (&'static str, &'static str) {
         Ask::Retry { .. } => ("retry", "/cases/7/retry"),
         Ask::Pause { .. } => ("pause", "/pause"),
         Ask::Resume => ("resume", "/resume"),
+        Ask::Recovery(_) => ("recovery", "/recovery/pve1/off"),
+        Ask::Vendor { .. } => ("vendor", "/cases/7/vendor"),
         Ask::Round(_) => ("round", "/rounds/december/skip"),
     }
 }
@@ -124,6 +127,8 @@ async fn whatever_can_be_asked_has_a_form_and_is_described() {
         },
         Ask::Proceed { case, reason: reason.clone(), emergency: false },
         Ask::Heal { case },
+        Ask::Recovery(RecoveryAsk::Off { node: "pve1".into(), serial: reason.clone() }),
+        Ask::Vendor { case, entry: Box::default() },
         Ask::Round(RoundAsk::Skip { round: "december".into(), node: "pve1".into(), reason: reason.clone() }),
         Ask::Retry { case, guest: None },
         Ask::Pause { reason },

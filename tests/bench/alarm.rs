@@ -161,6 +161,7 @@ fn outside(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<Watch>) -> r
         fleet: None,
         clock: Arc::new(ports.clone()),
         meter: watch.clone(),
+        records: Arc::new(store.clone()),
         mailing: None,
         kill_files: Vec::new(),
     }

@@ -23,6 +23,7 @@ pub fn outside(ports: &SimulatedPorts, store: &SqliteStore) -> World {
         fleet: None,
         clock: Arc::new(ports.clone()),
         meter: Arc::new(Metrics::new().expect("metrics")),
+        records: Arc::new(store.clone()),
         mailing: None,
         kill_files: Vec::new(),
     }

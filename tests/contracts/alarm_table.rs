@@ -187,6 +187,7 @@ async fn decide(recording: &Recording, how: AlarmsSetup) -> String {
         clock: Arc::new(ports.clone()),
         meter: Arc::new(Silent),
         fleet: None,
+        records: store.clone(),
         mailing: None,
         kill_files: Vec::new(),
     };

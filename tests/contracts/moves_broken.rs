@@ -64,6 +64,7 @@ impl Lab {
             clock: Arc::new(ports.clone()),
             meter: Arc::new(Silent),
             fleet: None,
+            records: store.clone(),
             mailing: None,
             kill_files: Vec::new(),
         };

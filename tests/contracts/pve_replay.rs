@@ -62,6 +62,7 @@ fn read_cluster(exchange: &Exchange, rest: &[&str], segments: &[&str]) -> String
         ["status"] => ask(exchange, calls::cluster_status()),
         ["resources"] => ask(exchange, calls::cluster_resources()),
         ["config", "nodes"] => ask(exchange, calls::cluster_members()),
+        ["backup"] => ask(exchange, calls::backup_jobs()),
         ["options"] => ask(exchange, calls::cluster_options()),
         ["ha", "status", "manager_status"] => ask(exchange, calls::ha_manager_status()),
         ["ha", "resources"] => ask(exchange, calls::ha_resources()),

@@ -296,3 +296,12 @@ impl Tell for Value {
         }
     }
 }
+
+impl Tell for Vec<BackupJobRow> {
+    fn tell(&self) -> String {
+        let jobs = self.iter().map(|job| {
+            format!("{}:enabled={}:{}:{}", &*job.id, flag(&job.enabled), text(&job.storage), text(&job.vmid))
+        });
+        format!("backup-jobs {}", join(jobs))
+    }
+}

@@ -27,6 +27,7 @@ mod network;
 mod pages;
 mod postgres_tls;
 mod proxy;
+mod recovery;
 mod redmine_real;
 mod rights;
 mod rounds;

@@ -5,6 +5,7 @@ usage: rounds.py STEP CONSOLE    with PITLANE_PICTURES=DIR a picture of each pag
 
 import os
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 from playwright.sync_api import Page, expect, sync_playwright  # type: ignore[import-untyped, import-not-found, unused-ignore]
@@ -49,14 +50,14 @@ def report(walk: Walk, page: Page) -> None:
     walk.describe("finished", status_page=False)
 
 
-def main() -> None:
+def run_step(steps: dict[str, Callable[[Walk, Page], None]]) -> None:
     step, console = sys.argv[1:]
     pictures = os.environ.get("PITLANE_PICTURES")
     with sync_playwright() as playwright:
         walk = Walk(playwright.chromium.launch(executable_path=CHROMIUM), console, "alice", Path(pictures) if pictures else None)
-        {"start": start, "wait": wait, "resume": resume, "report": report}[step](walk, walk.visitor(1440, "light"))
+        steps[step](walk, walk.visitor(1440, "light"))
     assert not walk.faults, walk.faults
 
 
 if __name__ == "__main__":
-    main()
+    run_step({"start": start, "wait": wait, "resume": resume, "report": report})

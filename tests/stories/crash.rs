@@ -34,6 +34,8 @@ const STRANDED: &str = include_str!("crash-stranded.script");
 const LETTERS: &str = include_str!("crash-letters.script");
 /// A round that installs and reboots.
 const ROUND: &str = include_str!("crash-round.script");
+/// Wills, a red card, and the plan of a dead node.
+const RECOVERY: &str = include_str!("crash-recovery.script");
 
 /// How the world must be left, whoever died on the way. What was done and how often may differ; what is left may not.
 fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(String, usize), String> {
@@ -57,13 +59,14 @@ fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(Str
         }
         let left = teller.left_behind().await?;
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
+let red = teller.store.notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
         let (orders, silences) = {
             let world = teller.ports.world();
             (world.board.orders.len(), world.silences.len())
         };
         Ok((
             format!(
-                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}",
+                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}\nred cards: {red}",
                 kept.join("\n")
             ),
             teller.scythe.passed(),
@@ -112,6 +115,13 @@ fn death_at_every_boundary_of_a_round_runs_nothing_twice() {
     let (end, _) = end_of(&way(ROUND), Scythe::idle(), None).expect("the story ends without deaths");
     assert!(end.contains("jobs: upgrade pve1, reboot pve1, upgrade pve2, reboot pve2\n"), "{end}");
     deaths_at_every_boundary(ROUND);
+}
+
+#[test]
+fn death_at_every_boundary_of_a_recovery_pages_and_writes_once() {
+    let (end, _) = end_of(&way(RECOVERY), Scythe::idle(), None).expect("the story ends without deaths");
+    assert!(end.contains("red cards: 1") && end.matches("[Example]").count() == 2, "{end}");
+    deaths_at_every_boundary(RECOVERY);
 }
 
 fn deaths_at_every_boundary(text: &str) {

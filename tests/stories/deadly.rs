@@ -14,8 +14,8 @@ use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, Ticket
 use pitlane::model::notice::Notice;
 use pitlane::model::observed::software::Software;
 use pitlane::model::observed::{
-    AlarmsView, BmcView, CephView, GuestKind, HelperView, Inventory, LocateTarget, OkToStop, PveView,
-    Reading, Survey, Task, TaskLog, WorkOrderView,
+    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, Inventory,
+    LocateTarget, OkToStop, PveView, Reading, Replica, Survey, Task, TaskLog, WorkOrderView,
 };
 use pitlane::model::rates::Measured;
 use pitlane::model::record::{RecordWrite, Select};
@@ -120,6 +120,27 @@ impl Pve for Deadly {
 
     async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
         Pve::survey(&self.ports, node, avoid).await
+    }
+
+    async fn guest_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestSetup, Trouble> {
+        self.ports.guest_setup(id, guest, avoid).await
+    }
+
+    async fn replication(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<Replica>, Trouble> {
+        self.ports.replication(node, avoid).await
+    }
+
+    async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {
+        self.ports.backup_jobs(avoid).await
     }
 
     async fn moves_running(

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! store nas kind nfs [own] [server 10.0.0.1] [hangs]     a storage for backups; `own`: each node has its own
-//! backup 101 on nas aged 5d [broken | unverified]        the nightly job does not know this guest; this it has
+//! backup 101 on nas aged 5d [broken|unverified|foreign]  the nightly job does not know this guest; this it has
 //! no-backup 101
 //! replicates 101 to pve3 behind 5m [failing 3 | off]     or: behind never
 //! processor pve3 lacks avx2                              which makes it another model; or: is "AMD EPYC 9004"; runs 9.1.4
@@ -88,12 +88,17 @@ pub fn in_world(world: &mut World, words: &[String]) -> Result<(), String> {
         }
         ["backup", guest, "on", store, "aged", aged, rest @ ..] => {
             let verified = match rest {
-                [] => Some(true),
+                [] | ["foreign"] => Some(true),
                 ["broken"] => Some(false),
                 ["unverified"] => None,
                 _ => return Err("broken or unverified".to_owned()),
             };
-            let kept = StoredBackup { store: (*store).to_owned(), at: before(world, aged)?, verified };
+            let kept = StoredBackup {
+                store: (*store).to_owned(),
+                at: before(world, aged)?,
+                verified,
+                key: (rest == ["foreign"]).then(|| "5f:3a".to_owned()),
+            };
             world.backups.odd.entry(id(guest)?).or_default().push(kept);
         }
         ["replicates", guest, "to", target, "behind", behind, rest @ ..] => {
@@ -174,7 +179,7 @@ pub fn in_world(world: &mut World, words: &[String]) -> Result<(), String> {
             let told = crate::stories::ha_words::in_world(world, other);
             return told
                 .or_else(|| crate::stories::ceph_words::in_world(world, other))
-                .unwrap_or_else(|| Err("no such thing in a world".to_owned()));
+                .unwrap_or_else(|| crate::stories::recovery::in_world(world, other));
         }
     }
     Ok(())

@@ -106,6 +106,7 @@ impl Teller {
             }
             ["ask", rest @ ..] => self.ask(rest).await,
             ["customers", rest @ ..] => self.of_customers(rest).await,
+            ["recovery", rest @ ..] => self.of_recovery(rest).await,
             ["round", rest @ ..] => self.of_round(rest).await,
             ["system", which, rest @ ..] => {
                 crate::stories::rounds::system(&mut self.ports.world(), which, rest)

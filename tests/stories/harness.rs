@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use pitlane::model::customers::Letter;
 use pitlane::model::fault::FaultKey;
-use pitlane::model::ids::CaseId;
+use pitlane::model::ids::{CaseId, GuestId};
 use pitlane::model::notice::NoticeId;
 use pitlane::model::rules::{AlarmsSetup, CephSetup, HelperSetup, Rules};
 use pitlane::model::seen::Trouble;
@@ -66,6 +66,8 @@ pub struct Teller {
     /// Alertmanager left alerts out of a delivery.
     pub missed: Arc<AtomicBool>,
     pub asked: u64,
+    /// Commands that a person has copied from a plan.
+    pub clipboard: BTreeMap<GuestId, Vec<String>>,
     pub kill: Option<std::path::PathBuf>,
     /// So often may a technician still look at a page that does not say "safe".
     pub looks_left: u32,
@@ -122,6 +124,7 @@ impl Teller {
             fired: BTreeMap::new(),
             missed,
             asked: 0,
+            clipboard: BTreeMap::new(),
             kill: None,
             remarks: Vec::new(),
             untold: untold::Untold::default(),
@@ -185,6 +188,7 @@ impl Teller {
                 let turned = self.reconciler.turn().await;
                 // Beside the turns in service; after each of them here, so that a history is one history.
                 self.reconciler.learn().await;
+                self.reconciler.renew_wills().await.map_err(TurnFailed::Commit)?;
                 // It fails while a story's list of customers is down; the history shows which letters arrived.
                 let _ = self.reconciler.send_letters().await;
                 self.delivery.round().await.map_err(|_| TurnFailed::Conflict).and(turned)
@@ -419,6 +423,7 @@ pub fn outside(
         store: deadly.clone(),
         clock: Arc::new(ports.clone()),
         meter: Arc::new(Silent),
+        records: deadly.clone(),
         fleet: None,
         mailing: rules.customers.is_some().then(|| customers.mailing(&deadly)),
         kill_files: Vec::new(),

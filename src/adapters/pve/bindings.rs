@@ -8,6 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::wire::GuestConfig;
 use crate::model::observed::{GuestKind, Storage};
 
+/// The keys of a virtual machine's disks and discs, without their numbers.
+pub(super) const DRIVES: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
+
 /// The ties of one guest.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Bindings {
@@ -78,7 +81,7 @@ fn qemu(bound: &mut Bindings, config: &GuestConfig, storages: &BTreeMap<String, 
     if config.get("ivshmem").is_some() {
         bound.devices.insert("ivshmem".to_owned());
     }
-    for family in ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"] {
+    for family in DRIVES {
         for (key, value) in config.numbered(family) {
             let drive = Drive::read(value);
             if drive.is_cdrom() {
@@ -123,7 +126,7 @@ impl Bindings {
         match drive.storage() {
             Some(storage) if is_local(storage, storages) => {
                 self.local_disks.insert(drive.volume.to_owned(), drive.size());
-                if drive.option_is("replicate", "0") {
+                if drive.flag("replicate") == Some(false) {
                     self.unreplicated.insert(drive.volume.to_owned());
                 }
             }
@@ -160,33 +163,38 @@ fn is_local(storage: &str, storages: &BTreeMap<String, Storage>) -> bool {
 }
 
 /// `local-lvm:vm-103-disk-0,size=32G`
-struct Drive<'a> {
-    volume: &'a str,
+pub(super) struct Drive<'a> {
+    pub(super) volume: &'a str,
     options: Vec<(&'a str, &'a str)>,
 }
 
 impl<'a> Drive<'a> {
-    fn read(value: &'a str) -> Drive<'a> {
+    pub(super) fn read(value: &'a str) -> Drive<'a> {
         let mut parts = value.split(',');
         let first = parts.next().unwrap_or_default();
         let volume = first.strip_prefix("file=").or(first.strip_prefix("volume=")).unwrap_or(first);
         Drive { volume, options: parts.filter_map(|part| part.split_once('=')).collect() }
     }
 
+    pub(super) fn flag(&self, name: &str) -> Option<bool> {
+        let (_, value) = self.options.iter().find(|(option, _)| *option == name)?;
+        Some(["1", "on", "yes", "true"].iter().any(|yes| value.eq_ignore_ascii_case(yes)))
+    }
+
     fn option_is(&self, name: &str, value: &str) -> bool {
         self.options.iter().any(|(n, v)| *n == name && *v == value)
     }
 
-    fn is_cdrom(&self) -> bool {
+    pub(super) fn is_cdrom(&self) -> bool {
         self.volume == "cdrom" || self.option_is("media", "cdrom")
     }
 
-    fn storage(&self) -> Option<&'a str> {
+    pub(super) fn storage(&self) -> Option<&'a str> {
         self.volume.split_once(':').filter(|_| !self.volume.starts_with('/')).map(|(storage, _)| storage)
     }
 
     /// `size=32G` in bytes; 0 where the configuration does not say.
-    fn size(&self) -> u64 {
+    pub(super) fn size(&self) -> u64 {
         let Some((_, text)) = self.options.iter().find(|(name, _)| *name == "size") else { return 0 };
         let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
         let power = match text.as_bytes()[digits.len()..].first().map(u8::to_ascii_uppercase) {
@@ -226,7 +234,7 @@ mod tests {
     }
 
     fn storages() -> BTreeMap<String, Storage> {
-        let storage = |shared| Storage { shared, free: None };
+        let storage = |shared| Storage { shared, free: None, inactive: false };
         [("ceph".to_owned(), storage(true)), ("local".to_owned(), storage(false))].into()
     }
 

@@ -57,6 +57,9 @@ pub fn qdevice() -> Call<Qdevice> {
 pub fn cluster_options() -> Call<ClusterOptions> {
     Call::get(&["cluster", "options"])
 }
+pub fn backup_jobs() -> Call<Vec<BackupJobRow>> {
+    Call::get(&["cluster", "backup"])
+}
 pub fn storages() -> Call<Vec<StorageConfig>> {
     Call::get(&["storage"])
 }

@@ -7,7 +7,6 @@ use super::{
     views::{guest_id, is, power, time},
     wire,
 };
-use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName, Upid};
 use crate::model::observed::{
     GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, Power, Storage, Task, TaskEnd,
@@ -106,6 +105,7 @@ pub fn guest(
     storages: &BTreeMap<String, Storage>,
 ) -> GuestDetail {
     let bound = bindings::of(kind, config, storages);
+    let setup = super::setup::guest(kind, config);
     let running = live.as_ref().and_then(|live| live.machine.clone());
     let mut detail = GuestDetail {
         live,
@@ -120,13 +120,9 @@ pub fn guest(
         hookscript: bound.hookscript,
         bridges: bound.bridges,
         machine: running.or(bound.machine),
-        tags: config
-            .get("tags")
-            .iter()
-            .flat_map(|tags| tags.split([';', ',', ' ']))
-            .map(str::to_lowercase)
-            .collect(),
-        customer: config.get("description").and_then(customer_in_notes),
+        backup_bytes: setup.backup_bytes(),
+        tags: setup.tags,
+        customer: setup.customer,
         ..GuestDetail::default()
     };
     let mut devices: BTreeSet<String> = bound.devices;

@@ -31,6 +31,9 @@ pub fn ha(status: ManagerStatus) -> Result<HaView, Trouble> {
         row(&mut view, name).maintenance_requested = is(request.maintenance);
     }
     for (name, lrm) in status.lrm_status.0 {
+        if lrm.state.as_deref() == Some("active") {
+            view.watchdogs.insert(NodeName(name.clone()));
+        }
         let row = row(&mut view, name);
         row.lrm = lrm.mode.as_deref().map(lrm_mode);
         row.lrm_at = time(lrm.timestamp);

@@ -26,6 +26,7 @@ pub mod manager;
 pub mod opinion;
 mod proxmox;
 pub mod request;
+mod setup;
 mod start;
 pub mod statement;
 mod survey;

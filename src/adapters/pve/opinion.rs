@@ -116,7 +116,11 @@ fn capacity(row: &Resource) -> Option<Capacity> {
 
 fn storage(row: &Resource) -> Storage {
     let figures = row.maxdisk.and_then(|max| max.0).zip(row.disk.and_then(|used| used.0));
-    Storage { shared: is(row.shared), free: figures.map(|(max, used)| (max - used).max(0.0) as u64) }
+    Storage {
+        inactive: row.status.as_deref() == Some("unknown"),
+        shared: is(row.shared),
+        free: figures.map(|(max, used)| (max - used).max(0.0) as u64),
+    }
 }
 
 #[cfg(test)]

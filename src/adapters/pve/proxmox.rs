@@ -21,7 +21,9 @@ use super::{
     wire::ClusterStatus,
 };
 use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::{GuestKind, Inventory, PveView, Survey, Task, TaskLog};
+use crate::model::observed::{
+    BackupJob, Guest, GuestKind, GuestSetup, Inventory, PveView, Replica, Survey, Task, TaskLog,
+};
 use crate::model::seen::{Seen, Trouble};
 use crate::net::tls::Trust;
 use crate::ports::{Clock, Migration, Pve};
@@ -136,6 +138,40 @@ impl Pve for Proxmox {
 
     async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
         super::survey::survey(self, node, avoid).await
+    }
+
+    async fn guest_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestSetup, Trouble> {
+        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+        let call =
+            calls::guest_config(calls::GuestAt { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 });
+        Ok(super::setup::guest(guest.kind, &self.client.run(&call, &route).await?.value))
+    }
+
+    async fn replication(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<Replica>, Trouble> {
+        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.run(&calls::replication_jobs(node.as_str()), &route).await?.value;
+        Ok(rows.iter().filter_map(super::survey::replica).collect())
+    }
+
+    async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {
+        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+        Ok(self
+            .client
+            .run(&calls::backup_jobs(), &route)
+            .await?
+            .value
+            .iter()
+            .map(super::setup::backup_job)
+            .collect())
     }
 
     async fn moves_running(

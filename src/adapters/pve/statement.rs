@@ -61,6 +61,7 @@ pub fn all(newest: Newest) -> Vec<Plain> {
         cluster_members(),
         qdevice(),
         cluster_options(),
+        backup_jobs(),
         storages(),
         permissions(),
         ha_manager_status(),
@@ -115,6 +116,7 @@ pub fn needs(name: &str) -> &'static str {
         "backups" => {
             "Datastore.Audit on /storage/STORAGE; each backup also Datastore.AllocateSpace there and VM.Backup on /vms/VMID, or it is missing"
         }
+        "backup_jobs" => "Sys.Audit on /",
         "ceph_status" => "Sys.Audit or Datastore.Audit on /",
         "node_status" | "node_time" | "node_services" => "Sys.Audit on /nodes/NODE",
         "node_disks" => "Sys.Audit on / or on /nodes/NODE",

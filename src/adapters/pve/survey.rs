@@ -183,8 +183,7 @@ fn owned_by_others(
     let own = names.iter().filter_map(|name| Some((name, stores.get(name)?)));
     let own = own.filter(|(_, store)| !store.shared && store.nodes.len() != 1);
     let at = |(name, store): (&String, &Store)| {
-        let has =
-            |member: &&NodeName| *member != node && (store.nodes.is_empty() || store.nodes.contains(*member));
+        let has = |member: &&NodeName| *member != node && store.is_on(member);
         let one = |member: &NodeName| {
             (format!("{name}@{member}"), Store { nodes: [member.clone()].into(), ..store.clone() })
         };
@@ -225,7 +224,7 @@ fn member_for<'a>(
     online: &'a BTreeSet<NodeName>,
     turn: usize,
 ) -> Option<&'a NodeName> {
-    let has = |name: &&NodeName| store.nodes.is_empty() || store.nodes.contains(*name);
+    let has = |name: &&NodeName| store.is_on(name);
     if !store.shared {
         let owner = if store.nodes.len() == 1 { online.iter().find(has) } else { Some(node) };
         return owner.filter(has).filter(|owner| online.contains(*owner));
@@ -264,13 +263,20 @@ fn store(row: &wire::StorageConfig) -> Store {
         _ => None,
     };
     let nodes = row.nodes.iter().flat_map(|all| all.0.iter().map(|name| NodeName(name.to_string())));
-    Store { kind, shared, nodes: nodes.collect(), server, base, backups: Seen::NotAsked }
+    let pool = row.pool.as_ref().filter(|_| kind == "zfspool").map(|pool| pool.0.clone());
+    let (content, key) = (
+        row.content.0.iter().map(|kind| kind.to_string()).collect(),
+        row.encryption_key.as_ref().map(|key| key.0.clone()),
+    );
+    Store { kind, shared, nodes: nodes.collect(), server, base, backups: Seen::NotAsked, content, pool, key }
 }
 
 /// `None` for a file of which nobody can tell whose it is, or when it was made.
 fn backup(row: &wire::BackupRow) -> Option<Backup> {
     let state = row.verification.as_ref().and_then(|v| v.state.as_deref());
     Some(Backup {
+        volume: row.volid.0.clone(),
+        key: row.encrypted.as_ref().map(|key| key.0.clone()),
         guest: GuestId(u32::try_from(row.vmid?.0).ok()?),
         at: Time::from_second(row.ctime?.0).ok()?,
         bytes: row.size.map_or(0, |size| u64::try_from(size.0).unwrap_or(0)),

@@ -52,6 +52,10 @@ pub fn of_open_cases() -> Query {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
 }
 
+pub fn of_kinds([first, second, third]: [&str; 3]) -> Query {
+    select!("AND kind IN (?2, ?3, ?4)", first, second, third)
+}
+
 pub fn pending(kind: &str) -> Query {
     select!("AND kind = ?2 AND pending = 1", kind)
 }

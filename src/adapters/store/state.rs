@@ -15,6 +15,7 @@ use crate::model::fault::FaultKey;
 use crate::model::ids::CaseId;
 use crate::model::rates::Rates;
 use crate::model::record::Record as _;
+use crate::model::recovery::{CardCounts, Outage, Trial};
 use crate::model::round::Round;
 use crate::model::state::{ArchivedCase, ClosedCase, Decision, EARLIER_COUNT_MAX, EARLIER_MAX, State};
 use crate::model::time::Time;
@@ -61,8 +62,10 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         notices::failing(),
         records::of_open_cases(),
         records::pending(Round::KIND),
+        records::of_kinds([Outage::KIND, Trial::KIND, CardCounts::KIND]),
     ])?;
-    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round] = &answers[..]
+    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] =
+        &answers[..]
     else {
         return Err(StoreError::Gone);
     };
@@ -82,6 +85,10 @@ pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreE
         letters: records::read(records)?,
         answers: records::read(records)?,
         round: records::read(round)?.pop(),
+        outages: records::read(recovery)?,
+        trials: records::read(recovery)?,
+        card_counts: records::read(recovery)?.pop().unwrap_or_default(),
+        vendors: records::read(records)?,
     };
     Ok((state, meta))
 }

@@ -42,13 +42,14 @@ impl<'a> Audience<'a> {
                 Err(_) if harm == Harm::Nothing => continue,
                 detail => detail?,
             };
-            let Some(customer) = list.owner(id, guest, detail, rules) else {
+            let Some(customer) = list.owner(id, guest, &detail.tags, detail.customer.as_deref(), rules)
+            else {
                 all.unowned.extend((harm > Harm::Nothing).then_some(id));
                 continue;
             };
             let mut guests = all.owners.remove(&customer.id).map(|owner| owner.guests).unwrap_or_default();
             let off_for = (harm == Harm::Restart).then(|| off_for(id, plan, view));
-            guests.insert(id, GuestEffect { name: affected.name, harm, off_for });
+            guests.insert(id, GuestEffect { name: affected.name, harm, off_for, data: None });
             let rule = rule(worst(&guests), rules, case, view);
             all.owners.insert(&customer.id, Owner { customer, guests, rule });
         }

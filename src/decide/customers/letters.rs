@@ -73,6 +73,12 @@ fn next(
     turn: &Turn,
 ) -> Option<Letter> {
     let (last, case, view) = (thread.newest, &turn.case, turn.view);
+    // After an outage only a new plan with guests of theirs is news.
+    let concerned = audience
+        .is_some_and(|audience| audience.recipients().any(|owner| owner.customer.id == last.customer));
+    if last.occasion.of_outage() && !(concerned && last.update.stage.over()) {
+        return None;
+    }
     let guests = guests_now(last, audience);
     let graver = worse(&guests, &last.guests);
     let occasion = match (update.stage, last.update.stage) {

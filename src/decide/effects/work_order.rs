@@ -192,6 +192,10 @@ fn order(turn: &Turn) -> Result<WorkOrder, Wait> {
          If pitlane is gone, this gives everything back:\n{shell}",
         again = replace.iter().map(|line| format!("{line}\n")).collect::<String>(),
         state = match &case.phase {
+            Phase::Stranded { .. } if turn.view.cluster()?.online(&case.node) => format!(
+                "{} has lost a storage, and other guests may run on it. Before you switch it off, ask",
+                case.node
+            ),
             Phase::Stranded { .. } => format!(
                 "{} died with guests aboard; they are being recovered. Before you switch it off, ask",
                 case.node

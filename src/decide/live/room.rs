@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, GuestKind, HaNodeState, Power, Storage};
+use crate::model::observed::{Guest, GuestDetail, HaNodeState, Power, Storage};
 use crate::model::owed::Whereabouts;
 use crate::model::plan::How;
 use crate::model::rules::Packing;
@@ -85,13 +85,7 @@ pub type Closed = BTreeMap<NodeName, String>;
 
 /// Memory that a running guest costs its node, bytes.
 pub fn cost(guest: &Guest, packing: &Packing) -> u64 {
-    let overhead = match guest.kind {
-        GuestKind::Qemu => {
-            packing.guest_overhead + guest.memory / 100 * u64::from(packing.guest_overhead_percent)
-        }
-        GuestKind::Lxc => 0,
-    };
-    guest.memory.saturating_add(overhead)
+    packing.cost(guest.kind, guest.memory)
 }
 
 /// Nodes that can take guests from `leaving`, with what they have left now; and those that cannot, with the reason.

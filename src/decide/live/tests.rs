@@ -12,7 +12,7 @@ fn leaving(how: How) -> (PlacementRequest, Observed) {
     change_members(&mut seen, |opinion| {
         opinion.guests.insert(C, Guest { ha: true, ..guest("pve2") });
         for (node, free) in [("pve3", 60_u64 << 30), ("pve4", 59 << 30)] {
-            let storage = Storage { shared: false, free: Some(free) };
+            let storage = Storage { shared: false, free: Some(free), inactive: false };
             let row = opinion.nodes.get_mut(node).expect("a member");
             row.storages.insert("local-lvm".into(), storage);
         }
@@ -41,7 +41,8 @@ fn of_storages_it_is_said_which_one_is_missing_or_too_full() {
     assert_eq!(to, ["pve3".into()], "its disk just fits there, and nowhere else");
     change_members(&mut seen, |opinion| {
         let row = opinion.nodes.get_mut("pve3").expect("a member");
-        row.storages.insert("local-lvm".into(), Storage { shared: false, free: Some(1 << 30) });
+        row.storages
+            .insert("local-lvm".into(), Storage { shared: false, free: Some(1 << 30), inactive: false });
     });
     let left = placement(&request, &seen).left.remove(&C).expect("it stays");
     let reasons: Vec<(&str, &str)> = left.iter().map(|(node, why)| (node.as_str(), why.as_str())).collect();

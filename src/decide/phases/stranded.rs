@@ -1,4 +1,4 @@
-//! The node died with guests aboard. There is nothing to migrate, and nothing new is taken: noout on a dead node keeps
+//! The node died with guests aboard, or lost their storage. There is nothing to migrate, and nothing new is taken: noout on a dead node keeps
 //! Ceph from healing. HA and people bring the guests back; then it is the technician's.
 
 use crate::decide::effects::{give_noout_back, give_silence_back, open_work_order};
@@ -18,8 +18,13 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         give_noout_back(turn)?;
     }
     if cluster.online(&node) {
-        // It came back by itself, and it is still sick. Judged anew; what is held stays held meanwhile.
-        turn.note(Noted::NodeBack { node });
+        // It came back by itself, or lost only a storage, and it is still sick.
+        // Judged anew; what is held stays held meanwhile.
+        match &turn.down {
+            None => turn.note(Noted::NodeBack { node }),
+            Some(down) if down.is_empty() => {}
+            Some(_) => return Err(Wait::StorageLost { node }),
+        }
         // "Heal" was requested for the dead node. It lives, so what its service takes is held again.
         turn.case.heal = false;
         if let Phase::Stranded { cancelled: Some(cancelled), .. } = &turn.case.phase {
@@ -28,7 +33,9 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         }
         return Ok(Phase::preparing(turn.view.now));
     }
-    let aboard = emptiness::stranded(cluster, &turn.case);
+    // The plan knows which guests were off anyway. The cluster's list forgets that after five minutes.
+    let aboard =
+        turn.down.clone().unwrap_or_else(|| Vec::from_iter(emptiness::stranded(cluster, &turn.case)));
     // A ticket system that is down holds nothing up; the work order stands on the board, and is tried again.
     let open = matches!(order, Ok(()) | Err(Wait::EffectFails { .. }));
     if !open || !aboard.is_empty() {
@@ -40,5 +47,5 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         let Phase::Stranded { cancelled, .. } = turn.case.phase.clone() else { return Err(Wait::Technician) };
         return Ok(turn.handed_over(Handover::Died { at: died }, cancelled));
     }
-    Err(Wait::StrandedGuests { guests: aboard.into_iter().collect() })
+    Err(Wait::StrandedGuests { guests: aboard })
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::question::{CheckResult, Question};
-use crate::decide::recovery::cards;
+use crate::decide::recovery::verdict::cards;
 use crate::model::ids::GuestId;
 use crate::model::recovery::{Card, LastBackup, ReplicaState};
 use crate::model::rules::Required;
@@ -40,6 +40,7 @@ fn find(q: &Question, cards: &[Card]) -> CheckResult {
             LastBackup::Old { .. } => Some(BackupLack::Old),
             LastBackup::AtRisk { .. } => Some(BackupLack::AtRisk),
             LastBackup::Broken { .. } => Some(BackupLack::Broken),
+            LastBackup::ForeignKey { .. } => Some(BackupLack::ForeignKey),
             LastBackup::Missing => Some(BackupLack::Missing),
             LastBackup::Unseen { why } => {
                 unseen.get_or_insert(why);

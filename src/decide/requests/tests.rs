@@ -67,7 +67,16 @@ fn a_second_drain_without_a_reason_keeps_the_first() {
         let mut turns = vec![Turn::new(&view, case(Phase::preparing(at(0))))];
         let ask = Ask::Drain { node: "pve2".into(), reason: again.into(), yes: false };
         let request = Request { id: RequestId("r".into()), by: "bob".into(), at: at(NOW), ask };
-        apply(&request, &mut turns, &mut None, &mut 2, &view, &mut Decision::default());
+        let mut out = Decision::default();
+        apply(
+            &request,
+            &mut turns,
+            &mut None,
+            &mut Outages::observe(&view, &mut out),
+            &mut 2,
+            &view,
+            &mut out,
+        );
         let kept = Origin::Person { by: "bob".into(), reason: reason.into(), yes: false };
         assert_eq!(turns[0].case.origin, kept, "after {again:?}");
     }

@@ -39,6 +39,7 @@ fn seen(row: &Guest, detail: GuestDetail, kind: &str) -> Observed {
         server: None,
         base: None,
         backups: Seen::NotAsked,
+        ..Store::default()
     };
     let machine = |bridges: &[&str], revisions: &[&str]| {
         let all = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
@@ -161,7 +162,7 @@ fn nodes_without_what_a_guest_needs_take_it_not() {
         change_members(&mut seen, |opinion| {
             for (name, node) in &mut opinion.nodes {
                 let lun = (name.as_str() != "pve3")
-                    .then(|| ("lun".to_owned(), Storage { shared: true, free: None }));
+                    .then(|| ("lun".to_owned(), Storage { shared: true, free: None, inactive: false }));
                 node.storages.extend(lun);
             }
         });

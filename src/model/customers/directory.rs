@@ -10,7 +10,7 @@ use super::rules::{CustomerRules, OwnerSource};
 use crate::model::calendar::Zone;
 use crate::model::ids::GuestId;
 use crate::model::notice::ChannelName;
-use crate::model::observed::{Guest, GuestDetail};
+use crate::model::observed::Guest;
 use crate::model::time::Period;
 
 const ID_MAX: usize = 64;
@@ -59,7 +59,8 @@ impl CustomerList {
         &self,
         id: GuestId,
         guest: &Guest,
-        detail: &GuestDetail,
+        tags: &BTreeSet<String>,
+        in_notes: Option<&str>,
         rules: &CustomerRules,
     ) -> Option<&Customer> {
         let prefix = rules.tag_prefix.to_lowercase();
@@ -68,8 +69,8 @@ impl CustomerList {
                 OwnerSource::List => {
                     self.guests.get(&id).into_iter().flatten().map(CustomerId::as_str).collect()
                 }
-                OwnerSource::Tag => detail.tags.iter().filter_map(|tag| tag.strip_prefix(&prefix)).collect(),
-                OwnerSource::Notes => detail.customer.as_deref().into_iter().collect(),
+                OwnerSource::Tag => tags.iter().filter_map(|tag| tag.strip_prefix(&prefix)).collect(),
+                OwnerSource::Notes => in_notes.into_iter().collect(),
                 OwnerSource::Pool => {
                     guest.pool.as_deref().and_then(|pool| pool.rsplit('/').next()).into_iter().collect()
                 }

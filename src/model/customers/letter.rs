@@ -10,6 +10,7 @@ use super::rules::OnSilence;
 use crate::model::ids::{CaseId, GuestId};
 use crate::model::maintenance::{Harm, Update};
 use crate::model::record::Record;
+use crate::model::recovery::DataState;
 use crate::model::time::{Period, Time};
 
 /// `decide` writes it once. After that only its `delivery` changes.
@@ -44,6 +45,9 @@ pub enum Occasion {
     Begun,
     Late,
     Finished,
+    Outage,
+    OutageUpdate,
+    Recovered,
 }
 
 pub type GuestEffects = BTreeMap<GuestId, GuestEffect>;
@@ -54,6 +58,9 @@ pub struct GuestEffect {
     pub harm: Harm,
     /// Of a restart: how long it is off each time.
     pub off_for: Option<Period>,
+    /// Of an outage: with which data it comes back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data: Option<DataState>,
 }
 
 /// Whom the present plan of a case concerns. For showing; not stored.
@@ -102,6 +109,10 @@ impl Record for Letter {
 }
 
 impl Occasion {
+    pub fn of_outage(self) -> bool {
+        matches!(self, Self::Outage | Self::OutageUpdate | Self::Recovered)
+    }
+
     /// Also the end of the keys of its texts.
     pub fn name(self) -> &'static str {
         match self {
@@ -114,6 +125,9 @@ impl Occasion {
             Self::Begun => "begun",
             Self::Late => "late",
             Self::Finished => "finished",
+            Self::Outage => "outage",
+            Self::OutageUpdate => "outage_update",
+            Self::Recovered => "recovered",
         }
     }
 }

@@ -12,6 +12,7 @@ use crate::model::icalendar::{Event, calendar};
 use crate::model::maintenance::{Eta, Harm, Stage};
 use crate::model::plain::plain;
 use crate::model::public::Provider;
+use crate::model::recovery::DataState;
 use crate::model::texts::{Language, Texts};
 use crate::model::time::Time;
 
@@ -125,6 +126,9 @@ impl Wording<'_> {
     /// `None` where the work is over, or has no date.
     pub fn effect(&self, guest: &GuestEffect) -> Option<String> {
         let stage = self.letter.update.stage;
+        if let Some(data) = guest.data.filter(|_| self.letter.occasion.of_outage()) {
+            return Some(self.in_outage(guest.harm, data));
+        }
         (stage == Stage::Announced || stage.under_way()).then(|| match guest.harm {
             Harm::Nothing => self.language.say("letter.effect.nothing", &[]),
             Harm::Off => self.language.say("letter.effect.off", &[]),
@@ -133,6 +137,22 @@ impl Wording<'_> {
                 self.language.say("letter.effect.restart", &[("duration", &duration)])
             }
         })
+    }
+
+    fn in_outage(&self, harm: Harm, data: DataState) -> String {
+        let state = match harm {
+            Harm::Nothing => "letter.outage.back",
+            _ if self.letter.update.stage.over() => return self.language.say("letter.outage.left", &[]),
+            _ => "letter.outage.down",
+        };
+        let data = match data {
+            DataState::Whole => self.language.say("letter.data.whole", &[]),
+            DataState::AsOf(at) => {
+                self.language.say("letter.data.as_of", &[("time", &self.language.moment(at, self.zone))])
+            }
+            DataState::Unknown => self.language.say("letter.data.unknown", &[]),
+        };
+        format!("{} {data}", self.language.text(state))
     }
 
     /// What happens without an answer.

@@ -37,5 +37,8 @@ pub(super) fn about(occasion: Occasion) -> &'static str {
         Occasion::Begun => "the work has begun",
         Occasion::Late => "the work takes longer",
         Occasion::Finished => "the work is over",
+        Occasion::Outage => "their guests are down",
+        Occasion::OutageUpdate => "news of the outage",
+        Occasion::Recovered => "the recovery is over",
     }
 }

@@ -16,6 +16,7 @@ use super::notice::{ChannelName, Urgency};
 use super::observed::{LocateTarget, PartKey, PartSource};
 use super::plan::How;
 use super::rates::DrainTimes;
+use super::recovery::{GuestOutcome, Trial, VendorEntry};
 use super::rules::ProofCheck;
 use super::time::{Period, Time, in_days, to_the_second};
 use super::wait::Wait;
@@ -31,6 +32,8 @@ mod opening;
 mod people;
 #[macro_use]
 mod planning;
+#[macro_use]
+mod recovery;
 #[macro_use]
 mod returning;
 #[macro_use]
@@ -74,4 +77,4 @@ macro_rules! note {
     };
 }
 
-note!([opening planning customers leaving technician returning people rounds]);
+note!([opening planning customers leaving technician returning people rounds recovery]);

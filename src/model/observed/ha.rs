@@ -17,6 +17,9 @@ pub struct HaView {
     pub crm_at: Option<Time>,
     pub nodes: BTreeMap<NodeName, HaNode>,
     pub services: BTreeMap<GuestId, HaService>,
+    /// Nodes whose local manager last called itself active. Only such a node is reset when it loses the quorum.
+    #[serde(default)]
+    pub watchdogs: BTreeSet<NodeName>,
 }
 
 impl HaView {

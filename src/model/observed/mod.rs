@@ -5,6 +5,7 @@ pub mod ceph;
 pub mod ha;
 pub mod inventory;
 pub mod pve;
+pub mod setup;
 pub mod software;
 pub mod survey;
 pub mod votes;
@@ -25,6 +26,7 @@ pub use pve::{
     Capacity, Guest, GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, NodeRow, Opinion, Power,
     Privileges, PveView, Storage, Task, TaskEnd, TaskLog, dated_since,
 };
+pub use setup::{BackupJob, Disk, GuestSetup, JobGuests, storage_of};
 pub use survey::{Backup, Machine, Replica, Store, Survey};
 pub use votes::Votes;
 
@@ -32,6 +34,8 @@ use super::alert::Episodes;
 use super::customers::CustomerList;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
+use super::news::Post;
+use super::recovery::Wills;
 use super::seen::{Seen, Trouble};
 use super::shared::Place;
 use super::silence::SilencesView;
@@ -83,6 +87,12 @@ pub struct Observed {
     /// Of all members; read while a round has a case.
     #[serde(default)]
     pub running_tasks: Seen<Vec<Task>>,
+    /// Read while a node or a storage is gone.
+    #[serde(skip)]
+    pub wills: Seen<Arc<Wills>>,
+    /// Of the status page; read while it tells of an outage.
+    #[serde(skip)]
+    pub posts: Vec<Post>,
     /// The kill switch's file is there.
     pub kill_file: bool,
     /// Why our store's backup fails, if it does.
@@ -137,6 +147,8 @@ impl Observed {
             customers: Seen::NotAsked,
             software: BTreeMap::new(),
             running_tasks: Seen::NotAsked,
+            wills: Seen::NotAsked,
+            posts: Vec::new(),
             kill_file: false,
             backup_fails: None,
             watching_since: at,

@@ -90,6 +90,9 @@ pub struct Storage {
     pub shared: bool,
     /// Bytes free; `None` where the row does not say.
     pub free: Option<u64>,
+    /// Its node has not reported it for five minutes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub inactive: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -153,7 +156,7 @@ pub enum Power {
 }
 
 /// What our token may do, path → privileges. Missing rights make lists shorter in silence.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Privileges {
     pub granted: BTreeMap<String, BTreeSet<String>>,
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::GuestKind;
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::seen::Seen;
 use crate::model::time::Time;
@@ -48,7 +49,7 @@ impl Replica {
 }
 
 /// A storage, and where what it holds lies.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Store {
     /// Proxmox's type: `pbs`, `nfs`, `rbd`, `dir`, …
     pub kind: String,
@@ -62,6 +63,19 @@ pub struct Store {
     pub base: Option<String>,
     /// Of a storage that is not shared: what the judged node's own holds. Not asked: it is not for backups.
     pub backups: Seen<Vec<Backup>>,
+    /// What it may hold: `images`, `rootdir`, `backup`.
+    #[serde(default)]
+    pub content: BTreeSet<String>,
+    /// Of ZFS: the dataset under its volumes.
+    pub pool: Option<String>,
+    /// The fingerprint of its key for backups, or `1`.
+    pub key: Option<String>,
+}
+
+impl Store {
+    pub fn is_on(&self, node: &NodeName) -> bool {
+        self.nodes.is_empty() || self.nodes.contains(node)
+    }
 }
 
 /// A backup, as its storage lists it.
@@ -74,6 +88,24 @@ pub struct Backup {
     pub bytes: u64,
     /// A backup server's verification; `None` where it was not verified.
     pub verified: Option<bool>,
+    /// `pbs:backup/vm/101/2026-01-01T01:00:00Z`
+    #[serde(default)]
+    pub volume: String,
+    /// The fingerprint of the key that encrypts it, or `1`.
+    pub key: Option<String>,
+}
+
+impl Backup {
+    /// By its name. An earlier guest with the same ID may have been of the other kind.
+    pub fn kind(&self) -> Option<GuestKind> {
+        let names = [
+            ("/vm/", GuestKind::Qemu),
+            ("/vzdump-qemu-", GuestKind::Qemu),
+            ("/ct/", GuestKind::Lxc),
+            ("/vzdump-lxc-", GuestKind::Lxc),
+        ];
+        names.into_iter().find(|(part, _)| self.volume.contains(part)).map(|(_, kind)| kind)
+    }
 }
 
 /// What a guest meets on a node.

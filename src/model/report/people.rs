@@ -14,6 +14,7 @@ pub(super) fn why(notes: &[Note]) -> String {
     for note in notes {
         match &note.what {
             Noted::PersonOpened { reason, .. } if !reason.trim().is_empty() => return one_line(reason),
+            Noted::RecoveryBegun { cause, .. } => return one_line(cause),
             Noted::AlarmOpened { fault, .. } | Noted::FaultJoined { fault } => {
                 faults.insert(one_line(&format!("{} {}", fault.class, fault.component)).trim().to_owned());
             }

@@ -17,6 +17,11 @@ impl fmt::Display for Report {
         }
         self.customers(f)?;
         self.promised(f)?;
+        if !self.vendor.is_empty() {
+            writeln!(f, "## The vendor's clock\n")?;
+            self.vendor.iter().try_for_each(|line| writeln!(f, "- {line}"))?;
+            writeln!(f)?;
+        }
         self.stood_in_the_way(f)?;
         self.taken(f)?;
         writeln!(f, "## How long each phase took\n")?;
@@ -77,6 +82,12 @@ impl Report {
             writeln!(f, "- aboard when the node died: {}", guests.aboard_when_it_died)?;
         }
         writeln!(f, "- home again: {}, not at home: {}", guests.home, guests.stay)?;
+        if !self.recovered.is_empty() {
+            writeln!(f, "\n### The outage\n")?;
+        }
+        for one in &self.recovered {
+            writeln!(f, "- {}", in_markdown(&one.to_string()))?;
+        }
         if !self.touched.is_empty() {
             writeln!(f, "\n### Each guest, the longest break first\n")?;
         }

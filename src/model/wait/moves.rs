@@ -41,7 +41,10 @@ macro_rules! moves {
     StrandedGuests { guests: Vec<GuestId> }
         about("{guests:?}")
         says("the node died with {} aboard", words::guests(guests))
-        help("let HA recover its guests; start the others by hand or bring the node back");
+        help("let HA recover its guests; pitlane recovery has the plan for the others");
+    StorageLost { node: NodeName }
+        says("guests of {node} are down, because their storage is lost")
+        help("follow the plan: pitlane recovery {node}");
     GuestsNotHome { guests: Vec<GuestId> }
         about("{guests:?}")
         says("not yet home: {}", words::guests(guests));

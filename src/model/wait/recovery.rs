@@ -13,6 +13,7 @@ pub enum BackupLack {
     AtRisk,
     Old,
     Broken,
+    ForeignKey,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -50,6 +51,7 @@ impl BackupLack {
         match self {
             Self::Missing | Self::Old => "back them up now (vzdump), or know the risk",
             Self::AtRisk => "back them up to a storage elsewhere (vzdump --storage), or know the risk",
+            Self::ForeignKey => "give the storage that key, or back them up again",
             Self::Broken => "back them up again, and look at the backup server's disks",
         }
     }
@@ -61,6 +63,7 @@ impl fmt::Display for BackupLack {
             Self::Missing => "without any backup",
             Self::AtRisk => "with backups only on what would be lost with the guest",
             Self::Old => "with no backup that is young enough",
+            Self::ForeignKey => "with backups that are encrypted with a key that the storage lacks",
             Self::Broken => "with a newest backup that was verified and found broken",
         })
     }

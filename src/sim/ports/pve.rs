@@ -8,8 +8,8 @@ use jiff::SignedDuration;
 use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName, Upid};
 use crate::model::observed::{
-    self, GuestDetail, GuestKind, Inventory, LiveState, Maintained, NodeDetail, Opinion, Privileges, PveView,
-    Survey, TaskEnd, TaskLog,
+    self, BackupJob, Guest, GuestDetail, GuestKind, GuestSetup, Inventory, LiveState, Maintained, NodeDetail,
+    Opinion, Privileges, PveView, Replica, Survey, TaskEnd, TaskLog,
 };
 use crate::model::plan::How;
 use crate::model::seen::{Seen, Trouble};
@@ -81,6 +81,36 @@ impl Pve for SimulatedPorts {
             replicas: why.clone().into(),
             stores: why.into(),
             machines: BTreeMap::new(),
+        })
+    }
+
+    async fn guest_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestSetup, Trouble> {
+        self.ask(Call::PveGuest, |world| {
+            world.proxy(way_in(world, |name| avoid.contains(name))?, &guest.node)?;
+            Ok(world.setup_of(id, world.guest_at(&guest.node, id, None)?))
+        })
+    }
+
+    async fn replication(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<Replica>, Trouble> {
+        self.ask(Call::PveSurvey, |world| {
+            world.proxy(way_in(world, |name| avoid.contains(name))?, node)?;
+            Ok(world.replicas_on(node))
+        })
+    }
+
+    async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {
+        self.ask(Call::PveSurvey, |world| {
+            way_in(world, |name| avoid.contains(name))?;
+            world.audit("/").map(|()| world.backups.schedule.clone())
         })
     }
 
@@ -317,7 +347,8 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
             false => guest.local_disks.keys().map(|disk| (disk.clone(), guest.snapshots.clone())).collect(),
         },
         replicas: if guest.local_disks.is_empty() { Vec::new() } else { world.jobs_of(id) },
-        unreplicated: BTreeSet::new(),
+        unreplicated: guest.unreplicated.clone(),
+        backup_bytes: world.setup_of(id, guest).backup_bytes(),
         hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
         bridges: [guest.bridge.clone().unwrap_or_else(|| USUAL_BRIDGE.to_owned())].into(),
         machine: guest.machine.clone(),

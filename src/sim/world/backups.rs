@@ -1,16 +1,19 @@
 //! Backups and replication of the world: every guest is backed up each night to a backup server outside, unless a test
 //! sets it otherwise. What the token may not list is left out without an error, as in Proxmox.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Backup, GuestKind, Machine, Replica, Store, Survey};
+use crate::model::observed::{
+    Backup, BackupJob, Disk, GuestKind, GuestSetup, JobGuests, Machine, Replica, Store, Survey,
+};
 use crate::model::seen::{Seen, Trouble};
 use crate::model::time::Time;
 
-use super::build::GIB;
+use super::build::{CD_DRIVE, GIB, USUAL_BRIDGE};
 use super::{Guest, World};
 
 /// The nightly job begins at one o'clock, and what it writes is that large.
@@ -30,6 +33,12 @@ pub struct Backups {
     /// Guests that the nightly job does not know, with what there is of them.
     pub odd: BTreeMap<GuestId, Vec<StoredBackup>>,
     pub jobs: Vec<Replica>,
+    /// These replication jobs run each quarter of an hour. The others stay as far behind as they are set.
+    #[serde(default)]
+    pub punctual: BTreeSet<String>,
+    /// Backup jobs, as they are listed.
+    #[serde(default)]
+    pub schedule: Vec<BackupJob>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -46,6 +55,8 @@ pub struct StoredBackup {
     pub store: String,
     pub at: Time,
     pub verified: Option<bool>,
+    /// No storage of the world has a key.
+    pub key: Option<String>,
 }
 
 impl Default for Backups {
@@ -56,7 +67,20 @@ impl Default for Backups {
             server: Some(NIGHTLY_SERVER.to_owned()),
             hangs: false,
         };
-        Self { stores: [(NIGHTLY.to_owned(), nightly)].into(), odd: BTreeMap::new(), jobs: Vec::new() }
+        let job = BackupJob {
+            id: "nightly".to_owned(),
+            enabled: true,
+            storage: Some(NIGHTLY.to_owned()),
+            node: None,
+            guests: JobGuests::AllBut(BTreeSet::new()),
+        };
+        Self {
+            punctual: BTreeSet::new(),
+            schedule: vec![job],
+            stores: [(NIGHTLY.to_owned(), nightly)].into(),
+            odd: BTreeMap::new(),
+            jobs: Vec::new(),
+        }
     }
 }
 
@@ -108,6 +132,15 @@ impl World {
                 false => Seen::known(self.backups_on(name, node), self.now),
             };
             found.insert(name.clone(), Store { backups, ..of_kind(name, store) });
+            for (other, _) in
+                self.nodes.iter().filter(|(other, one)| !store.shared && *other != node && one.joined())
+            {
+                let backups = Seen::known(self.backups_on(name, other), self.now);
+                found.insert(
+                    format!("{name}@{other}"),
+                    Store { backups, nodes: [other.clone()].into(), ..of_kind(name, store) },
+                );
+            }
         }
         found
     }
@@ -129,29 +162,86 @@ impl World {
     }
 
     /// What there is in truth.
-    pub(crate) fn all_backups_on(&self, storage: &str, node: &NodeName) -> Vec<Backup> {
+    pub fn all_backups_on(&self, storage: &str, node: &NodeName) -> Vec<Backup> {
         let shared = self.backups.stores.get(storage).is_some_and(|store| store.shared);
         let there = |guest: &Guest| shared || &guest.node == node;
         let mut found = Vec::new();
-        for (id, _) in self.guests.iter().filter(|(_, guest)| !guest.template && there(guest)) {
-            match self.backups.odd.get(id) {
-                Some(stored) => {
-                    found.extend(stored.iter().filter(|stored| stored.store == storage).map(|stored| {
-                        Backup { guest: *id, at: stored.at, bytes: SIZE, verified: stored.verified }
-                    }))
-                }
-                None if storage == NIGHTLY => {
-                    found.push(Backup {
-                        guest: *id,
-                        at: self.last_night(),
-                        bytes: SIZE,
-                        verified: Some(true),
-                    });
-                }
-                None => {}
-            }
+        let nightly = vec![StoredBackup {
+            store: NIGHTLY.to_owned(),
+            at: self.last_night(),
+            verified: Some(true),
+            key: None,
+        }];
+        for (id, guest) in self
+            .guests
+            .iter()
+            .chain(self.parked.iter().filter(|(id, _)| !self.guests.contains_key(id)))
+            .filter(|(_, guest)| !guest.template && there(guest))
+        {
+            let stored =
+                self.backups.odd.get(id).unwrap_or(&nightly).iter().filter(|stored| stored.store == storage);
+            found.extend(stored.map(|stored| Backup {
+                guest: *id,
+                at: stored.at,
+                bytes: SIZE,
+                verified: stored.verified,
+                volume: self.volume_of(*id, guest.kind, stored),
+                key: stored.key.clone(),
+            }));
         }
         found
+    }
+
+    fn volume_of(
+        &self,
+        id: GuestId,
+        kind: GuestKind,
+        StoredBackup { store, at, .. }: &StoredBackup,
+    ) -> String {
+        let (folder, subtype, format) =
+            if kind == GuestKind::Lxc { ("ct", "lxc", "tar.zst") } else { ("vm", "qemu", "vma.zst") };
+        match self.backups.stores.get(store).is_some_and(|store| store.kind == "pbs") {
+            true => format!("{store}:backup/{folder}/{id}/{}", at.strftime("%Y-%m-%dT%H:%M:%SZ")),
+            false => {
+                format!("{store}:backup/vzdump-{subtype}-{id}-{}.{format}", at.strftime("%Y_%m_%d-%H_%M_%S"))
+            }
+        }
+    }
+
+    /// What its configuration says.
+    pub fn setup_of(&self, id: GuestId, guest: &Guest) -> GuestSetup {
+        let shared =
+            self.shared_storage_under(guest).map(|storage| (format!("{storage}:vm-{id}-disk-0"), SIZE));
+        let disks =
+            shared.into_iter().chain(guest.local_disks.clone()).enumerate().map(|(n, (volume, bytes))| {
+                let key = match (guest.kind, n) {
+                    (GuestKind::Qemu, _) => format!("scsi{n}"),
+                    (GuestKind::Lxc, 0) => "rootfs".to_owned(),
+                    (GuestKind::Lxc, _) => format!("mp{}", n + 9),
+                };
+                Disk {
+                    backed_up: !key.starts_with("mp"),
+                    replicated: !guest.unreplicated.contains(&volume),
+                    key,
+                    volume,
+                    bytes,
+                }
+            });
+        GuestSetup {
+            disks: disks.collect(),
+            discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
+            devices: guest.devices.iter().cloned().collect(),
+            hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
+            onboot: guest.onboot,
+            start_order: guest.start_order,
+            network: [(
+                "net0".to_owned(),
+                format!("bridge={}", guest.bridge.as_deref().unwrap_or(USUAL_BRIDGE)),
+            )]
+            .into(),
+            tags: guest.tags.iter().cloned().collect(),
+            customer: guest.notes.as_deref().and_then(customer_in_notes),
+        }
     }
 
     fn last_night(&self) -> Time {
@@ -187,10 +277,9 @@ fn disks_on(shared: bool) -> Store {
     Store {
         kind: if shared { "rbd" } else { "lvmthin" }.to_owned(),
         shared,
-        nodes: Default::default(),
-        server: None,
+        content: ["images", "rootdir"].map(str::to_owned).into(),
         base: shared.then(|| "this cluster's Ceph".to_owned()),
-        backups: Seen::NotAsked,
+        ..Store::default()
     }
 }
 
@@ -204,9 +293,9 @@ fn of_kind(name: &str, store: &BackupStore) -> Store {
     Store {
         kind: store.kind.clone(),
         shared: store.shared,
-        nodes: Default::default(),
+        content: ["backup".to_owned()].into(),
         server: store.server.clone(),
         base,
-        backups: Seen::NotAsked,
+        ..Store::default()
     }
 }

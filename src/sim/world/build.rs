@@ -86,8 +86,8 @@ impl World {
             services: SERVICES.map(|service| (service.to_owned(), true)).into(),
             silent_since: None,
             storages: [
-                ("local-lvm".to_owned(), Storage { shared: false, free: Some(500 * GIB) }),
-                ("ceph-vm".to_owned(), Storage { shared: true, free: Some(4000 * GIB) }),
+                ("local-lvm".to_owned(), Storage { shared: false, free: Some(500 * GIB), inactive: false }),
+                ("ceph-vm".to_owned(), Storage { shared: true, free: Some(4000 * GIB), inactive: false }),
             ]
             .into(),
             technician: false,
@@ -122,6 +122,7 @@ impl World {
             qdevice: 0,
             qdevice_away: false,
             guests: BTreeMap::new(),
+            parked: BTreeMap::new(),
             tasks: Vec::new(),
             ha,
             ceph: None,
@@ -240,6 +241,8 @@ impl Builder {
             bridge: None,
             machine: None,
             storage_on: None,
+            unreplicated: BTreeSet::new(),
+            start_order: None,
             dirty: 20 << 20,
             deaf: false,
             tags: Vec::new(),

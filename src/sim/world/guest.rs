@@ -63,6 +63,11 @@ pub struct Guest {
     pub notes: Option<String>,
     #[serde(default)]
     pub pool: Option<String>,
+    /// Volumes that replication leaves out.
+    #[serde(default)]
+    pub unreplicated: BTreeSet<String>,
+    #[serde(default)]
+    pub start_order: Option<u32>,
     /// A replication run holds its migration lock until then.
     pub(crate) replicating_until: Option<Time>,
     /// What the cluster's list still says, and until when.
@@ -148,6 +153,8 @@ impl World {
             return Listed::Unknown;
         }
         match g.listed {
+            // Its file was moved away from the dead node, and its new node reports it.
+            Some((_, until)) if until == Time::MAX && node.is_some_and(|node| node.powered()) => g.word(),
             Some((word, until)) if self.now < until => word,
             _ => g.word(),
         }

@@ -3,6 +3,7 @@
 
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{GuestKind, Replica};
+use crate::model::time::Time;
 
 use super::migrate::MigrateCall;
 use super::moving::IllMove;
@@ -21,7 +22,12 @@ impl World {
             true => Replica { target: home.clone(), ..job },
             false => job,
         };
-        jobs.map(turned).collect()
+        let quarter = Time::from_second(self.now.as_second() / 900 * 900).ok();
+        let run = |job: Replica| match !job.disabled && self.backups.punctual.contains(&job.job) {
+            true => Replica { synced: quarter, ..job },
+            false => job,
+        };
+        jobs.map(turned).map(run).collect()
     }
 
     fn job_to(&self, id: GuestId, target: &NodeName) -> Option<Replica> {

@@ -80,6 +80,9 @@ pub struct World {
     #[serde(default)]
     pub qdevice_away: bool,
     pub guests: BTreeMap<GuestId, Guest>,
+    /// Their files were renamed by a person: they are no guests, and their backups are still there.
+    #[serde(default)]
+    pub parked: BTreeMap<GuestId, Guest>,
     /// Oldest first.
     pub tasks: Vec<Task>,
     pub ha: Ha,

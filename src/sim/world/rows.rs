@@ -146,6 +146,13 @@ impl World {
         };
         HaView {
             armed: self.ha.armed,
+            watchdogs: self
+                .ha
+                .nodes
+                .iter()
+                .filter(|(_, m)| m.watchdog)
+                .map(|(name, _)| name.clone())
+                .collect(),
             master: self.ha.master.clone(),
             crm_at: Some(self.ha.crm_at),
             nodes: self.ha.nodes.iter().map(|(name, m)| (name.clone(), node(m))).collect(),

@@ -51,6 +51,9 @@ async fn shown(shared: &Shared, who: &Who, id: CaseId, asked: RequestQuery) -> R
             span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (when::since(now, case.opened_at)) @if let Origin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
         @if let Some(banner) = &paused { (banner) } @else { (case_call::call(&base, who, &seen, plan, now)) }
+        @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_shown()) {
+            section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
+        }
         div.cols {
             div {
                 @if approval { (what_is_approved(case, plan, &last, now)) } @else { (the_run) }
@@ -66,6 +69,7 @@ async fn shown(shared: &Shared, who: &Who, id: CaseId, asked: RequestQuery) -> R
                 }
                 @if approval { (the_run) }
                 (case_work::technician(shared, who, &seen, now))
+                (super::vendor::card(shared, who, case))
                 (photos(&base, id, &photos::of(shared, id)))
                 @if !case.open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
                 @else if !case.owed.nothing() { section.card {

@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
+use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::login::{Visitor, same_site};
@@ -12,6 +13,7 @@ use crate::model::ids::{CaseId, PlanHash};
 use crate::model::request::{Ask, Reply};
 use crate::model::schedule::typed_time;
 use crate::model::time::Period;
+use crate::ports::random_hex;
 use crate::web::Shared;
 use crate::web::api::node_name;
 use crate::web::auth::Who;
@@ -98,7 +100,7 @@ pub async fn pause(
     headers: HeaderMap,
     Form(fields): Form<Fields>,
 ) -> Result<Redirect, Refusal> {
-    of_all(&shared, &who, &headers, Ask::Pause { reason: fields.text }, &fields.key).await
+    send(&shared, &who, &headers, Ask::Pause { reason: fields.text }, &fields.key, "/").await
 }
 
 pub async fn resume(
@@ -107,7 +109,7 @@ pub async fn resume(
     headers: HeaderMap,
     Form(fields): Form<Fields>,
 ) -> Result<Redirect, Refusal> {
-    of_all(&shared, &who, &headers, Ask::Resume, &fields.key).await
+    send(&shared, &who, &headers, Ask::Resume, &fields.key, "/").await
 }
 
 /// What became of it stands on the overview.
@@ -121,20 +123,26 @@ pub async fn reload(
     Ok(Redirect::to(&format!("{}/", shared.base())))
 }
 
-/// What is about no single case is answered on the overview.
-async fn of_all(
+/// Stores the request, and shows its answer on that page.
+pub async fn send(
     shared: &Shared,
     who: &Who,
     headers: &HeaderMap,
     ask: Ask,
     form: &str,
+    page: &str,
 ) -> Result<Redirect, Refusal> {
     same_site(headers)?;
     let receipt = submit(shared, who, ask, key(form)).await?;
     settled(shared, &receipt).await;
-    Ok(Redirect::to(&format!("{}/?request={}", shared.base(), receipt.request)))
+    Ok(Redirect::to(&format!("{}{page}?request={}", shared.base(), receipt.request)))
 }
 
 pub fn key(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
+}
+
+/// With a key of its own, so that sending it twice asks once.
+pub fn form(action: &str, fields: Markup) -> Markup {
+    html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
 }

@@ -20,6 +20,7 @@ pub enum Tab {
     Cases,
     Reports,
     Rounds,
+    Recovery,
     News,
     None,
 }
@@ -44,6 +45,7 @@ pub fn page(shared: &Shared, who: &Who, page: &Page<'_>, main: Markup) -> Markup
             a.logo href={ (base) "/" } { (logo()) "pitlane" }
             nav aria-label="Main" {
                 (tab(Tab::Overview, "/", "Overview")) (tab(Tab::Cases, "/cases", "Cases")) (tab(Tab::Reports, "/reports", "Reports"))
+                @if shared.rules.recovery.enabled { (tab(Tab::Recovery, "/recovery", "Recovery")) }
                 @if shared.rules.rounds.allowed { (tab(Tab::Rounds, "/rounds", "Rounds")) }
                 @if shared.status_page.settings.borrow().is_some() { (tab(Tab::News, "/news", "Status page")) }
             }

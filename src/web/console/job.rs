@@ -130,6 +130,7 @@ async fn page(shared: &Shared, code: &str, seen: &CaseView, asked: Asked) -> Mar
         @if case.called_off().is_none() { (job_board::proof(&seen.proof)) }
         (sheet.which_machine())
         (sheet.subject())
+        (super::vendor::clock(shared, case.id))
         @if !works { (sheet.meanwhile()) } @else if !cancelled { (sheet.what_to_do(&steps)) }
         @if works && shared.jobs.photos.is_some() { (sheet.photos(photos)) }
         (sheet.written())

@@ -31,12 +31,16 @@ mod node;
 mod overview;
 mod paused;
 mod plan;
+mod recovery;
+mod recovery_forms;
+mod recovery_plan;
 mod refused;
 mod report;
 mod round_forms;
 mod rounds;
 mod run;
 mod tiles;
+mod vendor;
 mod when;
 mod words;
 
@@ -78,6 +82,8 @@ pub fn routes() -> Router<Shared> {
         .route("/cases/{case}/{ask}", post(forms::about_case))
         .merge(customers::routes())
         .merge(rounds::routes())
+        .merge(recovery::routes())
+        .route("/cases/{case}/vendor", post(vendor::note))
         .route("/reports", get(report::reports))
         .route("/drain", post(forms::drain))
         .route("/pause", post(forms::pause))

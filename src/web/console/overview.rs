@@ -67,6 +67,10 @@ pub async fn overview(
                 div data-live="held" { h2 { "Held right now" } (words::held(&open, now)) }
                 (words::without_pitlane(&open))
             }
+            section.card data-live="cards" { @if status.red_cards > 0 {
+                div.head { h2 { (Mark::Know.say(&count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to mend" } }
+                p { "Not every guest would come back well if its node died." }
+            } }
             (configuration(&base, &who, status.config.as_ref(), now)) }
         }
     };
@@ -129,6 +133,19 @@ fn call(
             @if let Some(last) = &shown.last_seen { " What follows is from " (when::since(now, last.at)) "." }
         };
         return banner(Mark::Blind, false, "pitlane cannot see the cluster".to_owned(), text, None);
+    }
+    if let Some(outage) =
+        shown.state.outages.iter().find(|outage| outage.is_shown() && outage.over_at.is_none())
+    {
+        let text =
+            html! { "Since " (when::since(now, outage.since)) ". The plan says how each guest comes back." };
+        return banner(
+            Mark::Person,
+            false,
+            outage.headline(),
+            text,
+            Some((format!("{base}/recovery/{}", outage.node), "Follow the plan")),
+        );
     }
     if let Some(case) = open.iter().find(|case| case.asks_for_approval()) {
         let plan = shown.show.plans.get(&case.node);

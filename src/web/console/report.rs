@@ -118,11 +118,14 @@ fn one(base: &str, report: &Report, now: Time) -> Markup {
                     @else { "It began at " (when::clock(now, began)) ", and is not over." } } }
             section.card { h2 { "What was done" }
                 dl.nums { @for (words, n) in numbers { @if n > 0 || words == "guests moved" { div { dt { (words) } dd.big { (n) } } } } } }
-            section.card { h2 { "What anybody could notice" } (noticed(report)) }
+            section.card { h2 { "What anybody could notice" } (noticed(report, now)) }
             section.card { h2 { "Where the time went" } (spent(&report.phases))
                 p { "Took " (when::span(summary.took(now).0.as_secs())) ", held for " (when::span(summary.held_for.0.as_secs())) "."
                     br; small { (Summary::TWO_TIMES) } } }
             @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (promises(&report.promises, now)) } }
+            @if !report.vendor.is_empty() { section.card { h2 { "The vendor's clock" } ul.list {
+                @for line in &report.vendor { li { p { (when::in_text(now, &line.text)) " " small { (when::clock(now, line.at)) } } } }
+            } } }
             @let prevented: Vec<_> = report.waits.iter().filter_map(|wait| Some((wait, wait.would_have.as_ref()?))).collect();
             @if !prevented.is_empty() { section.card { h2 { "What did not go wrong" } ul.list {
                 @for (wait, would_have) in prevented { li { b { (words::sentence(would_have, 400)) } br;
@@ -174,13 +177,14 @@ fn promises(all: &[Promise], now: Time) -> Markup {
 }
 
 /// Guests that were off, each with its time. One that only moved live was not noticed.
-fn noticed(report: &Report) -> Markup {
+fn noticed(report: &Report, now: Time) -> Markup {
     let died = report.guests.aboard_when_it_died;
     let off = |one: &GuestImpact| one.off.0.as_secs() + one.restarting.0.as_secs();
     let all: Vec<&GuestImpact> = report.touched.iter().filter(|one| off(one) > 0).collect();
     html! {
         @if died > 0 { p { (Mark::Know.say(&count(died, "server"))) " stopped when the machine died, until they were started elsewhere." } }
-        @if all.is_empty() && died == 0 { p { (Mark::Good.say("Nothing.")) " No server was off." } }
+        @if !report.recovered.is_empty() { ul.list { @for one in &report.recovered { li { p { (when::in_text(now, &one.to_string())) } } } } }
+        @if all.is_empty() && died == 0 && report.recovered.is_empty() { p { (Mark::Good.say("Nothing.")) " No server was off." } }
         @else if !all.is_empty() { ul.list { @for one in all { li.head { b { (one.name) } span { "off for " (when::span(off(one))) } } } } }
     }
 }

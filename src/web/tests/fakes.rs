@@ -19,6 +19,7 @@ use crate::model::observed::{Guest, GuestKind, NodeRow, Opinion, Power};
 use crate::model::owed::{Debt, Owed, WorkOrderDebt};
 use crate::model::plan::{How, Move, Plan};
 use crate::model::rates::{Basis, DrainTimes, Forecast};
+use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::request::{Reply, Request};
 use crate::model::round::{Round, RoundFile};
 use crate::model::rules::{
@@ -262,6 +263,10 @@ struct Judge;
 
 #[async_trait]
 impl Looker for Judge {
+    async fn recovery(&self, _: &RecoveryQuery) -> Result<RecoveryView, Trouble> {
+        Ok(RecoveryView::default())
+    }
+
     async fn plan_round(&self, _: &RoundFile) -> Result<Result<Round, String>, Trouble> {
         Err(Trouble::Unreachable("no member answers".into()))
     }

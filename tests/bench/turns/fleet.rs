@@ -129,6 +129,7 @@ pub fn reconciler(
         clock: clock.clone(),
         meter: Arc::new(Metrics::new().expect("metrics")),
         // As an installation has them: one of the cluster, one of all.
+        records: Arc::new(store.clone()),
         mailing: None,
         kill_files: vec!["/run/pitlane/turns-bench-cluster".into(), "/run/pitlane/turns-bench".into()],
     };

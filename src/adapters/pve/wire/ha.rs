@@ -66,6 +66,8 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<bool, D:
 /// A node's local manager.
 #[derive(Debug, Clone, Deserialize)]
 pub struct LrmStatus {
+    /// `active` while it holds its lock and feeds the watchdog; `wait_for_agent_lock` while it is idle.
+    pub state: Option<Text>,
     /// `active`, `reboot`, `shutdown`, `restart`, `maintenance`, `disarm`.
     pub mode: Option<Text>,
     /// Seconds since 1970; older than 30 s means dead.

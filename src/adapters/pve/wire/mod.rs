@@ -6,6 +6,7 @@
 //! model: they keep Proxmox's names.
 
 mod access;
+mod backup_job;
 mod ceph;
 mod cluster;
 mod guest;
@@ -17,6 +18,7 @@ mod node;
 mod task;
 
 pub use access::{Permissions, Version};
+pub use backup_job::BackupJobRow;
 pub use ceph::CephStatus;
 pub use cluster::{ClusterMember, ClusterOptions, ClusterStatus, Qdevice, Resource};
 pub use guest::{GuestConfig, GuestRow};

@@ -73,11 +73,17 @@ pub struct StorageConfig {
     /// Monitors of a Ceph that is not this cluster's own.
     pub monhost: Option<Text>,
     pub path: Option<Text>,
+    pub pool: Option<Text>,
+    /// The key's fingerprint, never the key.
+    #[serde(rename = "encryption-key")]
+    pub encryption_key: Option<Text>,
 }
 
 /// A row of `/nodes/N/storage/S/content?content=backup`. Rows that the token may not see are left out in silence.
 #[derive(Debug, Clone, Deserialize)]
 pub struct BackupRow {
+    pub volid: Text,
+    pub encrypted: Option<Text>,
     /// Missing for files that Proxmox cannot tell whose they are.
     pub vmid: Option<Int>,
     /// Seconds since 1970.

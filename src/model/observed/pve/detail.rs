@@ -27,6 +27,9 @@ pub struct GuestDetail {
     /// Storages under its disks, local and shared.
     #[serde(default)]
     pub storages: BTreeSet<String>,
+    /// The whole size of the disks that its backups hold.
+    #[serde(default)]
+    pub backup_bytes: u64,
     /// The configured processor model: `host`, `x86-64-v2-AES`; `None` for Proxmox's default, and for containers.
     #[serde(default)]
     pub cpu: Option<String>,

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::cluster::kind_word;
 use super::object;
 use crate::model::ids::GuestId;
-use crate::model::observed::{Backup, GuestKind};
+use crate::model::observed::{Backup, GuestKind, JobGuests};
 use crate::sim::http::answer::Answer;
 use crate::sim::http::call::{Call, CallResult};
 use crate::sim::world::Refusal;
@@ -35,7 +35,7 @@ impl Call<'_> {
                 && self.sees_backups_of(&storage, backup.guest)
         });
         let pbs = store.kind == "pbs";
-        Ok(Answer::data(rows.map(|backup| self.backup_row(&storage, &backup, pbs)).collect::<Vec<_>>()))
+        Ok(Answer::data(rows.map(|backup| self.backup_row(&backup, pbs)).collect::<Vec<_>>()))
     }
 
     fn sees_backups_of(&self, storage: &str, guest: GuestId) -> bool {
@@ -45,26 +45,19 @@ impl Call<'_> {
                 && self.token.may(&format!("/vms/{guest}"), &["VM.Backup"])
     }
 
-    fn backup_row(&self, storage: &str, backup: &Backup, pbs: bool) -> Value {
+    fn backup_row(&self, backup: &Backup, pbs: bool) -> Value {
         let lxc = self.world.guests.get(&backup.guest).is_some_and(|guest| guest.kind == GuestKind::Lxc);
         let subtype = if lxc { "lxc" } else { "qemu" };
-        let (folder, at) = (if lxc { "ct" } else { "vm" }, backup.at.strftime("%Y-%m-%dT%H:%M:%SZ"));
         let format = match (pbs, lxc) {
             (true, false) => "pbs-vm",
             (true, true) => "pbs-ct",
             (false, false) => "vma.zst",
             (false, true) => "tar.zst",
         };
-        let volid = match pbs {
-            true => format!("{storage}:backup/{folder}/{}/{at}", backup.guest),
-            false => {
-                let at = backup.at.strftime("%Y_%m_%d-%H_%M_%S");
-                format!("{storage}:backup/vzdump-{subtype}-{}-{at}.{format}", backup.guest)
-            }
-        };
         let state = backup.verified.map(|good| if good { "ok" } else { "failed" });
         object([
-            ("volid", Some(json!(volid))),
+            ("volid", Some(json!(backup.volume))),
+            ("encrypted", backup.key.as_ref().map(|key| json!(key))),
             ("content", Some(json!("backup"))),
             ("format", Some(json!(format))),
             ("subtype", Some(json!(subtype))),
@@ -73,6 +66,31 @@ impl Call<'_> {
             ("size", Some(json!(backup.bytes))),
             ("verification", state.map(|state| json!({ "state": state, "upid": "UPID:pbs:verify" }))),
         ])
+    }
+
+    /// `/cluster/backup`
+    pub fn backup_jobs(&self) -> CallResult {
+        let ids = |ids: &std::collections::BTreeSet<GuestId>| {
+            (!ids.is_empty()).then(|| json!(ids.iter().map(GuestId::to_string).collect::<Vec<_>>().join(",")))
+        };
+        let rows = self.world.backups.schedule.iter().map(|job| {
+            object([
+                ("id", Some(json!(job.id))),
+                ("type", Some(json!("vzdump"))),
+                ("mode", Some(json!("snapshot"))),
+                ("schedule", Some(json!("01:00"))),
+                ("enabled", Some(json!(u8::from(job.enabled)))),
+                ("storage", job.storage.as_ref().map(|name| json!(name))),
+                ("node", job.node.as_ref().map(|name| json!(name))),
+                ("all", matches!(job.guests, JobGuests::AllBut(_)).then(|| json!(1))),
+                match &job.guests {
+                    JobGuests::AllBut(excluded) => ("exclude", ids(excluded)),
+                    JobGuests::Listed(listed) => ("vmid", ids(listed)),
+                    JobGuests::Pool(pool) => ("pool", Some(json!(pool))),
+                },
+            ])
+        });
+        Ok(Answer::data(rows.collect::<Vec<_>>()))
     }
 
     /// `/nodes/N/replication`: jobs whose guest is there.

@@ -72,11 +72,6 @@ impl Call<'_> {
         }))
     }
 
-    pub fn backup_jobs(&self) -> CallResult {
-        // Backups in the world are made by people; it has no schedule.
-        Ok(Answer::data(json!([])))
-    }
-
     /// `/nodes`.
     pub fn nodes(&self) -> CallResult {
         let rows = self.world.nodes.iter().map(|(name, node)| {

@@ -107,6 +107,9 @@ impl Call<'_> {
         if let Some(notes) = &guest.notes {
             config["description"] = json!(notes);
         }
+        if let Some(order) = guest.start_order {
+            config["startup"] = json!(format!("order={order}"));
+        }
         if guest.onboot {
             config["onboot"] = json!(1);
         }
@@ -160,11 +163,17 @@ impl Call<'_> {
 
     /// The guest's volumes as its configuration names them.
     fn volumes(&self, id: GuestId, guest: &Guest) -> Vec<String> {
-        let sized = |volume: &str, bytes: u64| format!("{volume},size={}M", bytes >> 20);
-        let shared = self.world.shared_storage_under(guest);
-        let shared = shared.map(|storage| sized(&format!("{storage}:vm-{id}-disk-0"), GUEST_DISK));
-        let local = guest.local_disks.iter().map(|(volume, bytes)| sized(volume, *bytes));
-        shared.into_iter().chain(local).collect()
+        let disks = self.world.setup_of(id, guest).disks.into_iter();
+        disks
+            .map(|disk| {
+                format!(
+                    "{}{},size={}M",
+                    disk.volume,
+                    if disk.replicated { "" } else { ",replicate=0" },
+                    disk.bytes >> 20
+                )
+            })
+            .collect()
     }
 }
 

@@ -41,7 +41,13 @@ impl Call<'_> {
         if !world.ha.services.is_empty() {
             let of_node = world.ha.nodes.iter().map(|(name, member)| {
                 let mode = mode_word(member.mode);
-                let state = if member.mode == LrmMode::Maintenance { "maintenance" } else { "active" };
+                let state = if member.mode == LrmMode::Maintenance {
+                    "maintenance"
+                } else if member.watchdog {
+                    "active"
+                } else {
+                    "wait_for_agent_lock"
+                };
                 let results = results(world, name);
                 let lrm = json!({
                     "mode": mode, "state": state, "timestamp": member.lrm_at.as_second(), "results": results,

@@ -22,6 +22,7 @@ impl Call<'_> {
                 storages_of(self.world, name).into_iter().filter(|(storage, _)| self.sees_storage(storage));
             for (storage, has) in seen {
                 // A silent node's last report of its storages lives as long as its last report of itself.
+                let silent = silent || has.inactive;
                 let free = has.free.filter(|_| !silent);
                 rows.push(object([
                     ("id", Some(json!(format!("storage/{name}/{storage}")))),
@@ -95,7 +96,7 @@ pub(super) fn storages_of(world: &World, name: &NodeName) -> BTreeMap<String, St
     let mut found = world.nodes.get(name).map(|node| node.storages.clone()).unwrap_or_default();
     for (storage, on) in world.guests.values().filter_map(|guest| guest.storage_on.as_ref()) {
         if on.contains(name) {
-            found.entry(storage.clone()).or_insert(Storage { shared: true, free: None });
+            found.entry(storage.clone()).or_insert(Storage { shared: true, free: None, inactive: false });
         }
     }
     found

@@ -279,13 +279,15 @@ impl World {
         })
     }
 
-    /// The guest starts elsewhere, whatever lock it had.
+    /// The guest starts elsewhere, whatever lock it had. HA does not look where its disks are.
     fn recover(&mut self, guest: GuestId, service: &Service) -> Option<Service> {
         let target = self.ha_chooses(guest)?;
+        let replicated = self.jobs_of(guest).iter().any(|job| job.target.as_ref() == Some(&target));
+        let has_disks = replicated || self.guests.get(&guest)?.local_disks.is_empty();
         self.place(guest, &target);
         self.set_lock(guest, None);
         Some(Service {
-            state: ServiceState::Started,
+            state: if has_disks { ServiceState::Started } else { ServiceState::Error },
             node: target,
             target: None,
             command: None,

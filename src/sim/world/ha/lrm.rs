@@ -26,9 +26,10 @@ impl World {
             if !node.runs("pve-ha-lrm") {
                 continue;
             }
-            let now = self.now;
+            let (now, carries) = (self.now, self.carries_ha_guests(&name));
             if let Some(member) = self.ha.nodes.get_mut(&name) {
                 member.lrm_at = now;
+                member.watchdog = carries && !member.requested;
                 let mode = if member.requested { LrmMode::Maintenance } else { LrmMode::Active };
                 if member.mode != mode {
                     member.mode = mode;
@@ -44,13 +45,16 @@ impl World {
     fn watchdog(&mut self, name: &NodeName) {
         let Some(node) = self.nodes.get(name) else { return };
         let alone = node.cut.is_some() && age(self.now, node.cut_since).as_secs() >= WATCHDOG_SECS;
-        let carries = self.ha.services.iter().any(|(id, s)| {
-            &s.node == name && self.guests.get(id).is_some_and(|g| &g.node == name && g.aboard())
-        });
-        if alone && carries {
+        if alone && self.carries_ha_guests(name) {
             self.power_cut(name, false);
             self.node_boots(name);
         }
+    }
+
+    fn carries_ha_guests(&self, name: &NodeName) -> bool {
+        self.ha.services.iter().any(|(id, s)| {
+            &s.node == name && self.guests.get(id).is_some_and(|g| &g.node == name && g.aboard())
+        })
     }
 
     fn lrm_services(&mut self, name: &NodeName) {

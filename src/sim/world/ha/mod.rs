@@ -104,6 +104,9 @@ pub struct Member {
     pub requested: bool,
     pub mode: LrmMode,
     pub lrm_at: Time,
+    /// Its local manager last called itself active: it had a running HA guest.
+    #[serde(default)]
+    pub watchdog: bool,
     /// Since when it is not seen.
     pub(crate) lost: Option<Time>,
 }
@@ -111,7 +114,7 @@ pub struct Member {
 impl Member {
     pub(super) fn online(now: Time) -> Self {
         let (state, mode) = (HaNodeState::Online, LrmMode::Active);
-        Self { state, requested: false, mode, lrm_at: now, lost: None }
+        Self { state, requested: false, mode, lrm_at: now, watchdog: false, lost: None }
     }
 }
 

@@ -5,8 +5,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::ids::{GuestId, NodeName};
-use super::time::{Period, Time};
+use crate::model::ids::{GuestId, NodeName};
+use crate::model::time::{Period, Time};
 
 /// One guest's card.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -33,6 +33,8 @@ pub enum LastBackup {
     AtRisk { found: FoundBackup, why: String },
     /// The backup server found it broken.
     Broken { found: FoundBackup },
+    /// Its storage lacks the key that it was encrypted with.
+    ForeignKey { found: FoundBackup },
     /// Every storage for backups was seen, and none has one.
     Missing,
     /// Not observable.
@@ -94,6 +96,9 @@ impl fmt::Display for LastBackup {
             Self::Old { found } => write!(f, "too old: {found}"),
             Self::AtRisk { found, why } => write!(f, "none that counts: {found}, and {why}"),
             Self::Broken { found } => write!(f, "none that counts: {found}"),
+            Self::ForeignKey { found } => {
+                write!(f, "none that counts: {found}, and encrypted with another key")
+            }
             Self::Missing => f.write_str("none"),
             Self::Unseen { why } => write!(f, "not observable: {why}"),
         }

@@ -1,0 +1,123 @@
+//! From Proxmox's words to what a will keeps: a guest's configuration, and backup jobs. Pure.
+
+use std::collections::BTreeMap;
+
+use super::bindings::{self, DRIVES, Drive};
+use super::views::is;
+use super::wire::{BackupJobRow, Flag, GuestConfig, Text};
+use crate::model::customers::customer_in_notes;
+use crate::model::ids::GuestId;
+use crate::model::observed::{BackupJob, Disk, GuestKind, GuestSetup, JobGuests};
+
+pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
+    let order = |part: &str| part.trim_start_matches("order=").parse().ok();
+    let network = config.numbered("net").chain(config.numbered("ipconfig"));
+    let mut setup = GuestSetup {
+        devices: bindings::of(kind, config, &BTreeMap::new()).devices,
+        hookscript: config.get("hookscript").map(str::to_owned),
+        onboot: config.is_set("onboot"),
+        start_order: config.get("startup").and_then(|startup| startup.split(',').find_map(order)),
+        network: network.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+        tags: config
+            .get("tags")
+            .iter()
+            .flat_map(|tags| tags.split([';', ',', ' ']))
+            .map(str::to_lowercase)
+            .collect(),
+        customer: config.get("description").and_then(customer_in_notes),
+        ..GuestSetup::default()
+    };
+    let numbered = DRIVES.iter().chain(&["mp"]).flat_map(|family| config.numbered(family));
+    for (key, value) in config.get("rootfs").map(|value| ("rootfs", value)).into_iter().chain(numbered) {
+        let drive = Drive::read(value);
+        let (key, volume) = (key.to_owned(), drive.volume.to_owned());
+        if drive.is_cdrom() {
+            setup
+                .discs
+                .extend((volume != "none" && !bindings::is_cloudinit(&volume)).then_some((key, volume)));
+        } else if drive.storage().is_some() {
+            // A container's further mount points are left out of backups unless they ask for it.
+            let backed_up = drive.flag("backup").unwrap_or(!key.starts_with("mp"));
+            setup.disks.push(Disk {
+                key,
+                volume,
+                bytes: drive.size(),
+                backed_up,
+                replicated: drive.flag("replicate").unwrap_or(true),
+            });
+        }
+    }
+    setup
+}
+
+/// As vzdump chooses: a pool, else a list, else all.
+pub fn backup_job(row: &BackupJobRow) -> BackupJob {
+    let ids = |list: &Option<Text>| {
+        list.iter()
+            .flat_map(|list| list.split([',', ';', ' ']))
+            .filter_map(|id| id.parse().ok().map(GuestId))
+            .collect()
+    };
+    BackupJob {
+        id: row.id.0.clone(),
+        enabled: row.enabled != Some(Flag(false)),
+        storage: row.storage.as_ref().map(|name| name.0.clone()),
+        node: row.node.as_deref().map(Into::into),
+        guests: match &row.pool {
+            Some(pool) => JobGuests::Pool(pool.0.clone()),
+            None if row.vmid.is_none() && (is(row.all) || row.exclude.is_some()) => {
+                JobGuests::AllBut(ids(&row.exclude))
+            }
+            None => JobGuests::Listed(ids(&row.vmid)),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn disks(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
+        setup
+            .disks
+            .iter()
+            .map(|disk| (disk.key.as_str(), disk.bytes >> 30, disk.backed_up, disk.replicated))
+            .collect()
+    }
+
+    #[test]
+    fn disks_say_whether_backups_and_replicas_have_them() {
+        let read = |kind, json| guest(kind, &serde_json::from_str(json).expect("a configuration"));
+        let vm = read(
+            GuestKind::Qemu,
+            r#"{"scsi0":"tank:vm-1-disk-0,size=32G","scsi1":"tank:vm-1-disk-1,backup=no,replicate=0,size=1T","unused0":"tank:vm-1-disk-2",
+            "ide2":"local:iso/a.iso,media=cdrom","ide3":"tank:vm-1-cloudinit,media=cdrom","startup":"up=30,order=2"}"#,
+        );
+        assert_eq!(disks(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
+        assert_eq!((vm.backup_bytes(), vm.start_order, vm.discs.len()), (32 << 30, Some(2), 1));
+        let ct = read(
+            GuestKind::Lxc,
+            r#"{"rootfs":"tank:subvol-2-disk-0,size=8G","mp0":"tank:subvol-2-disk-1,mp=/a,size=9G","mp1":"tank:subvol-2-disk-2,mp=/b,backup=1,size=1G",
+            "mp2":"/srv,mp=/c","net0":"name=eth0,bridge=vmbr0,ip=192.0.2.7/24,ip6=auto"}"#,
+        );
+        assert_eq!(disks(&ct), [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]);
+        assert_eq!((ct.network_values("ip").collect(), ct.devices.len()), (vec!["192.0.2.7/24"], 1));
+    }
+
+    #[test]
+    fn a_job_takes_a_pool_a_list_or_all() {
+        for (json, enabled, guests) in [
+            (
+                r#"{"id":"a","vmid":"100,101","enabled":0}"#,
+                false,
+                JobGuests::Listed([GuestId(100), GuestId(101)].into()),
+            ),
+            (r#"{"id":"a","exclude":100}"#, true, JobGuests::AllBut([GuestId(100)].into())),
+            (r#"{"id":"a","all":1}"#, true, JobGuests::AllBut([].into())),
+            (r#"{"id":"a","pool":"acme","all":0}"#, true, JobGuests::Pool("acme".into())),
+        ] {
+            let job = backup_job(&serde_json::from_str(json).expect(json));
+            assert_eq!((job.enabled, job.guests), (enabled, guests), "{json}");
+        }
+    }
+}

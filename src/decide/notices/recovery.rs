@@ -1,0 +1,159 @@
+//! Notices about red cards, outages and the vendor.
+
+use super::table::{NoticeText, notice_text};
+use super::{Draft, add, case_notice, note};
+use crate::decide::turn::Turn;
+use crate::decide::view::View;
+use crate::model::ids::NodeName;
+use crate::model::note::Noted;
+use crate::model::notice::Urgency::{Page, Tell};
+use crate::model::notice::{NoticeId, Recipients};
+use crate::model::plain::one_line;
+use crate::model::record::Record as _;
+use crate::model::recovery::{Outage, PlanLine, RecoveryView, TrialPlan, VendorEntry, Way};
+use crate::model::state::Decision;
+use crate::model::time::to_the_second;
+use crate::model::words::{self, count, list, upper};
+
+/// Findings in one page and in the journal.
+const FINDINGS_MAX: usize = 20;
+
+fn send(text: NoticeText, node: Option<&NodeName>, again: bool, view: &View, out: &mut Decision) {
+    let (id, own) = (NoticeId(text.subject.clone()), Recipients::default());
+    add(
+        Draft { id, text, node: node.cloned(), case: None, own, mode: view.rules.mode, over: false },
+        again,
+        view,
+        out,
+    );
+}
+
+/// `news`: the cards with their new findings.
+pub fn red_cards(news: &RecoveryView, view: &View, out: &mut Decision) {
+    let mut todo = "pitlane recovery shows all cards.".to_owned();
+    for (_, finding, guests) in news.findings().into_iter().take(FINDINGS_MAX) {
+        todo += &format!(
+            "\n- {}: {}. {}.",
+            upper(&words::guests(&guests)),
+            one_line(&finding.text),
+            upper(&finding.remedy)
+        );
+        note(view, out, Noted::RedCard { guests, finding: one_line(&finding.text) });
+    }
+    if let Some(worst) = news.findings().first() {
+        let title = format!("{}; the worst: {}", count(news.cards.len(), "new red card"), worst.1.text);
+        let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
+        send(notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo), None, true, view, out);
+    }
+}
+
+pub fn trial_is_due(trial: &TrialPlan, view: &View, out: &mut Decision) {
+    let title = format!("time to try a restore: {} ({})", trial.guest, trial.name);
+    let does = "counts with the rate that you measure. recovery.trial_every sets how often it reminds you.";
+    send(
+        notice_text(Tell, &format!("trial/{}", view.now), title, does, trial.to_string()),
+        None,
+        false,
+        view,
+        out,
+    );
+}
+
+pub fn of_outage(outage: &Outage, what: &Noted, view: &View, out: &mut Decision) {
+    let node = &outage.node;
+    let plan = format!("pitlane recovery {node}");
+    let at_work = outage.down().next().is_some()
+        && (outage.begun_by.is_some() || outage.lines.iter().any(|line| line.started_at.is_some()));
+    let (urgency, subject, does, todo) = match what {
+        _ if outage.closed => return,
+        Noted::OutageSeen { .. } => (Page, "seen", who_is_down(outage), format!("follow the plan: {plan}")),
+        Noted::OffUnproved { .. } if at_work => (
+            Page,
+            "unproved",
+            "holds the commands back.".to_owned(),
+            format!("paste nothing more; see {plan}"),
+        ),
+        Noted::OutageCauseGone { .. } => (
+            if at_work { Page } else { Tell },
+            "back",
+            "starts nothing.".to_owned(),
+            format!("paste nothing from an older plan; {plan} shows what is left"),
+        ),
+        Noted::OutageOver { .. } => (
+            Tell,
+            "over",
+            "moves none of these guests.".to_owned(),
+            format!("read the way home before {node} or its storage returns: {plan}"),
+        ),
+        _ => return,
+    };
+    let title = what.to_string().trim_end_matches('.').to_owned();
+    send(
+        notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
+        Some(node),
+        true,
+        view,
+        out,
+    );
+}
+
+fn who_is_down(outage: &Outage) -> String {
+    let guests = |by_ha: bool| {
+        list(outage.down().filter(|line| (line.way.way == Way::Ha) == by_ha).map(|line| line.will.label()))
+    };
+    let owners: std::collections::BTreeSet<_> =
+        outage.down().filter_map(|line| line.will.owner.as_ref()).collect();
+    let customers = if owners.is_empty() {
+        String::new()
+    } else {
+        format!(" They belong to {}.", count(owners.len(), "customer"))
+    };
+    format!("starts nothing. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
+}
+
+/// Once for an outage: the plan lists all such jobs.
+pub fn replication_turns(outage: &Outage, line: &PlanLine, view: &View, out: &mut Decision) {
+    let node = &outage.node;
+    let title = format!("{node}: replication will overwrite the old disks of {}", line.will.label());
+    let todo = format!(
+        "if you need their last minutes, hold the jobs before {node} returns: pitlane recovery {node}"
+    );
+    send(
+        notice_text(
+            Page,
+            &format!("outage/{}/replication", outage.key()),
+            title,
+            "may not hold a job.",
+            todo,
+        ),
+        Some(node),
+        false,
+        view,
+        out,
+    );
+}
+
+/// It wakes a person only while guests are down.
+pub fn of_vendor(entry: &VendorEntry, turn: &Turn, out: &mut Decision) {
+    let urgency = if turn.down.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
+    let (number, next) =
+        (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));
+    for (subject, at, title) in [
+        ("late", entry.promised_by, format!("the vendor is late with case {number}")),
+        ("ask", entry.next_at, format!("time to ask {next} about case {number}")),
+    ] {
+        let Some(at) = at.filter(|at| *at <= turn.view.now && !entry.delivered && turn.case.open()) else {
+            continue;
+        };
+        let todo = format!("ask {next}, and note the answer with pitlane vendor {}", turn.case.id);
+        let subject = format!("vendor/{subject}/{}", to_the_second(at));
+        let text = notice_text(
+            urgency,
+            &subject,
+            format!("{}: {title}", turn.case.node),
+            &format!("waits. {}.", upper(&entry.to_string())),
+            todo,
+        );
+        add(case_notice(turn, text), false, turn.view, out);
+    }
+}

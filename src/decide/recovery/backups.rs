@@ -1,0 +1,203 @@
+//! Which backup of a guest counts: the newest that survives the fault, is not broken, and can be decrypted.
+//!
+//! Never a guess: what the token may not list is "not observable", with the privilege that is missing.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::{Privileges, Store, storage_of};
+use crate::model::recovery::{BackupCopy, FoundBackup, LastBackup};
+use crate::model::rules::RecoveryLimits;
+use crate::model::seen::Seen;
+use crate::model::time::{Period, Time, age};
+
+/// A node with all its own storages, and these shared ones.
+pub struct Loss {
+    pub node: NodeName,
+    pub address: Option<String>,
+    pub storages: BTreeSet<String>,
+}
+
+pub struct BackupStores<'a> {
+    pub stores: &'a BTreeMap<String, Store>,
+    pub privileges: &'a Privileges,
+    pub limits: &'a RecoveryLimits,
+}
+
+pub struct Choice<'c> {
+    pub best: Option<&'c BackupCopy>,
+    /// Newer than the best one; newest first.
+    pub passed_over: Vec<(&'c BackupCopy, Flaw)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Flaw {
+    #[error("{0}")]
+    OutOfReach(String),
+    #[error("its verification failed")]
+    Broken,
+    #[error("its storage lacks the key that it was encrypted with")]
+    ForeignKey,
+    #[error("it is not verified")]
+    Unverified,
+}
+
+impl BackupStores<'_> {
+    /// A verified backup that is young enough goes before a newer one that is not verified. `veto`: the caller's own reasons.
+    pub fn choose<'c>(
+        &self,
+        copies: &'c [BackupCopy],
+        loss: &Loss,
+        now: Time,
+        veto: impl Fn(&BackupCopy) -> Option<String>,
+    ) -> Choice<'c> {
+        let mut all: Vec<_> = copies
+            .iter()
+            .map(|copy| (copy, self.flaw(copy, loss).or_else(|| veto(copy).map(Flaw::OutOfReach))))
+            .collect();
+        all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some()));
+        let proven = |copy: &BackupCopy| {
+            copy.backup.verified == Some(true) && found(copy, now).age <= self.limits.backup_max_age
+        };
+        let verified = all.iter().position(|(copy, flaw)| flaw.is_none() && proven(copy));
+        let at = verified.or_else(|| all.iter().position(|(_, flaw)| flaw.is_none()));
+        let best = at.map(|at| all[at].0);
+        all.truncate(at.unwrap_or(all.len()));
+        Choice {
+            best,
+            passed_over: all
+                .into_iter()
+                .map(|(copy, flaw)| (copy, flaw.unwrap_or(Flaw::Unverified)))
+                .collect(),
+        }
+    }
+
+    /// The choice as a card says it.
+    pub fn last_backup(&self, guest: GuestId, choice: &Choice, loss: &Loss, now: Time) -> LastBackup {
+        let unseen = |survives: bool| {
+            let names = self.stores.keys().filter(|name| self.risk(name, loss).is_none() == survives);
+            names.into_iter().find_map(|name| self.unseen(name, guest))
+        };
+        let best = choice.best.map(|copy| found(copy, now));
+        if let Some(found) = best.clone().filter(|found| found.age <= self.limits.backup_max_age) {
+            return LastBackup::Good { found };
+        }
+        let flawed = choice.passed_over.iter().min_by_key(|(_, flaw)| matches!(flaw, Flaw::OutOfReach(_)));
+        match (best, hidden_storages(self.privileges).or_else(|| unseen(true)), flawed) {
+            // A younger one may be where we cannot look.
+            (_, Some(why), _) => LastBackup::Unseen { why },
+            (Some(found), ..) => LastBackup::Old { found },
+            (.., Some((copy, Flaw::Broken))) => LastBackup::Broken { found: found(copy, now) },
+            (.., Some((copy, Flaw::ForeignKey))) => LastBackup::ForeignKey { found: found(copy, now) },
+            (.., Some((copy, flaw))) => LastBackup::AtRisk { found: found(copy, now), why: flaw.to_string() },
+            // What is hidden on a storage at risk counts for nothing, but "none" would be a lie.
+            (.., None) => unseen(false).map_or(LastBackup::Missing, |why| LastBackup::Unseen { why }),
+        }
+    }
+
+    fn flaw(&self, copy: &BackupCopy, loss: &Loss) -> Option<Flaw> {
+        let key = self.stores.get(&copy.store).and_then(|store| store.key.as_deref());
+        match self.risk(&copy.store, loss) {
+            Some(why) => Some(Flaw::OutOfReach(why)),
+            None if copy.backup.verified == Some(false) => Some(Flaw::Broken),
+            None => (!decrypts(key, copy.backup.key.as_deref())).then_some(Flaw::ForeignKey),
+        }
+    }
+
+    /// Why this storage may hold backups of the guest that are not listed.
+    pub fn unseen(&self, name: &str, guest: GuestId) -> Option<String> {
+        match &self.stores.get(name)?.backups {
+            Seen::NotAsked => None,
+            Seen::Unknown { why } => Some(format!("{name}: {why}")),
+            Seen::Known { .. } => self.lacks(storage_of(name), guest),
+        }
+    }
+
+    fn lacks(&self, storage: &str, guest: GuestId) -> Option<String> {
+        let (storage, vm) = (format!("/storage/{storage}"), format!("/vms/{guest}"));
+        let allows = |privilege, path: &str| self.privileges.allows(privilege, path);
+        if allows("Datastore.Allocate", &storage) {
+            None
+        } else if !allows("Datastore.AllocateSpace", &storage) {
+            Some(format!("our token lacks Datastore.AllocateSpace on {storage}"))
+        } else {
+            // The same text for all guests where it is missing for all.
+            let path = if allows("VM.Backup", "/vms") { &vm } else { "/vms" };
+            (!allows("VM.Backup", &vm)).then(|| format!("our token lacks VM.Backup on {path}"))
+        }
+    }
+
+    /// Why what lies on this storage is lost with the guest.
+    pub fn risk(&self, name: &str, loss: &Loss) -> Option<String> {
+        let (store, Loss { node, address, storages }) = (self.stores.get(name)?, loss);
+        if !store.shared {
+            return store.is_on(node).then(|| format!("that lies on {node} itself"));
+        }
+        if storages.contains(name) {
+            return Some("the guest's disks lie there, too".to_owned());
+        }
+        if store.server.as_ref().is_some_and(|server| {
+            server.split('.').next() == Some(node.as_str()) || Some(server) == address.as_ref()
+        }) {
+            return Some(format!("its server is {node} itself"));
+        }
+        let base = store.base.as_ref()?;
+        let shares =
+            |disk: &&String| self.stores.get(*disk).is_some_and(|other| other.base.as_ref() == Some(base));
+        storages.iter().find(shares).map(|disk| format!("it is on {base}, like {disk} under the guest"))
+    }
+}
+
+/// Both are fingerprints, perhaps shortened, or `1` where Proxmox knows none.
+fn decrypts(key: Option<&str>, encrypted_with: Option<&str>) -> bool {
+    match (key, encrypted_with) {
+        (_, None) | (Some("1"), _) | (Some(_), Some("1")) => true,
+        (None, Some(_)) => false,
+        (Some(key), Some(used)) => key.starts_with(used) || used.starts_with(key),
+    }
+}
+
+/// Storages that the token may not see are missing in the list, in silence; that some are listed proves nothing.
+pub fn hidden_storages(privileges: &Privileges) -> Option<String> {
+    let sees = ["Datastore.Audit", "Datastore.AllocateSpace"];
+    let sees_all = sees.iter().any(|privilege| privileges.allows(privilege, "/storage"));
+    (!sees_all).then(|| "our token lacks Datastore.Audit on /storage".to_owned())
+}
+
+fn found(BackupCopy { store, backup }: &BackupCopy, now: Time) -> FoundBackup {
+    let age = Period::mins(age(now, backup.at).as_secs() / 60);
+    FoundBackup { store: store.clone(), at: backup.at, age, bytes: backup.bytes, verified: backup.verified }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_that_sees_one_storage_may_miss_the_one_with_the_backups() {
+        let sees = |path: &str, privilege: &str| {
+            let granted = [(path.to_owned(), [privilege.to_owned()].into())].into();
+            hidden_storages(&Privileges { granted }).is_none()
+        };
+        assert!(
+            !sees("/storage/local", "Datastore.Audit") && !sees("/storage/local", "Datastore.AllocateSpace")
+        );
+        assert!(sees("/storage", "Datastore.Audit") && sees("/", "Datastore.AllocateSpace"));
+    }
+
+    #[test]
+    fn a_key_is_foreign_only_where_that_is_certain() {
+        for (key, used, fits) in [
+            (None, None, true),
+            (Some("aa:bb"), None, true),
+            (Some("aa:bb:cc"), Some("aa:bb"), true),
+            (Some("1"), Some("aa:bb"), true),
+            (Some("aa:bb"), Some("1"), true),
+            (Some("aa:bb"), Some("aa:bc"), false),
+            (None, Some("1"), false),
+        ] {
+            assert_eq!(decrypts(key, used), fits, "{key:?} {used:?}");
+        }
+    }
+}

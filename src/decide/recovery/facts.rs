@@ -1,0 +1,72 @@
+//! What a plan is made from: the wills, and the members as they are seen now or were seen last.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::backups::{BackupStores, Loss};
+use crate::decide::view::View;
+use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::{Disk, NodeRow};
+use crate::model::recovery::{ClusterSetup, Outage, RecoveryRules, Will, Wills};
+
+pub struct Facts<'a> {
+    pub view: &'a View<'a>,
+    pub rules: &'a RecoveryRules,
+    pub wills: &'a BTreeMap<GuestId, Will>,
+    pub cluster: &'a ClusterSetup,
+    pub nodes: &'a BTreeMap<NodeName, NodeRow>,
+    /// Storage → the guest of this cluster that serves it.
+    pub servers: BTreeMap<&'a str, &'a Will>,
+}
+
+impl<'a> Facts<'a> {
+    pub fn new(wills: &'a Wills, view: &'a View<'a>) -> Self {
+        let (Wills { cluster, guests }, rules) = (wills, &view.rules.recovery);
+        let servers = cluster.stores.iter().filter_map(|(name, store)| {
+            let server = match rules.served_by.get(name) {
+                Some(guest) => guests.get(guest),
+                None => store
+                    .server
+                    .as_ref()
+                    .and_then(|server| guests.values().find(|will| answers_as(will, server))),
+            };
+            Some((name.as_str(), server?))
+        });
+        let nodes = view.seen.pve.first.any_age().map_or(&cluster.nodes, |seen| &seen.nodes);
+        Self { view, rules, wills: guests, cluster, nodes, servers: servers.collect() }
+    }
+
+    pub fn stores(&self) -> BackupStores<'a> {
+        BackupStores {
+            stores: &self.cluster.stores,
+            privileges: &self.cluster.privileges,
+            limits: &self.view.rules.limits.recovery,
+        }
+    }
+
+    pub fn loss_of(&self, node: &NodeName, storages: BTreeSet<String>) -> Loss {
+        let address = self.nodes.get(node).and_then(|row| row.address.clone());
+        Loss { node: node.clone(), address, storages }
+    }
+
+    /// A shared storage that other nodes still use is not lost: only this node's path to it is.
+    pub fn loss(&self, outage: &Outage) -> Loss {
+        let used = |name: &String| {
+            self.nodes
+                .values()
+                .any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
+        };
+        let lost = outage.storages.iter().filter(|name| !used(name)).chain(&outage.declared);
+        self.loss_of(&outage.node, lost.filter(|name| self.cluster.is_shared(name)).cloned().collect())
+    }
+
+    /// The disks that no other node can reach.
+    pub fn lost_disks<'w>(&self, will: &'w Will, loss: &Loss) -> Vec<&'w Disk> {
+        let lost = |storage: &str| !self.cluster.is_shared(storage) || loss.storages.contains(storage);
+        will.setup.disks.iter().filter(|disk| lost(disk.storage())).collect()
+    }
+}
+
+fn answers_as(will: &Will, server: &str) -> bool {
+    let named = [Some(server), server.split('.').next()].contains(&Some(will.name.as_str()));
+    will.runs && (named || will.setup.network_values("ip").any(|ip| ip.split('/').next() == Some(server)))
+}

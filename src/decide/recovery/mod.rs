@@ -1,0 +1,86 @@
+//! Plan B. `wills` keeps what a dead node no longer tells, `plan` makes a plan from it, and `outages` follows the plan on the day.
+//! A guest's card is its line in the plan for a death that has not happened. Nothing here makes a step: people run the commands.
+
+mod backups;
+mod cards;
+mod commands;
+mod facts;
+mod findings;
+mod forecast;
+mod home;
+mod instructions;
+mod jobs;
+mod lines;
+mod news;
+mod outages;
+mod plan;
+mod rates;
+mod red_cards;
+mod requests;
+mod rooms;
+mod trial;
+pub(super) mod vendor;
+pub(super) mod verdict;
+mod ways;
+mod wills;
+mod witnesses;
+
+use std::cmp::Reverse;
+
+use super::view::View;
+use crate::model::observed::{Observed, Wish};
+use crate::model::record::Record as _;
+use crate::model::recovery::{RecoveryQuery, RecoveryView, Wills};
+use crate::model::rules::Rules;
+use crate::model::state::{Decision, State};
+use facts::Facts;
+
+pub(super) use outages::Outages;
+pub use outages::needs_wills;
+pub(super) use requests::apply;
+pub use wills::{Readings, WillsDue};
+
+/// A dead node's BMC is a witness: its power, and its list of parts for the serial number.
+pub fn wish(state: &State, wish: &mut Wish) {
+    for outage in state.outages.iter().filter(|outage| outage.offline() && !outage.closed) {
+        if outage.lines.iter().any(|line| line.end.is_none()) {
+            wish.bmc.insert(outage.node.clone());
+            wish.inventory.insert(outage.node.clone());
+        }
+    }
+}
+
+/// The wills that have changed, and the notices about new red cards. They are committed together.
+pub fn renew(old: &Wills, readings: Readings, state: &State, seen: &Observed, rules: &Rules) -> Decision {
+    let (view, mut out) = (View::new(state, seen, rules), Decision::default());
+    let Some(mut new) = wills::renewed(old, readings, &view) else { return out };
+    red_cards::page(&mut new, &view, &mut out);
+    trial::remind(&mut new, &view, &mut out);
+    out.records.extend((new.cluster != old.cluster).then(|| new.cluster.put()));
+    let changed = new.guests.values().filter(|will| old.guests.get(&will.guest) != Some(will));
+    let gone = old.guests.values().filter(|will| !new.guests.contains_key(&will.guest));
+    out.records.extend(changed.map(|will| will.put()).chain(gone.map(|will| will.remove())));
+    out
+}
+
+/// It needs no sight of the cluster. For a node that is not known there is no plan.
+pub fn show(
+    query: &RecoveryQuery,
+    wills: &Wills,
+    state: &State,
+    seen: &Observed,
+    rules: &Rules,
+) -> RecoveryView {
+    let view = View::new(state, seen, rules);
+    let facts = Facts::new(wills, &view);
+    let mut trials = state.trials.clone();
+    trials.sort_by_key(|trial| Reverse(trial.at));
+    RecoveryView {
+        read_at: wills.cluster.read_at,
+        outages: state.shown_outages(),
+        cards: cards::of(query.node.as_ref(), &facts),
+        plan: query.node.as_ref().and_then(|node| instructions::of(node, &facts)),
+        trial: trial::next(query.trial, &facts),
+        trials,
+    }
+}

@@ -1,0 +1,49 @@
+//! How long a restore takes: the whole size of the disks, at the rate of this pair of storages.
+
+use std::cmp::Reverse;
+
+use crate::decide::view::View;
+use crate::model::observed::storage_of;
+use crate::model::recovery::RestoreTime;
+use crate::model::time::Period;
+use crate::model::words::size;
+
+/// So that one nearly empty disk does not set the rate, and an old server's rate is forgotten.
+const TRIALS_COUNTED: usize = 5;
+
+/// A measured rate goes before a declared one.
+pub fn restore_time(bytes: u64, from: &str, to: &str, view: &View) -> RestoreTime {
+    let (from, unknown) = (storage_of(from), |basis| RestoreTime { at_least: None, basis });
+    match (measured(from, to, view), declared(from, to, view)) {
+        _ if bytes == 0 => unknown("the size of its disks is not known".to_owned()),
+        (Some(rate), _) => at_rate(bytes, rate, "as measured"),
+        (None, Some(rate)) => at_rate(bytes, rate, "as declared"),
+        (None, None) => unknown(format!("no rate from {from} to {to} is measured or declared")),
+    }
+}
+
+pub fn at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
+    let at_least = Some(Period::secs(bytes.div_ceil(rate.max(1))));
+    RestoreTime { at_least, basis: format!("{} of disks at {}/s {origin}", size(bytes), size(rate)) }
+}
+
+fn measured(from: &str, to: &str, view: &View) -> Option<u64> {
+    let of_pair = view.state.trials.iter().filter(|trial| trial.from == from && trial.to == to);
+    let mut worked: Vec<_> =
+        of_pair.filter_map(|trial| Some((Reverse(trial.at), trial.bytes, trial.took?.0.as_secs()))).collect();
+    worked.sort();
+    worked.truncate(TRIALS_COUNTED);
+    let bytes = worked.iter().fold(0, |sum: u64, (_, bytes, _)| sum.saturating_add(*bytes));
+    bytes.checked_div(worked.iter().map(|(.., secs)| secs).sum()).filter(|rate| *rate > 0)
+}
+
+fn declared(from: &str, to: &str, view: &View) -> Option<u64> {
+    let fitting = view
+        .rules
+        .recovery
+        .rates
+        .iter()
+        .filter(|rate| rate.from == from && rate.to.as_ref().is_none_or(|name| name == to));
+    let closest = fitting.max_by_key(|rate| rate.to.is_some());
+    closest.map(|one| one.rate).or(view.rules.limits.recovery.restore_rate).filter(|rate| *rate > 0)
+}

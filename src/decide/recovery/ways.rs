@@ -1,0 +1,256 @@
+//! One guest's way back: its shared disks, else its replica, else its backup.
+
+use super::backups::{Choice, Loss, hidden_storages};
+use super::facts::Facts;
+use super::rates::restore_time;
+use super::rooms::Rooms;
+use super::{commands, jobs};
+use crate::model::ids::NodeName;
+use crate::model::observed::{Disk, GuestKind, storage_of};
+use crate::model::recovery::{DataState, RestoreTime, Way, WayBack, Will};
+use crate::model::seen::Seen;
+use crate::model::time::{Period, Time, age, to_the_second};
+use crate::model::words::{list, size};
+
+/// HA waits two minutes for the dead node's lock.
+const BY_HA: Period = Period::mins(3);
+/// To paste the commands and see the guest start.
+const BY_HAND: Period = Period::mins(1);
+
+pub struct WayFinder<'a> {
+    pub will: &'a Will,
+    pub loss: &'a Loss,
+    /// When the fault came.
+    pub at: Time,
+    /// Copies that were tried in vain.
+    pub failed: &'a [String],
+    pub rooms: &'a Rooms<'a>,
+    pub facts: &'a Facts<'a>,
+}
+
+impl WayFinder<'_> {
+    /// `by_ha`: HA will start it on another node, whether or not its disks are there.
+    pub fn find(&self, by_ha: bool) -> WayBack {
+        let (will, lost) = (self.will, self.facts.lost_disks(self.will, self.loss));
+        let of_ha = |data| WayBack::new(Way::Ha, Some(BY_HA), data);
+        let unread = !self.facts.wills.contains_key(&will.guest);
+        let unknown = unread.then(|| {
+            format!("its configuration was never read; root finds it in {}", commands::file(will, &will.node))
+        });
+        match unknown.or_else(|| hidden_storages(&self.facts.cluster.privileges)) {
+            Some(_) if by_ha => of_ha(DataState::Unknown),
+            Some(why) => WayBack::none(why),
+            None if lost.is_empty() && by_ha => {
+                WayBack { obstacle: self.moved().obstacle, ..of_ha(DataState::Whole) }
+            }
+            None if lost.is_empty() => self.moved(),
+            None => match self.replica(&lost) {
+                Some(WayBack { way: Way::Replica { without, .. }, data, target, .. })
+                    if by_ha && without.is_empty() =>
+                {
+                    let note = format!(
+                        "HA does not know that the replica is on {}; only a rule keeps it to that node",
+                        list(target)
+                    );
+                    WayBack { notes: vec![note], ..of_ha(data) }
+                }
+                Some(replica) => self.replica_or_restore(replica, &lost),
+                None => self.restore(),
+            },
+        }
+    }
+
+    fn moved(&self) -> WayBack {
+        let storages = self.will.setup.storages();
+        let mut able = self.rooms.beside(&self.loss.node);
+        able.retain(|node| self.rooms.reaches_disks(self.will, node));
+        match able.iter().find(|node| self.rooms.obstacle(self.will, node).is_none()).or(able.first()) {
+            Some(node) => self.on(node, WayBack::new(Way::Move, Some(BY_HAND), DataState::Whole)),
+            None => WayBack::none(format!("no other node in service has storage {}", list(&storages))),
+        }
+    }
+
+    fn on(&self, node: &NodeName, mut way: WayBack) -> WayBack {
+        let script = self
+            .will
+            .setup
+            .hookscript
+            .as_ref()
+            .filter(|script| !self.facts.cluster.is_shared(storage_of(script)));
+        way.notes
+            .extend(script.map(|script| format!("it starts only if {node} has its hook script {script}")));
+        WayBack { target: Some(node.clone()), obstacle: self.rooms.obstacle(self.will, node), ..way }
+    }
+
+    /// The newest one, however old. Jobs leave out shared disks, too.
+    fn replica(&self, lost: &[&Disk]) -> Option<WayBack> {
+        let (copied, left_out): (Vec<&Disk>, Vec<_>) =
+            lost.iter().partition(|disk| disk.replicated && !self.facts.cluster.is_shared(disk.storage()));
+        let usable = |node: &NodeName| {
+            *node != self.loss.node
+                && self.rooms.is_open(node)
+                && copied.iter().all(|disk| self.rooms.space(node, disk.storage()).is_some())
+        };
+        let jobs =
+            self.will.replicas.iter().filter(|job| !copied.is_empty() && !self.failed.contains(&job.job));
+        let (synced, node, job) = jobs
+            .filter_map(|job| Some((job.synced?, job.target.as_ref().filter(|node| usable(node))?, &job.job)))
+            .max()?;
+        let way = Way::Replica {
+            job: job.clone(),
+            without: left_out.iter().map(|disk| disk.key.clone()).collect(),
+        };
+        let notes = left_out
+            .iter()
+            .map(|disk| format!("it comes back without {}, which was never replicated", disk.key))
+            .collect();
+        Some(self.on(node, WayBack { notes, ..WayBack::new(way, Some(BY_HAND), DataState::AsOf(synced)) }))
+    }
+
+    /// The replica, unless a backup has disks that it lacks, or is newer than a replica that is late.
+    fn replica_or_restore(&self, replica: WayBack, lost: &[&Disk]) -> WayBack {
+        let (Way::Replica { without, .. }, DataState::AsOf(synced)) = (&replica.way, replica.data) else {
+            return replica;
+        };
+        let (mut restore, limits, behind) =
+            (self.restore(), &self.facts.view.rules.limits.recovery, age(self.at, synced));
+        let outdated = match restore.data {
+            DataState::AsOf(backup) => backup > synced && behind > limits.replication_max_lag.0,
+            _ => behind > limits.backup_max_age.0,
+        };
+        let why = match lost.iter().find(|disk| disk.backed_up && without.contains(&disk.key)) {
+            _ if restore.target.is_none() => return replica,
+            Some(disk) => format!("{} was never replicated", disk.key),
+            None if outdated => format!("it is from {}", to_the_second(synced)),
+            None => return replica,
+        };
+        restore.notes.insert(0, format!("not the replica on {}: {why}", list(&replica.target)));
+        restore
+    }
+
+    pub fn choice(&self) -> Choice<'_> {
+        self.facts.stores().choose(&self.will.backups, self.loss, self.at, |copy| {
+            self.veto(&copy.store, &copy.backup.volume)
+        })
+    }
+
+    fn veto(&self, store: &str, copy: &String) -> Option<String> {
+        if self.failed.contains(copy) {
+            return Some("its restore failed".to_owned());
+        }
+        let server = self.facts.servers.get(store)?;
+        let hit = server.node == self.loss.node || server.lies_on(&self.loss.storages);
+        let replicated = |disk: &&Disk| {
+            disk.replicated
+                && !self.facts.cluster.is_shared(disk.storage())
+                && server.replicas.iter().any(|job| job.current())
+        };
+        let lost = hit
+            && (!server.setup.devices.is_empty()
+                || !self.facts.lost_disks(server, self.loss).iter().all(replicated));
+        (lost || server.guest == self.will.guest)
+            .then(|| format!("its server is guest {}, whose disks are lost, too", server.label()))
+    }
+
+    pub fn restore(&self) -> WayBack {
+        let choice = self.choice();
+        let mut way = match (choice.best, self.unlisted_store()) {
+            (Some(copy), _) => {
+                self.restore_from(&copy.store, Some(&copy.backup.volume), DataState::AsOf(copy.backup.at))
+            }
+            (None, Some(store)) => self.restore_from(store, None, DataState::Unknown),
+            (None, None) => WayBack::none("no backup or replica is known that survives".to_owned()),
+        };
+        let passed_over =
+            choice.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
+        way.notes.splice(..0, passed_over);
+        way
+    }
+
+    /// Where its backups should be, if they cannot be listed: its job's storage, or else any shared one.
+    fn unlisted_store(&self) -> Option<&String> {
+        let (stores, jobs) = (self.facts.stores(), jobs::naming(self.will, self.facts));
+        let job_of = |name: &String| {
+            jobs.iter()
+                .filter(|job| job.storage.as_ref() == Some(name))
+                .map(|job| jobs::runs_on(job, &self.will.node))
+                .max()
+        };
+        let possible = stores.stores.iter().filter(|(name, store)| {
+            store.shared
+                && stores.unseen(name, self.will.guest).is_some()
+                && stores.risk(name, self.loss).or_else(|| self.veto(name, name)).is_none()
+        });
+        possible.map(|(name, _)| name).max_by_key(|name| job_of(name))
+    }
+
+    fn restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> WayBack {
+        let (setup, from) = (&self.will.setup, storage_of(store));
+        let Some((node, to)) = self.place_for_restore(store) else {
+            return WayBack::none(format!(
+                "no other node that reaches {from} has {} free on one storage",
+                size(setup.backup_bytes())
+            ));
+        };
+        let mut way = WayBack::new(
+            Way::Restore { from: from.to_owned(), volume: volume.cloned(), to: to.clone() },
+            None,
+            data,
+        );
+        set_time(&mut way, restore_time(setup.backup_bytes(), from, to, self.facts.view));
+        if volume.is_none() {
+            way.notes.push(format!(
+                "the backups on {from} cannot be listed, so the commands take the newest, unchecked"
+            ));
+        } else if let Some(Seen::Unknown { why }) =
+            self.facts.cluster.stores.get(store).map(|store| &store.backups)
+        {
+            way.notes.push(format!("storage {from} did not answer the last time: {why}"));
+        }
+        let lost = self.facts.lost_disks(self.will, self.loss);
+        way.notes.extend(setup.disks.iter().filter_map(|disk| {
+            match (lost.contains(&disk), disk.backed_up) {
+                (true, true) => None,
+                (true, false) => Some(format!("it comes back without {}, which is in no backup", disk.key)),
+                (false, _) => Some(format!(
+                    "the newest data of {} is still in {}, which the restored guest does not use",
+                    disk.key, disk.volume
+                )),
+            }
+        }));
+        self.on(node, way)
+    }
+
+    /// Room counts by the whole size of the disks. A storage of the same name as before comes first.
+    fn place_for_restore(&self, store: &str) -> Option<(&NodeName, &String)> {
+        let (stores, setup) = (&self.facts.cluster.stores, &self.will.setup);
+        let (source, before, bytes) = (stores.get(store)?, setup.storages(), setup.backup_bytes());
+        let content = if self.will.kind == GuestKind::Lxc { "rootdir" } else { "images" };
+        let takes_disks = |name: &&String| {
+            stores.get(*name).is_some_and(|one| one.content.contains(content))
+                && !self.loss.storages.contains(*name)
+        };
+        let places =
+            self.rooms.beside(&self.loss.node).into_iter().filter(|node| source.is_on(node)).filter_map(
+                |node| {
+                    let names = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks);
+                    let roomy = names.filter_map(|name| {
+                        Some((
+                            before.contains(name),
+                            self.rooms.space(node, name).filter(|free| *free >= bytes)?,
+                            name,
+                        ))
+                    });
+                    roomy.max().map(|(.., name)| (node, name))
+                },
+            );
+        places.min_by_key(|(node, name)| {
+            (self.rooms.obstacle(self.will, node).is_some(), !before.contains(*name))
+        })
+    }
+}
+
+pub fn set_time(way: &mut WayBack, restore: RestoreTime) {
+    way.takes = restore.at_least.map(|copying| Period::whole_minutes(copying.0.saturating_add(BY_HAND.0)));
+    way.basis = Some(restore.basis);
+}

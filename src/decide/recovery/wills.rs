@@ -1,0 +1,205 @@
+//! Renews the wills: what has to be read, and how readings replace what is stored. What cannot be read stays as it was.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::decide::view::View;
+use crate::model::customers::CustomerList;
+use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::{
+    BackupJob, Guest, GuestSetup, Opinion, Power, Replica, Store, Survey, storage_of,
+};
+use crate::model::recovery::{BackupCopy, ClusterSetup, Will, Wills};
+use crate::model::seen::{Seen, Trouble};
+use crate::model::time::{Time, just};
+
+/// Proxmox's usual schedule of replication.
+const COPIES_EVERY: Duration = Duration::from_secs(15 * 60);
+/// One call for each guest. The cluster's list does not show a new or moved disk.
+const SETUPS_EVERY: Duration = Duration::from_secs(3600);
+/// Of a guest on one storage: the best one, and others in case its restore fails.
+const BACKUPS_KEPT: usize = 3;
+
+pub struct WillsDue {
+    /// Backups, their jobs, and the replication of all nodes.
+    pub copies: bool,
+    pub all_setups: bool,
+    /// Nodes whose replication is read, with the guests whose configuration is.
+    pub nodes: BTreeMap<NodeName, Vec<GuestId>>,
+}
+
+#[derive(Default)]
+pub struct Readings {
+    /// With the node for which it was made.
+    pub survey: Option<(NodeName, Survey)>,
+    pub jobs: Option<Vec<BackupJob>>,
+    pub replicas: BTreeMap<NodeName, Vec<Replica>>,
+    pub setups: BTreeMap<GuestId, GuestSetup>,
+    pub all_setups: bool,
+    pub customers: Option<Arc<CustomerList>>,
+}
+
+impl WillsDue {
+    pub fn of(wills: &Wills, cluster: &Opinion, now: Time) -> Self {
+        let copies = Self::copies_due(wills.cluster.read_at, now);
+        let all_setups =
+            copies && !wills.cluster.setups_read_at.is_some_and(|at| just(now, at, SETUPS_EVERY));
+        let mut nodes = BTreeMap::<_, Vec<_>>::new();
+        for (id, row) in cluster.guests.iter().filter(|(_, row)| readable(row, cluster)) {
+            // A red card is read more often, so that it turns green soon after it is mended.
+            let due = all_setups
+                || wills
+                    .guests
+                    .get(id)
+                    .is_none_or(|will| differs(will, row) || (copies && will.red_since.is_some()));
+            if due || copies {
+                nodes.entry(row.node.clone()).or_default().extend(due.then_some(*id));
+            }
+        }
+        Self { copies, all_setups, nodes }
+    }
+
+    pub fn copies_due(read_at: Option<Time>, now: Time) -> bool {
+        !read_at.is_some_and(|at| just(now, at, COPIES_EVERY))
+    }
+}
+
+/// While a guest is created or moved, its configuration is half written.
+fn readable(row: &Guest, cluster: &Opinion) -> bool {
+    cluster.online(&row.node)
+        && row.power != Power::Unknown
+        && !matches!(row.lock.as_deref(), Some("create" | "clone" | "migrate"))
+}
+
+fn differs(will: &Will, row: &Guest) -> bool {
+    (&will.node, &will.name, will.kind, will.memory) != (&row.node, &row.name, row.kind, row.memory)
+}
+
+/// `None`: the cluster's list cannot be trusted, or the storages were never read.
+pub fn renewed(old: &Wills, mut readings: Readings, view: &View) -> Option<Wills> {
+    let (cluster, mut new) = (view.sees_guests().and(view.cluster()).ok()?, old.clone());
+    new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.in_outage(*id));
+    for (id, row) in cluster.guests.iter().filter(|(_, row)| readable(row, cluster)) {
+        let created_at = old.cluster.read_at.map(|_| view.now);
+        new.guests.extend(
+            will(*id, row, old.guests.get(id), created_at, &mut readings, view).map(|will| (*id, will)),
+        );
+    }
+    if let Some((node, Survey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey
+    {
+        let setup = &mut new.cluster;
+        (setup.read_at, setup.nodes) = (Some(view.now), cluster.nodes.clone());
+        setup.setups_read_at = readings.all_setups.then_some(view.now).or(setup.setups_read_at);
+        setup.privileges = view.seen.pve.privileges.any_age()?.clone();
+        setup.jobs = readings.jobs.or(setup.jobs.take());
+        let bridges = machines
+            .into_iter()
+            .filter_map(|(node, machine)| Some((node, machine.any_age()?.bridges.clone())));
+        setup.bridges.extend(bridges.filter(|(_, bridges)| !bridges.is_empty()));
+        setup.stores = by_place(stores, &node, setup);
+        hand_out_backups(&mut new);
+    }
+    new.cluster.read_at.is_some().then_some(new)
+}
+
+fn will(
+    id: GuestId,
+    row: &Guest,
+    old: Option<&Will>,
+    created_at: Option<Time>,
+    readings: &mut Readings,
+    view: &View,
+) -> Option<Will> {
+    let setup = readings
+        .setups
+        .remove(&id)
+        .or_else(|| old.filter(|old| !differs(old, row)).map(|old| old.setup.clone()))?;
+    let mut will = Will { setup, created_at, ..Will::listed(id, row) };
+    if let Some(old) = old.cloned() {
+        // A guest that stops because its storage is gone is meant to run.
+        let runs =
+            will.runs || (old.runs && old.lies_on(&inactive_storages(&row.node, view.cluster().ok()?)));
+        let Will { owner, replicas, backups, created_at, paged, red_since, .. } = old;
+        will = Will { runs, owner, replicas, backups, created_at, paged, red_since, ..will };
+    }
+    if let Some(jobs) = readings.replicas.get(&row.node) {
+        will.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
+    }
+    match (&view.rules.customers, &readings.customers) {
+        (None, _) => will.owner = None,
+        (Some(rules), Some(list)) => {
+            will.owner = list
+                .owner(id, row, &will.setup.tags, will.setup.customer.as_deref(), rules)
+                .map(|owner| owner.id.clone());
+        }
+        (Some(_), None) => {}
+    }
+    Some(will)
+}
+
+/// Of a node that reports. When its status daemon hangs, all its rows are unknown, and that says nothing about a storage.
+pub fn inactive_storages(node: &NodeName, cluster: &Opinion) -> BTreeSet<String> {
+    let reporting = cluster.nodes.get(node).filter(|row| row.online && row.capacity.is_some());
+    reporting
+        .iter()
+        .flat_map(|row| &row.storages)
+        .filter(|(_, storage)| storage.inactive)
+        .map(|(name, _)| name.clone())
+        .collect()
+}
+
+/// A survey has its own node's backups under the storage's plain name, and leaves out nodes that are offline. Here each node's are
+/// under `NAME@NODE`.
+fn by_place(
+    mut stores: BTreeMap<String, Store>,
+    node: &NodeName,
+    old: &ClusterSetup,
+) -> BTreeMap<String, Store> {
+    let own = stores
+        .iter_mut()
+        .filter(|(_, store)| !store.shared && store.nodes.len() != 1 && store.backups != Seen::NotAsked);
+    let own: Vec<_> = own
+        .map(|(name, store)| {
+            let backups = std::mem::take(&mut store.backups);
+            (format!("{name}@{node}"), Store { backups, nodes: [node.clone()].into(), ..store.clone() })
+        })
+        .collect();
+    stores.extend(own);
+    for (name, store) in &old.stores {
+        let offline = store.nodes.first().filter(|node| old.nodes.get(*node).is_some_and(|row| !row.online));
+        if let Some(node) = offline.filter(|_| stores.contains_key(storage_of(name))) {
+            let backups = Trouble::Unreachable(format!("{node} is offline")).into();
+            stores.entry(name.clone()).or_insert(Store { backups, ..store.clone() });
+        }
+    }
+    stores
+}
+
+/// Moves the lists of backups into the wills. A storage that does not answer may still have what it listed last.
+fn hand_out_backups(Wills { cluster, guests }: &mut Wills) {
+    let silent = |name: &String| {
+        cluster.stores.get(name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }))
+    };
+    guests.values_mut().for_each(|will| will.backups.retain(|copy| silent(&copy.store)));
+    for (name, store) in &mut cluster.stores {
+        let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
+        listed.sort_by_key(|backup| Reverse(backup.at));
+        for backup in std::mem::take(listed) {
+            let Some(will) = guests
+                .get_mut(&backup.guest)
+                .filter(|will| backup.kind().is_none_or(|kind| kind == will.kind))
+            else {
+                continue;
+            };
+            let alike = |copy: &&BackupCopy| {
+                &copy.store == name
+                    && (copy.backup.verified, &copy.backup.key) == (backup.verified, &backup.key)
+            };
+            if will.backups.iter().filter(alike).count() < BACKUPS_KEPT {
+                will.backups.push(BackupCopy { store: name.clone(), backup });
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! What a guest's configuration and the backup jobs say about bringing it back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::ids::{GuestId, NodeName};
+
+/// Proxmox tells it only while the guest's node lives.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestSetup {
+    pub disks: Vec<Disk>,
+    /// CD drive → its image.
+    pub discs: BTreeMap<String, String>,
+    /// Devices and paths of its node: `hostpci0`, a bind mount.
+    pub devices: BTreeSet<String>,
+    pub hookscript: Option<String>,
+    pub onboot: bool,
+    pub start_order: Option<u32>,
+    /// `net0`, `ipconfig0` → as the configuration has it.
+    pub network: BTreeMap<String, String>,
+    pub tags: BTreeSet<String>,
+    /// The customer whom its notes name.
+    pub customer: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Disk {
+    /// `scsi0`, `rootfs`
+    pub key: String,
+    /// `tank:vm-101-disk-0`
+    pub volume: String,
+    pub bytes: u64,
+    pub backed_up: bool,
+    /// Replication jobs do not leave it out.
+    pub replicated: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupJob {
+    pub id: String,
+    pub enabled: bool,
+    pub storage: Option<String>,
+    /// It takes only the guests that are on this node.
+    pub node: Option<NodeName>,
+    pub guests: JobGuests,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum JobGuests {
+    AllBut(BTreeSet<GuestId>),
+    Listed(BTreeSet<GuestId>),
+    Pool(String),
+}
+
+impl GuestSetup {
+    /// What a restore writes: the whole disks, however small the archive is.
+    pub fn backup_bytes(&self) -> u64 {
+        self.disks.iter().filter(|disk| disk.backed_up).fold(0, |sum, disk| sum.saturating_add(disk.bytes))
+    }
+
+    pub fn storages(&self) -> BTreeSet<String> {
+        self.disks.iter().map(|disk| disk.storage().to_owned()).collect()
+    }
+
+    /// The values of one option (`bridge`, `ip`) of all its network cards.
+    pub fn network_values<'a>(&'a self, option: &'a str) -> impl Iterator<Item = &'a str> {
+        let parts = self.network.values().flat_map(|card| card.split(','));
+        parts.filter_map(move |part| part.strip_prefix(option)?.strip_prefix('='))
+    }
+}
+
+impl Disk {
+    pub fn storage(&self) -> &str {
+        storage_of(&self.volume)
+    }
+}
+
+/// `tank` of the volume `tank:vm-101-disk-0`, and `local` of `local@pve2`, which is that node's own.
+pub fn storage_of(name: &str) -> &str {
+    name.split([':', '@']).next().unwrap_or(name)
+}

@@ -1,0 +1,90 @@
+//! Plans as plain text: for the terminal, for notices, and for paper.
+
+use std::fmt;
+
+use super::{Advice, LineView, RecoveryPlan, Trial, TrialPlan};
+use crate::model::plain::one_line;
+use crate::model::time::to_the_second;
+use crate::model::words::{size, upper};
+
+impl fmt::Display for RecoveryPlan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let since = self.since.map(|since| format!(" Since {}.", to_the_second(since))).unwrap_or_default();
+        let case = self.case.map(|case| format!(" Case {case}.")).unwrap_or_default();
+        writeln!(f, "{}.{since}{case} As of {}.", self.headline, to_the_second(self.at))?;
+        if !self.witnesses.is_empty() {
+            writeln!(f, "\nProof that the guests do not run on {}", self.node)?;
+        }
+        for one in &self.witnesses {
+            writeln!(
+                f,
+                "   {:<9} {:<14} {}",
+                if one.proves { "PROOF" } else { "no proof" },
+                one.witness,
+                one_line(&one.says)
+            )?;
+        }
+        section(f, "First", &self.first)?;
+        (1..).zip(&self.lines).try_for_each(|(number, line)| write!(f, "\n{number}. {line}"))?;
+        section(f, "The way home", &self.home)
+    }
+}
+
+fn section(f: &mut fmt::Formatter<'_>, heading: &str, all: &[Advice]) -> fmt::Result {
+    if !all.is_empty() {
+        writeln!(f, "\n{heading}")?;
+    }
+    all.iter().try_for_each(|advice| write!(f, "{advice}"))
+}
+
+impl LineView {
+    /// `Takes 12m. Back by 2026-08-14T10:00:00Z. Lost: up to 9h.`
+    pub fn times(&self) -> String {
+        let open = self.state.is_open();
+        let takes = self.takes.filter(|_| open).map(|takes| format!("Takes {takes}. "));
+        let back =
+            self.back_at.map(|at| format!("Back {} {}. ", if open { "by" } else { "at" }, to_the_second(at)));
+        format!("{}{}Lost: {}.", takes.unwrap_or_default(), back.unwrap_or_default(), self.lost)
+    }
+}
+
+impl fmt::Display for LineView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let owner = self.owner.as_ref().map(|owner| format!(" of {owner}")).unwrap_or_default();
+        writeln!(
+            f,
+            "[{}] {} ({}){owner}: {}. {}",
+            self.state.name(),
+            self.guest,
+            self.name,
+            one_line(&self.way),
+            self.times()
+        )?;
+        self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", upper(&one_line(note))))?;
+        self.todo.iter().try_for_each(|todo| write!(f, "{todo}"))
+    }
+}
+
+impl fmt::Display for Advice {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "   {}", one_line(&self.text))?;
+        self.commands.iter().try_for_each(|line| writeln!(f, "      {line}"))
+    }
+}
+
+impl fmt::Display for TrialPlan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "Try a restore of {} ({}).", self.guest, self.name)?;
+        self.steps.iter().try_for_each(|step| write!(f, "{step}"))
+    }
+}
+
+impl fmt::Display for Trial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} tried a restore of {} from {} to {}: ", self.by, self.guest, self.from, self.to)?;
+        match self.took {
+            Some(took) => write!(f, "{} in {took}", size(self.bytes)),
+            None => f.write_str("it failed"),
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! What is stored while all is well, because Proxmox tells nothing about the guests of a dead node.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::FindingKind;
+use crate::model::customers::CustomerId;
+use crate::model::ids::{GuestId, NodeName, Person};
+use crate::model::observed::{
+    Backup, BackupJob, Guest, GuestKind, GuestSetup, NodeRow, Power, Privileges, Replica, Store,
+};
+use crate::model::plain::plain;
+use crate::model::record::Record;
+use crate::model::time::{Period, Time};
+
+/// Too large for the state of each turn: it is read when it is needed.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Wills {
+    pub cluster: ClusterSetup,
+    pub guests: BTreeMap<GuestId, Will>,
+}
+
+/// A guest's last will. Written by the leading instance, beside its turns.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Will {
+    pub guest: GuestId,
+    pub name: String,
+    pub kind: GuestKind,
+    pub node: NodeName,
+    pub runs: bool,
+    pub ha: bool,
+    pub template: bool,
+    pub memory: u64,
+    pub pool: Option<String>,
+    pub owner: Option<CustomerId>,
+    pub setup: GuestSetup,
+    pub replicas: Vec<Replica>,
+    /// The newest few on each storage.
+    pub backups: Vec<BackupCopy>,
+    /// When it appeared, if that was after the first reading.
+    pub created_at: Option<Time>,
+    /// Red findings that people were told of → since when each is mended, if it is.
+    pub paged: BTreeMap<FindingKind, Option<Time>>,
+    pub red_since: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupCopy {
+    /// `pbs`, or `local@pve2` for a node's own.
+    pub store: String,
+    pub backup: Backup,
+}
+
+/// What the wills share. Written with them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClusterSetup {
+    /// When backups, jobs and replication were read last.
+    pub read_at: Option<Time>,
+    /// The same for the configurations of all guests.
+    pub setups_read_at: Option<Time>,
+    pub nodes: BTreeMap<NodeName, NodeRow>,
+    /// Without the nodes whose bridges cannot be seen.
+    pub bridges: BTreeMap<NodeName, BTreeSet<String>>,
+    /// Their lists of backups are empty: the backups stand in the wills.
+    pub stores: BTreeMap<String, Store>,
+    /// `None`: they could never be read.
+    pub jobs: Option<Vec<BackupJob>>,
+    pub privileges: Privileges,
+    /// The last reminder to try a restore, or the first reading.
+    pub reminded_at: Option<Time>,
+    /// Pages are sent, which needs a channel and another mode than observe.
+    pub pages: bool,
+}
+
+/// A restore that a person tried: the newest of each guest and pair of storages. Written by `decide`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trial {
+    pub guest: GuestId,
+    pub from: String,
+    pub to: String,
+    pub bytes: u64,
+    /// `None`: it failed.
+    pub took: Option<Period>,
+    pub at: Time,
+    pub by: Person,
+}
+
+impl Will {
+    /// As much as the cluster's list tells.
+    pub fn listed(guest: GuestId, row: &Guest) -> Self {
+        Self {
+            guest,
+            name: plain(&row.name),
+            kind: row.kind,
+            node: row.node.clone(),
+            runs: row.power != Power::Stopped,
+            ha: row.ha,
+            template: row.template,
+            memory: row.memory,
+            pool: row.pool.clone(),
+            owner: None,
+            setup: GuestSetup::default(),
+            replicas: Vec::new(),
+            backups: Vec::new(),
+            created_at: None,
+            paged: BTreeMap::new(),
+            red_since: None,
+        }
+    }
+
+    /// `101 (shop)`
+    pub fn label(&self) -> String {
+        format!("{} ({})", self.guest, self.name)
+    }
+
+    pub fn lies_on(&self, storages: &BTreeSet<String>) -> bool {
+        self.setup.disks.iter().any(|disk| storages.contains(disk.storage()))
+    }
+}
+
+impl ClusterSetup {
+    /// A storage that the token cannot see counts as local.
+    pub fn is_shared(&self, storage: &str) -> bool {
+        self.stores.get(storage).is_some_and(|store| store.shared)
+    }
+}
+
+impl Record for Will {
+    const KIND: &'static str = "will";
+
+    fn key(&self) -> String {
+        self.guest.to_string()
+    }
+}
+
+impl Record for ClusterSetup {
+    const KIND: &'static str = "cluster-setup";
+
+    fn key(&self) -> String {
+        Self::KIND.to_owned()
+    }
+}
+
+impl Record for Trial {
+    const KIND: &'static str = "restore-trial";
+
+    fn key(&self) -> String {
+        format!("{}/{}/{}", self.guest, self.from, self.to)
+    }
+}

@@ -1,0 +1,136 @@
+//! Keeps the guests' wills, beside the turns. It makes one call at a time, so that a turn's look always finds a place at each member.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Reconciler, World};
+use crate::decide::recovery::{self, Readings, WillsDue};
+use crate::model::news::Post;
+use crate::model::observed::{Observed, Opinion, Power};
+use crate::model::record::Select;
+use crate::model::recovery::{Will, Wills};
+use crate::model::rules::Rules;
+use crate::model::seen::{Seen, Trouble};
+use crate::model::state::State;
+use crate::model::time::{Time, just};
+
+/// The wills are neither renewed nor read from the store more often: during a drain the list changes in every turn.
+const APART: Duration = Duration::from_secs(50);
+
+/// When the wills were last renewed, and from which list of guests.
+#[derive(Default)]
+pub(super) struct LastRenewal(Option<(Time, u64)>);
+
+impl Reconciler {
+    /// Reads what is due, or has changed in the last turn's list of guests.
+    ///
+    /// # Errors
+    /// The store cannot be read or written.
+    pub async fn renew_wills(&self) -> Result<(), Trouble> {
+        let (inputs, shown) = (self.inputs(), Arc::clone(&self.shown.borrow()));
+        let (world, rules, now) = (&inputs.world, &inputs.rules, shown.observed.at);
+        let Some(cluster) =
+            shown.observed.pve.first.any_age().filter(|cluster| cluster.quorate && rules.recovery.enabled)
+        else {
+            return Ok(());
+        };
+        let (mut last, listed) = (self.wills.lock().await, fingerprint(cluster, &shown.state));
+        let due = WillsDue::copies_due(shown.state.card_counts.read_at, now);
+        if last.0.is_some_and(|(at, before)| just(now, at, APART) || (before == listed && !due)) {
+            return Ok(());
+        }
+        last.0 = Some((now, listed));
+        let wills = load(world).await?;
+        let readings = read(world, WillsDue::of(&wills, cluster, now), cluster, &shown.state).await;
+        // An outage may have begun meanwhile.
+        let state = self.memory.state(world).await?;
+        let decision = recovery::renew(&wills, readings, &state, &shown.observed, rules);
+        if !decision.records.is_empty() {
+            world.store.commit(&decision, now).await.map_err(|why| Trouble::Refused(why.to_string()))?;
+            super::log_unplaced(&decision, &[]);
+            self.delivery.notify_one();
+        }
+        Ok(())
+    }
+
+    pub(super) async fn keep_wills(&self) {
+        let mut turns = self.shown();
+        while turns.changed().await.is_ok() {
+            if let Err(trouble) = self.renew_wills().await {
+                tracing::warn!("the guests' wills cannot be renewed: {trouble}");
+            }
+        }
+    }
+}
+
+fn fingerprint(cluster: &Opinion, state: &State) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    for (id, row) in &cluster.guests {
+        (
+            id,
+            &row.node,
+            &row.name,
+            row.memory,
+            row.ha,
+            row.power == Power::Running,
+            row.lock.as_ref().filter(|lock| *lock != "backup"),
+        )
+            .hash(&mut hasher);
+    }
+    state.trials.iter().map(|trial| trial.at).max().hash(&mut hasher);
+    hasher.finish()
+}
+
+async fn read(world: &World, due: WillsDue, cluster: &Opinion, state: &State) -> Readings {
+    let held = state.cases.iter().filter(|case| case.holds_the_node());
+    let avoid = held.map(|case| case.node.clone()).filter(|node| *node != cluster.member).collect();
+    let mut readings = Readings { all_setups: due.all_setups, ..Readings::default() };
+    if due.copies {
+        let survey = world.pve.survey(&cluster.member, &avoid).await;
+        if survey.stores.any_age().is_none() {
+            return readings;
+        }
+        readings.survey = Some((cluster.member.clone(), survey));
+        readings.jobs = world.pve.backup_jobs(&avoid).await.ok();
+    }
+    if let Some(mailing) = &world.mailing {
+        readings.customers = mailing.customers.list().await.ok();
+    }
+    for (node, guests) in due.nodes {
+        let Ok(jobs) = world.pve.replication(&node, &avoid).await else { continue };
+        for (id, row) in guests.iter().filter_map(|id| cluster.guests.get_key_value(id)) {
+            match world.pve.guest_setup(*id, row, &avoid).await {
+                Ok(setup) => drop(readings.setups.insert(*id, setup)),
+                // Its other guests would wait as long.
+                Err(Trouble::TooSlow(_) | Trouble::Unreachable(_)) => break,
+                Err(_) => {}
+            }
+        }
+        readings.replicas.insert(node, jobs);
+    }
+    readings
+}
+
+pub(super) async fn load(world: &World) -> Result<Wills, Trouble> {
+    let guests: Vec<Will> = world.records.read(Select::All).await?;
+    let cluster = world.records.read(Select::All).await?.pop().unwrap_or_default();
+    Ok(Wills { cluster, guests: guests.into_iter().map(|will| (will.guest, will)).collect() })
+}
+
+/// Adds what a turn needs for an outage. If that cannot be read, outages wait and the rest of the turn goes on.
+pub(super) async fn add(world: &World, rules: &Rules, state: &State, before: &Observed, seen: &mut Observed) {
+    if !rules.recovery.enabled || !recovery::needs_wills(state, seen.pve.first.any_age()) {
+        return;
+    }
+    let read = async {
+        let public =
+            rules.public && state.outages.iter().any(|outage| !outage.posted.is_empty() && !outage.is_past());
+        let posts: Vec<Post> = if public { world.records.read(Select::All).await? } else { Vec::new() };
+        match before.wills.at().filter(|at| just(seen.at, *at, APART) && state.requests.is_empty()) {
+            Some(_) => Ok((before.wills.clone(), posts)),
+            None => Ok((Seen::known(Arc::new(load(world).await?), seen.at), posts)),
+        }
+    };
+    (seen.wills, seen.posts) = read.await.unwrap_or_else(|why: Trouble| (why.into(), Vec::new()));
+}
