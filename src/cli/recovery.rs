@@ -63,7 +63,7 @@ enum RecoveryCommand {
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// End the plan and its way home. Guests that are not back are skipped.
+    /// End the plan and its way home. Also takes back a storage that you gave up.
     Close {
         #[arg(add = ArgValueCandidates::new(complete::nodes))]
         node: String,

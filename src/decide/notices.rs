@@ -147,15 +147,17 @@ struct Draft {
     case: Option<CaseId>,
     own: Recipients,
     mode: Mode,
-    /// The case is closed.
+    /// Its case is closed, or its outage is over.
     over: bool,
 }
 
-/// Everything that people were told about a case.
-fn of_the_case(case: CaseId, view: &View, out: &Decision) -> Vec<NoticeId> {
-    let all = NoticeId::of_case(case, "");
-    let told = view.state.told.range(all.clone()..).take_while(|id| id.0.starts_with(&all.0)).cloned();
-    told.chain(out.notices.iter().filter(|notice| notice.case == Some(case)).map(|n| n.id.clone())).collect()
+/// Everything that people were told about the same case or outage: the ids differ only in their last part.
+fn of_the_same_matter(id: &NoticeId, view: &View, out: &Decision) -> Vec<NoticeId> {
+    let all = NoticeId(id.0.trim_end_matches(|c| c != '/').to_owned());
+    let told = view.state.told.range(all.clone()..).take_while(|id| id.0.starts_with(&all.0));
+    told.chain(out.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0)))
+        .cloned()
+        .collect()
 }
 
 fn case_notice(turn: &Turn, text: NoticeText) -> Draft {
@@ -327,6 +329,7 @@ fn note(view: &View, out: &mut Decision, what: Noted) {
 /// again, with a number in its id.
 fn add(draft: Draft, again: bool, view: &View, out: &mut Decision) -> Added {
     let Draft { id, text, node, case, own, mode, over } = draft;
+    let mut ends = if over { of_the_same_matter(&id, view, out) } else { Vec::new() };
     let is_sent = |id: &NoticeId| view.state.told.contains(id) || out.notices.iter().any(|n| &n.id == id);
     let numbered = (2..=SAME_MAX).map(|n| NoticeId(format!("{id}/{n}")));
     let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| again)).find(|id| !is_sent(id))
@@ -336,10 +339,8 @@ fn add(draft: Draft, again: bool, view: &View, out: &mut Decision) -> Added {
     let title: String =
         text.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect();
     let mut to = view.rules.notify.to(text.urgency, Some(&own));
-    let mut ends = Vec::new();
-    if let Some(case) = case.filter(|_| over) {
+    if over {
         // With this one, which would open an incident, too.
-        ends = of_the_case(case, view, out);
         ends.push(id.clone());
         // A page opened an incident there: it learns the end, although it learns nothing else that can wait.
         let pages = view.rules.notify.to(Page, Some(&own));

@@ -1,6 +1,6 @@
 //! One case in one turn: what changes, what is noted, what is to be done. Phases and effects write here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::model::case::{Cancelled, Case, Ending, Handover, Phase};
@@ -34,7 +34,7 @@ pub(super) struct Turn<'a> {
     /// Why its round does not let it begin in this turn.
     pub held_back: Option<Wait>,
     /// While its node or a storage of it is gone: the guests that are not back yet.
-    pub down: Option<Vec<GuestId>>,
+    pub down: Option<BTreeSet<GuestId>>,
 }
 
 impl<'a> Turn<'a> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hyper::ext::ReasonPhrase;
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::{Affinity, Replica};
+use pitlane::model::observed::{Affinity, JobGuests, Replica};
 use pitlane::sim::World;
 use pitlane::sim::http::{Options, Running, Token, serve};
 use pitlane::sim::world::Run;
@@ -60,6 +60,7 @@ fn directory_of_backups(world: &mut World) {
     let at = world.now - jiff::SignedDuration::from_hours(31);
     let kept = StoredBackup { store: "shared".to_owned(), at, verified: None, key: None };
     world.backups.odd.insert(GuestId(100), vec![kept]);
+    world.backups.schedule[0].guests = JobGuests::Listed([GuestId(100), GuestId(101)].into());
     world.backups.jobs.push(Replica {
         job: "103-0".to_owned(),
         guest: GuestId(103),

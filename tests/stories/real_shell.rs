@@ -87,11 +87,11 @@ async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
         (&dead, "members 1", 140, "STOPPED at: grep -q '\"pve2"),
         (&dead, "TORN=vm-141-disk-0", 141, "STOPPED at: test \"$(copied"),
         (&dead, "zfs() { false; }", 141, "STOPPED at: test -n"),
-        (&dead, "pvesr() { false; }", 141, "STOPPED"),
+        (&dead, "unset -f pvesr", 141, "STOPPED at: pvesr"),
         (&dead, "pvesm() { echo Volid; }", 142, "STOPPED at: test -n \"$backup"),
         (
             &dead,
-            "echo 'scsi0: ceph:vm-142-disk-0' >$FILES/nodes/pve2/qemu-server/142.conf",
+            "printf 'scsi0: ceph:a\\nunused0: local-lvm:vm-142-disk-0\\n' >$FILES/nodes/pve2/qemu-server/142.conf",
             142,
             "STOPPED at: grep -qF",
         ),
@@ -131,6 +131,8 @@ async fn a_trial_copy_starts_without_any_tie_to_the_real_guests_world() {
     );
     assert!(out.contains("started 9000142\nname: copy\nmp1: tank:subvol-1-disk-1,mp=/b\nfile "), "{out}");
     assert!(out.contains("file pve2/qemu-server/142.conf\n"), "{out}");
+    let raw = shell(&blocks("until 1m").await, "RAW='lxc.mount.entry: /srv a none bind'; paste trial");
+    assert!(raw.contains("STOPPED at: test -z") && !raw.contains("started"), "{raw}");
 }
 
 #[tokio::test]

@@ -39,7 +39,8 @@ impl Teller {
             _ => {}
         }
         let mut lines = block.into_iter().filter(|line| !line.starts_with(['#', '(', ')']));
-        let (mut host, mut end) = (NodeName::from(""), "nothing to run".to_owned());
+        let present = self.ports.world().guests.get(&guest).map(|row| row.node.clone());
+        let (mut host, mut end) = (present.unwrap_or("".into()), "nothing to run".to_owned());
         while let Some(line) =
             lines.next().filter(|line| option("ends-at").is_none_or(|word| !line.contains(word)))
         {
@@ -83,7 +84,7 @@ fn run(line: &str, guest: GuestId, host: &mut NodeName, world: &mut World) -> Re
         ["grep", "-q", node, ..] => {
             return Ok(!world.seen_online(host, &node.trim_matches(['\'', '"', ':']).into()));
         }
-        ["grep", "-qF", volume, file] => {
+        ["grep", "-m1", _, file, .., volume] => {
             return Ok(at(file).is_some_and(|row| {
                 world.setup_of(guest, row).disks.iter().any(|disk| disk.volume == volume)
             }));

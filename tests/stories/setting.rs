@@ -19,7 +19,7 @@ pub fn setting(script: &Script) -> Result<(World, Rules), String> {
     let mut builder: Option<Builder> = None;
     let helper = HelperSetup::Installed;
     let mut rules = Rules { mode: Mode::Act, helper, ..rules_of(shipped()) };
-    rules.recovery.enabled = std::env::var_os("ALL_WILLS").is_some();
+    rules.recovery.enabled = false;
     for line in &script.setting {
         let words: Vec<&str> = line.iter().map(String::as_str).collect();
         builder = match (words.as_slice(), builder.take()) {

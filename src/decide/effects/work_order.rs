@@ -209,6 +209,11 @@ fn order(turn: &Turn) -> Result<WorkOrder, Wait> {
     Ok(WorkOrder {
         node: case.node.clone(),
         title: match enough.first() {
+            None if let (Origin::Person { reason, .. }, false) = (&case.origin, case.schedule.begun())
+                && turn.down.is_some() =>
+            {
+                one_line(reason)
+            }
             None => one_line(&fill(&policy.work_order.title)),
             // A reader of the list of tickets sees the title alone.
             Some(most) => one_line(&format!(

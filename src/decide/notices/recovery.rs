@@ -17,11 +17,14 @@ use crate::model::words::{self, count, list, upper};
 
 /// Findings in one page and in the journal.
 const FINDINGS_MAX: usize = 20;
+/// The subject that ends the incidents of an outage's pages.
+const OVER: &str = "over";
 
 fn send(text: NoticeText, node: Option<&NodeName>, again: bool, view: &View, out: &mut Decision) {
     let (id, own) = (NoticeId(text.subject.clone()), Recipients::default());
+    let over = text.subject.rsplit('/').next() == Some(OVER);
     add(
-        Draft { id, text, node: node.cloned(), case: None, own, mode: view.rules.mode, over: false },
+        Draft { id, text, node: node.cloned(), case: None, own, mode: view.rules.mode, over },
         again,
         view,
         out,
@@ -65,7 +68,7 @@ pub fn of_outage(outage: &Outage, what: &Noted, view: &View, out: &mut Decision)
     let at_work = outage.down().next().is_some()
         && (outage.begun_by.is_some() || outage.lines.iter().any(|line| line.started_at.is_some()));
     let (urgency, subject, does, todo) = match what {
-        _ if outage.closed => return,
+        Noted::OutageCauseGone { .. } if outage.closed => return,
         Noted::OutageSeen { .. } => (Page, "seen", who_is_down(outage), format!("follow the plan: {plan}")),
         Noted::OffUnproved { .. } if at_work => (
             Page,
@@ -81,7 +84,7 @@ pub fn of_outage(outage: &Outage, what: &Noted, view: &View, out: &mut Decision)
         ),
         Noted::OutageOver { .. } => (
             Tell,
-            "over",
+            OVER,
             "moves none of these guests.".to_owned(),
             format!("read the way home before {node} or its storage returns: {plan}"),
         ),
@@ -119,13 +122,7 @@ pub fn replication_turns(outage: &Outage, line: &PlanLine, view: &View, out: &mu
         "if you need their last minutes, hold the jobs before {node} returns: pitlane recovery {node}"
     );
     send(
-        notice_text(
-            Page,
-            &format!("outage/{}/replication", outage.key()),
-            title,
-            "may not hold a job.",
-            todo,
-        ),
+        notice_text(Page, &format!("old-disks/{}", outage.key()), title, "may not hold a job.", todo),
         Some(node),
         false,
         view,
@@ -155,5 +152,36 @@ pub fn of_vendor(entry: &VendorEntry, turn: &Turn, out: &mut Decision) {
             todo,
         );
         add(case_notice(turn, text), false, turn.view, out);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::fixture::{at, rules, world};
+    use crate::model::state::State;
+
+    #[test]
+    fn the_end_of_an_outage_ends_the_incident_of_its_page() {
+        let (state, seen, mut rules) = (State::default(), world(), rules());
+        (rules.notify.page, rules.notify.incidents) = (vec!["pager".into()], ["pager".into()].into());
+        let (view, mut out) = (View::new(&state, &seen, &rules), Decision::default());
+        let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), at(0)));
+        for outage in [&first, &second] {
+            of_outage(
+                outage,
+                &Noted::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
+                &view,
+                &mut out,
+            );
+        }
+        of_outage(
+            &second,
+            &Noted::OutageOver { node: second.node.clone(), guests: Vec::new() },
+            &view,
+            &mut out,
+        );
+        let [_, page, over] = &out.notices[..] else { panic!("{:?}", out.notices) };
+        assert_eq!((&over.to, &over.ends), (&page.to, &vec![page.id.clone(), over.id.clone()]));
     }
 }

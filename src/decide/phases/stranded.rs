@@ -34,8 +34,7 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         return Ok(Phase::preparing(turn.view.now));
     }
     // The plan knows which guests were off anyway. The cluster's list forgets that after five minutes.
-    let aboard =
-        turn.down.clone().unwrap_or_else(|| Vec::from_iter(emptiness::stranded(cluster, &turn.case)));
+    let aboard = turn.down.clone().unwrap_or_else(|| emptiness::stranded(cluster, &turn.case));
     // A ticket system that is down holds nothing up; the work order stands on the board, and is tried again.
     let open = matches!(order, Ok(()) | Err(Wait::EffectFails { .. }));
     if !open || !aboard.is_empty() {
@@ -47,5 +46,5 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         let Phase::Stranded { cancelled, .. } = turn.case.phase.clone() else { return Err(Wait::Technician) };
         return Ok(turn.handed_over(Handover::Died { at: died }, cancelled));
     }
-    Err(Wait::StrandedGuests { guests: aboard })
+    Err(Wait::StrandedGuests { guests: aboard.into_iter().collect() })
 }

@@ -32,7 +32,7 @@ pub fn bring_back(
     all.extend(
         lost.first()
             .filter(|_| listed && line.failed.is_empty())
-            .map(|disk| format!("grep -qF {} {old}", word(&disk.volume))),
+            .map(|disk| format!("grep -m1 ^{}: {old} | grep -qF {}", word(&disk.key), word(&disk.volume))),
     );
     match &line.way.way {
         Way::Restore { from, volume, .. } => all.extend(find_backup(will, from, volume.as_ref())),
@@ -46,6 +46,8 @@ pub fn bring_back(
     if let Way::Restore { to, .. } = &line.way.way {
         all.extend(park(line, &line.folder, outage).into_iter().filter(|_| listed));
         all.push(restore(will.kind, &id.to_string(), to));
+        // That may have taken hours, and the node's own disks are newer.
+        all.extend(outage.offline().then(|| still_offline(&outage.node)));
     } else {
         all.extend((&line.folder != target).then(|| format!("mv {old} {}", file(will, target))));
         all.extend(locked.then(|| format!("{program} unlock {id}")));

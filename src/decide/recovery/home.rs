@@ -1,8 +1,11 @@
 //! The way home: what the node starts when it returns, what would overwrite its old disks, and what is left over.
 
+use std::collections::BTreeMap;
+
 use super::commands;
 use super::facts::Facts;
-use crate::model::observed::{Guest, GuestKind, Opinion};
+use crate::model::ids::NodeName;
+use crate::model::observed::{Disk, Guest, GuestKind, Opinion};
 use crate::model::plain::shell_word as word;
 use crate::model::recovery::{Advice, DataState, LineEnd, Outage, PlanLine, Way};
 use crate::model::words::{list, size};
@@ -25,7 +28,7 @@ pub fn of(outage: &Outage, cluster: &Opinion, facts: &Facts) -> Vec<Advice> {
     let (aboard, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
     let mut all = if outage.offline() { at_boot(outage, &aboard) } else { Vec::new() };
     all.extend(replication(outage, facts));
-    all.extend(outage.lines.iter().filter_map(|line| left_over(line, outage, facts)));
+    all.extend(away.iter().chain(&aboard).filter_map(|(line, row)| left_over(line, row, facts)));
     let taken_from_ha =
         away.iter().chain(&aboard).filter(|(line, row)| line.was_ha && !row.ha && line.back_at().is_some());
     let to_ha: Vec<_> = taken_from_ha
@@ -33,12 +36,8 @@ pub fn of(outage: &Outage, cluster: &Opinion, facts: &Facts) -> Vec<Advice> {
         .collect();
     all.extend((!to_ha.is_empty()).then(|| Advice::new("Give these back to HA:", to_ha)));
     if !outage.cause_lasts() || !outage.declared.is_empty() {
-        all.extend(
-            away.iter()
-                .filter(|(line, row)| line.back_at().is_some() && !row.ha)
-                .map(|(line, row)| migration(line, row)),
-        );
-        if !all.is_empty() && outage.over_at.is_some() {
+        all.extend(migrations(&away));
+        if (!all.is_empty() || outage.lines.iter().any(left_disks)) && outage.over_at.is_some() {
             all.push(Advice::new(
                 "When you need this list no longer:",
                 [format!("pitlane recovery close {}", outage.node)],
@@ -79,7 +78,11 @@ fn replication(outage: &Outage, facts: &Facts) -> Vec<Advice> {
         {
             hold.extend(commands::hold_jobs(&line.will));
         }
-        let held = now.replicas.iter().filter(|job| job.disabled && line.end.is_some());
+        let held = now.replicas.iter().filter(|job| {
+            job.disabled
+                && line.end.is_some()
+                && !(left_disks(line) && matches!(line.way.way, Way::Restore { .. }))
+        });
         release.extend(held.map(|job| format!("pvesr enable {}", word(&job.job))));
     }
     let all = [
@@ -99,48 +102,61 @@ fn replication(outage: &Outage, facts: &Facts) -> Vec<Advice> {
     all.into_iter().filter(|(_, jobs)| !jobs.is_empty()).map(|(text, jobs)| Advice::new(text, jobs)).collect()
 }
 
-/// A replica's old disks become the replica. After a restore they belong to no guest.
-fn left_over(line: &PlanLine, outage: &Outage, facts: &Facts) -> Option<Advice> {
-    let will = &line.will;
-    let restored = matches!(line.way.way, Way::Restore { .. });
+/// A replica's old disks become the replica. After a restore they belong to no guest. People delete what stands here, and a new disk
+/// may get the name of an old one. So it needs the will from the guest's present node, and leaves out what that uses.
+fn left_over(line: &PlanLine, row: &Guest, facts: &Facts) -> Option<Advice> {
+    let (will, restored) = (&line.will, matches!(line.way.way, Way::Restore { .. }));
+    let now = facts
+        .wills
+        .get(&will.guest)
+        .filter(|now| now.node == row.node && left_disks(line) && line.back_at().is_some())?;
+    let left_out =
+        |disk: &&Disk| matches!(&line.way.way, Way::Replica { without, .. } if without.contains(&disk.key));
     let mut all = Vec::new();
-    for disk in will.setup.disks.iter().filter(|disk| {
-        restored || matches!(&line.way.way, Way::Replica { without, .. } if without.contains(&disk.key))
-    }) {
+    for disk in will.setup.disks.iter().filter(|disk| restored || left_out(disk)) {
+        let in_use = now.setup.disks.iter().any(|used| used.volume == disk.volume);
+        let live = |node: &NodeName| {
+            node == &now.node
+                || now.replicas.iter().any(|job| !job.disabled && job.target.as_ref() == Some(node))
+        };
         let replicas = will
             .replicas
             .iter()
             .filter(|job| disk.replicated && job.synced.is_some())
             .filter_map(|job| job.target.as_ref());
-        let nodes = format!(" on {}", list([&outage.node].into_iter().chain(replicas)));
-        all.push(format!(
-            "{} ({}){}",
-            disk.volume,
-            size(disk.bytes),
-            if facts.cluster.is_shared(disk.storage()) { "" } else { &nodes }
-        ));
+        let nodes: Vec<_> =
+            [&will.node].into_iter().chain(replicas).filter(|node| !(in_use && live(node))).collect();
+        let volume = format!("{} ({})", disk.volume, size(disk.bytes));
+        all.extend(match facts.cluster.is_shared(disk.storage()) {
+            true => (!in_use).then_some(volume),
+            false => (!nodes.is_empty()).then(|| format!("{volume} on {}", list(nodes))),
+        });
     }
     all.extend(restored.then(|| format!("the files {}.conf.parked-*", will.guest)));
-    (left_disks(line) && !all.is_empty())
-        .then(|| Advice::new(format!("Left over of {}: {}.", will.label(), all.join("; ")), []))
+    (!all.is_empty()).then(|| Advice::new(format!("Left over of {}: {}.", will.label(), all.join("; ")), []))
 }
 
-fn migration(line: &PlanLine, row: &Guest) -> Advice {
-    let (will, home) = (&line.will, word(line.will.node.as_str()));
-    let command = match will.kind {
-        GuestKind::Qemu if line.way.data == DataState::Whole => {
-            format!("qm migrate {} {home} --online", will.guest)
-        }
-        GuestKind::Qemu => format!("qm migrate {} {home} --online --with-local-disks", will.guest),
-        GuestKind::Lxc => format!("pct migrate {} {home} --restart", will.guest),
-    };
-    let warning = if will.replicas.is_empty() { "" } else { " That runs its replication, even a held one." };
-    Advice::new(
-        format!(
-            "When {home} is proved healthy, {} can go home.{warning} As root on {}:",
-            will.label(),
-            row.node
-        ),
-        [command],
-    )
+/// One advice for each node and warning. HA's guests follow HA's rules.
+fn migrations(away: &[(&PlanLine, &Guest)]) -> impl Iterator<Item = Advice> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for (PlanLine { will, way, .. }, row) in
+        away.iter().filter(|(line, row)| line.back_at().is_some() && !row.ha)
+    {
+        let (id, home) = (will.guest, word(will.node.as_str()));
+        let warning = match way.way {
+            _ if will.replicas.is_empty() => "",
+            Way::Restore { .. } => {
+                " Remove their replication jobs first: the old replicas do not fit the restored disks."
+            }
+            _ => " That runs their replication, even a held one.",
+        };
+        let text =
+            format!("When {home} is proved healthy, these can go home.{warning} As root on {}:", row.node);
+        all.entry(text).or_default().push(match will.kind {
+            GuestKind::Qemu if way.data == DataState::Whole => format!("qm migrate {id} {home} --online"),
+            GuestKind::Qemu => format!("qm migrate {id} {home} --online --with-local-disks"),
+            GuestKind::Lxc => format!("pct migrate {id} {home} --restart"),
+        });
+    }
+    all.into_iter().map(|(text, commands)| Advice::new(text, commands))
 }

@@ -10,8 +10,11 @@ use crate::model::observed::Guest;
 use crate::model::recovery::{
     Advice, DataState, LineEnd, LineState, LineView, Outage, PlanLine, RecoveryPlan, Way,
 };
-use crate::model::time::age;
+use crate::model::time::{age, to_the_second};
 use crate::model::words::{count, list, upper};
+
+const TAKE_FROM_HA: &str =
+    "HA cannot bring it back. Take it from HA, as root on any member; then this line shows the next step:";
 
 /// Of the node's outage, or else for the day on which it dies.
 pub fn of(node: &NodeName, facts: &Facts) -> Option<RecoveryPlan> {
@@ -118,7 +121,9 @@ impl Reader<'_> {
             let hangs = if outage.offline() {
                 String::new()
             } else {
-                format!(" If a guest does not stop, switch {node} off.")
+                format!(
+                    " If a guest does not stop, switch {node} off. If the storage works again: pitlane recovery close {node}."
+                )
             };
             let text = format!(
                 "Paste the blocks in their order. While a restore runs, go on with the lines that need none. pitlane sees by itself when a \
@@ -141,8 +146,13 @@ impl Reader<'_> {
         };
         let mut notes = Vec::from_iter((!will.runs).then(|| "it was off, and stays off".to_owned()));
         let planned = state.is_open()
-            && (self.outage.hits(will) || line.started_at.is_some() || line.folder != will.node);
+            && (self.outage.hits(will) || matches!(state, LineState::UnderWay | LineState::LeftToHa));
         if planned {
+            notes.extend(
+                will.stopped_at
+                    .filter(|_| will.runs)
+                    .map(|at| format!("it stopped at {}; skip it if that was meant", to_the_second(at))),
+            );
             let earlier = self.outage.down().take_while(|other| other.will.guest != will.guest);
             let needed: Vec<_> = earlier
                 .filter(|other| way.target.is_some() && forecast::waits_for(line, other, self.facts))
@@ -160,7 +170,7 @@ impl Reader<'_> {
             state,
             way: if stays { format!("stays on {}", will.node) } else { line.way_taken() },
             takes: way.takes.filter(|_| !stays),
-            back_at: self.back.get(&will.guest).copied(),
+            back_at: self.back.get(&will.guest).copied().filter(|_| !stays),
             lost: if stays { DataState::Whole } else { line.data() }.lost(self.outage.since),
             notes,
             todo,
@@ -172,7 +182,12 @@ impl Reader<'_> {
         let cluster = self.facts.view.cluster().ok();
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
-        if let Some(row) = row.filter(|_| line.started_at.or(line.running_since).is_some()) {
+        // A copy that has not started is outdated once the guest's own disks are back.
+        let goes_on =
+            |row: &&Guest| self.outage.hits(will) || line.way.copy().is_none() || row.lock.is_some();
+        if let Some(row) =
+            row.filter(|row| line.running_since.is_some() || (line.started_at.is_some() && goes_on(row)))
+        {
             return (LineState::UnderWay, under_way(line, row));
         } else if row.map_or(will.ha, |row| row.ha) && !unlisted {
             return self.of_ha(line);
@@ -217,18 +232,21 @@ impl Reader<'_> {
             || (!will.ha && state == Some("stopped"))
             || (!self.outage.offline() && self.outage.hits(will));
         if given_up {
-            let text = "HA cannot bring it back. Take it from HA, as root on any member; then this line shows the next step:";
             // From `error` HA accepts only `disabled`, and notices that within one of its rounds.
             let block = [
                 format!("{} && sleep 30 &&", commands::set_ha(will, "disabled")),
                 commands::set_ha(will, "ignored"),
             ];
-            let advice = Advice::new(text, block);
+            let advice = Advice::new(TAKE_FROM_HA, block);
             return if state == Some("error") { (LineState::Ready, advice) } else { self.if_cleared(advice) };
         }
         let late = self.outage.announced
             && will.runs
             && self.outage.offline_since.is_some_and(|since| age(view.now, since) >= HA_WITHIN);
+        // A node that never returns from a reboot leaves its guests frozen, and a strict rule leaves them in recovery.
+        if late && matches!(state, Some("freeze" | "recovery")) {
+            return self.if_cleared(Advice::new(TAKE_FROM_HA, [commands::set_ha(will, "ignored")]));
+        }
         let text = match line.way.way {
             _ if late => {
                 "HA is late: see ha-manager status, and whether it is armed. If a person has moved the file of an HA guest, put back the one that the master's log names."
@@ -269,7 +287,7 @@ impl Reader<'_> {
             }
             _ => {
                 let text = format!(
-                    "Its disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
+                    "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
                      one and use the oldest. Move the file to {own}, and start it there."
                 );
                 return (LineState::NoWay, Advice::new(text, []));
@@ -289,7 +307,10 @@ fn under_way(line: &PlanLine, row: &Guest) -> Advice {
     };
     let text = match line.way.way {
         _ if line.running_since.is_some() => format!("It is on {node}; pitlane looks once more."),
-        Way::Restore { .. } if row.lock.is_some() => format!("It is being restored on {node}."),
+        Way::Restore { .. } if row.lock.is_some() => format!(
+            "It is being restored on {node}. If no task runs there: {} unlock {id}",
+            row.kind.program()
+        ),
         Way::Restore { .. } => format!(
             "It is on {node} and does not run. If the restore ended well: {finish}. If not: pitlane recovery failed {id} --reason WHY"
         ),

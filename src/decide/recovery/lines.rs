@@ -12,7 +12,7 @@ use crate::model::ids::GuestId;
 use crate::model::note::{Note, Noted};
 use crate::model::observed::{Guest, Opinion, Power};
 use crate::model::owed::Whereabouts;
-use crate::model::recovery::{LineEnd, Outage, PlanLine, Way, Will};
+use crate::model::recovery::{DataState, LineEnd, Outage, PlanLine, Way, Will};
 use crate::model::state::Decision;
 use crate::model::time::{Period, Time, age};
 
@@ -20,9 +20,18 @@ use crate::model::time::{Period, Time, age};
 const RUNS_FOR: Duration = Duration::from_secs(20);
 /// Turns are 10 s apart, so a shorter restore cannot be timed.
 const TIMED_FROM: Duration = Duration::from_secs(60);
+/// In a longer time without a look, the node may have been back.
+const UNSEEN_MAX: Duration = Duration::from_secs(600);
 
 pub fn observe(outage: &mut Outage, cluster: &Opinion, facts: &Facts, out: &mut Decision) {
     let now = facts.view.now;
+    let unseen = age(now, outage.seen_at);
+    if unseen > UNSEEN_MAX {
+        (outage.seen_off_by, outage.offline_since) = (None, outage.offline_since.and(Some(now)));
+    }
+    if unseen > UNSEEN_MAX / 5 {
+        outage.seen_at = now;
+    }
     observe_cause(outage, cluster, facts);
     for n in 0..outage.lines.len() {
         let hit = outage.hits(&outage.lines[n].will);
@@ -40,7 +49,7 @@ pub fn observe_cause(outage: &mut Outage, cluster: &Opinion, facts: &Facts) {
     let (node, before) = (outage.node.clone(), (outage.offline(), outage.storages.clone()));
     if cluster.online(&node) {
         // The machine was off, so a storage that was given up may be repaired. From here on Proxmox's word counts.
-        if outage.offline() && outage.over_at.is_some() {
+        if outage.offline() {
             outage.declared.clear();
         }
         (outage.offline_since, outage.seen_off_by) = (None, None);
@@ -51,6 +60,9 @@ pub fn observe_cause(outage: &mut Outage, cluster: &Opinion, facts: &Facts) {
                 .flat_map(|will| will.setup.storages())
                 .collect();
             outage.storages = &inactive_storages(&node, cluster) & &used;
+        } else if !outage.announced {
+            // Its status daemon hangs: the rows of its storages only expired first.
+            outage.storages.clear();
         }
     } else {
         outage.offline_since.get_or_insert(facts.view.now);
@@ -58,10 +70,28 @@ pub fn observe_cause(outage: &mut Outage, cluster: &Opinion, facts: &Facts) {
     outage.storages.extend(outage.declared.clone());
     if before != (outage.offline(), outage.storages.clone()) && outage.cause_lasts() {
         plan_anew(outage);
+        if !before.0 && (outage.offline() || !outage.storages.is_subset(&before.1)) {
+            outage.unpaged_since.get_or_insert(facts.view.now);
+        }
     }
+    // A storage that only a person called lost may be repaired by now.
+    if outage.over_at.is_none()
+        || outage.offline()
+        || outage.storages != before.1
+        || outage.storages != outage.declared
+    {
+        add_lines(outage, cluster, facts);
+    }
+}
+
+/// A guest that was back and is hit again gets a new line.
+fn add_lines(outage: &mut Outage, cluster: &Opinion, facts: &Facts) {
+    let node = outage.node.clone();
     for (id, row) in cluster.guests_on(&node) {
         let will = will_at_the_fault(*id, row, facts);
-        let known = outage.line(*id).is_some_and(|line| !matches!(line.end, Some((LineEnd::AtHome, _))));
+        let known = outage
+            .line(*id)
+            .is_some_and(|line| !matches!(line.end, Some((LineEnd::AtHome | LineEnd::Elsewhere, _))));
         if !known && !will.template && outage.hits(&will) {
             outage.closed &= !will.runs;
             outage.lines.retain(|line| line.will.guest != *id);
@@ -97,15 +127,24 @@ fn will_at_the_fault(id: GuestId, row: &Guest, facts: &Facts) -> Will {
 
 /// Its row, in the turn in which it is seen to be back.
 fn follow<'c>(line: &mut PlanLine, hit: bool, cluster: &'c Opinion, facts: &Facts) -> Option<&'c Guest> {
-    if line.end.is_some() {
-        return None;
-    }
     let (id, now) = (line.will.guest, facts.view.now);
     let row = cluster.guests.get(&id);
+    if let Some((end, _)) = &mut line.end {
+        let runs_at_home =
+            !hit && row.is_some_and(|row| row.node == line.will.node && row.power == Power::Running);
+        if runs_at_home && line.started_at.is_none() && *end != LineEnd::Elsewhere {
+            *end = LineEnd::AtHome;
+        }
+        return None;
+    }
+    let restoring = row.is_some_and(|row| row.lock.as_deref() == Some("create"));
+    if restoring && !matches!(line.way.way, Way::Restore { .. }) {
+        line.way.data = DataState::Unknown;
+    }
     if let Some(row) = row.filter(|row| row.ha || row.node == line.will.node) {
         line.folder = row.node.clone();
     }
-    let moved = row.is_none_or(|row| row.node != line.folder || row.lock.as_deref() == Some("create"));
+    let moved = restoring || row.is_none_or(|row| row.node != line.folder);
     line.started_at = line.started_at.or(Some(now)).filter(|_| moved);
     if !moved {
         refresh(line, row.is_some_and(|row| row.ha), facts);
@@ -120,8 +159,7 @@ fn follow<'c>(line: &mut PlanLine, hit: bool, cluster: &'c Opinion, facts: &Fact
         // A restore that fails leaves a stopped guest, too: a person has to mark that line.
         false => !at_home && !matches!(line.way.way, Way::Restore { .. }),
     };
-    let row =
-        row.filter(|row| cluster.online(&row.node) && row.lock.as_deref() != Some("create")).filter(works);
+    let row = row.filter(|row| cluster.online(&row.node) && !restoring).filter(works);
     line.running_since = row.and(line.running_since.or(Some(now)));
     let since = line.running_since.filter(|since| age(now, *since) >= RUNS_FOR)?;
     line.end = Some((if at_home { LineEnd::AtHome } else { LineEnd::Elsewhere }, since));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::facts::Facts;
 use super::rooms::Rooms;
 use super::wills::inactive_storages;
-use super::{forecast, home, lines, news, plan, witnesses};
+use super::{home, lines, news, plan, witnesses};
 use crate::decide::notices;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
@@ -21,6 +21,8 @@ use crate::model::time::{Period, age};
 
 /// Corosync drops a member for some seconds now and then, and a storage's row comes late after a boot.
 const TOLD_AFTER: Duration = Duration::from_secs(60);
+/// Proxmox lists a storage as available for so long after its last report.
+const STORAGE_ROW_LASTS: Duration = Duration::from_secs(300);
 /// If no person has taken the outage on, guests that are still off so long after the node's return are meant to be.
 const STARTS_WITHIN: Duration = Duration::from_secs(3600);
 /// After that the red cards tell of replication that is still held.
@@ -58,7 +60,8 @@ impl<'a> Outages<'a> {
         if let (Some(facts), Ok(cluster)) = (&facts, view.sees_guests().and(view.cluster())) {
             for node in suspects(cluster) {
                 if !all.iter().any(|outage| &outage.node == node && !outage.is_past()) {
-                    all.push(Outage::new(node.clone(), view.now));
+                    let unnoticed = if cluster.online(node) { STORAGE_ROW_LASTS } else { Duration::ZERO };
+                    all.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).unwrap_or(view.now)));
                 }
             }
             for outage in all.iter_mut().filter(|outage| !outage.is_past()) {
@@ -140,9 +143,9 @@ fn replan(outage: &mut Outage, rooms: &mut Rooms, facts: &Facts) {
     let stored = facts.view.state.outages.iter().find(|old| old.key() == outage.key());
     let grown = stored.is_none_or(|old| old.lines.len() != outage.lines.len());
     plan::complete(outage, rooms, facts, grown);
-    if grown {
-        let back = forecast::of(outage, &[], facts.view.now, facts);
-        for line in &mut outage.lines {
+    if outage.down().any(|line| line.forecast.is_none()) {
+        let back = news::expected(outage, &[], facts);
+        for line in outage.lines.iter_mut().filter(|line| line.end.is_none()) {
             line.forecast = line
                 .forecast
                 .or(back.get(&line.will.guest).map(|at| Period::whole_minutes(age(*at, outage.since))));
@@ -152,12 +155,13 @@ fn replan(outage: &mut Outage, rooms: &mut Rooms, facts: &Facts) {
 
 fn journal(outage: &mut Outage, facts: &Facts, out: &mut Decision) {
     let (view, node) = (facts.view, outage.node.clone());
-    if !outage.announced {
-        if age(view.now, outage.since) < TOLD_AFTER {
-            return;
-        }
+    let due = outage.unpaged_since.take_if(|since| age(view.now, *since) >= TOLD_AFTER).is_some();
+    if due && outage.cause_lasts() && outage.down().next().is_some() {
         outage.announced = true;
         note(outage, Noted::OutageSeen { node: node.clone(), headline: outage.headline() }, view, out);
+    }
+    if !outage.announced {
+        return;
     }
     outage.seen_off_by.take_if(|_| witnesses::power(&node, view) == Ok(Switch::On));
     let proof = witnesses::proof(outage, view);

@@ -23,7 +23,7 @@ pub fn restore_time(bytes: u64, from: &str, to: &str, view: &View) -> RestoreTim
 }
 
 pub fn at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
-    let at_least = Some(Period::secs(bytes.div_ceil(rate.max(1))));
+    let at_least = Some(Period::secs((bytes / rate.max(1)).max(1)));
     RestoreTime { at_least, basis: format!("{} of disks at {}/s {origin}", size(bytes), size(rate)) }
 }
 

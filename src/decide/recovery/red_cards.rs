@@ -30,11 +30,14 @@ pub fn page(wills: &mut Wills, view: &View, out: &mut Decision) {
         wills.guests.values_mut().for_each(|will| will.paged.clear());
     }
     let (disturbed, mut news) = (disturbed(view), RecoveryView::default());
+    let down: Vec<_> =
+        view.state.outages.iter().flat_map(|outage| outage.down()).map(|line| line.will.guest).collect();
     for mut card in all {
-        let Some(will) = wills.guests.get_mut(&card.guest).filter(|will| !view.state.in_outage(will.guest))
-        else {
+        let Some(will) = wills.guests.get_mut(&card.guest).filter(|will| !down.contains(&will.guest)) else {
             continue;
         };
+        // Its replication is held on purpose until its way home.
+        let disturbed = disturbed || view.state.in_outage(will.guest);
         card.findings.retain(|finding| {
             let passing =
                 disturbed && finding.kind.depends_on_other_nodes() && !will.paged.contains_key(&finding.kind);

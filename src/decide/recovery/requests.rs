@@ -15,8 +15,11 @@ use crate::model::record::Record as _;
 use crate::model::recovery::{LineEnd, Outage, RecoveryAsk, Trial};
 use crate::model::state::Decision;
 use crate::model::step::Switch;
-use crate::model::time::Period;
+use crate::model::time::{Period, age};
 use crate::model::words::list;
+
+/// A guest that stopped so shortly before may have stopped because of the fault.
+const STOPPED_BY_FAULT: Period = Period::mins(30);
 
 /// The case that it is about, or why it is refused.
 type Reply = Result<Option<CaseId>, String>;
@@ -47,6 +50,7 @@ pub fn apply<'a>(
             let turn = strand(&request.all[outage], by, turns, next_case, view)?;
             let outage = &mut request.all[outage];
             (outage.case, outage.announced, outage.begun_by) = (Some(turn.case.id), true, Some(by.clone()));
+            outage.unpaged_since = None;
             turn.note(Noted::RecoveryBegun {
                 node: node.clone(),
                 by: by.clone(),
@@ -116,13 +120,19 @@ impl Request<'_> {
         if storages.iter().any(|name| !outage.declared.contains(name)) {
             outage.declared.extend(storages.iter().cloned());
             lines::plan_anew(&mut outage);
-            lines::observe_cause(&mut outage, cluster, self.facts);
-        } else if let Some(first) = &outage.begun_by {
+        } else if let Some(first) = outage.begun_by.as_ref().filter(|_| !outage.closed) {
             return Err(format!(
                 "{first} has begun it already, and there is only one plan: pitlane recovery {node}"
             ));
         }
-        if !outage.cause_lasts() || outage.lines.iter().all(|line| !line.will.runs) || outage.closed {
+        lines::observe_cause(&mut outage, cluster, self.facts);
+        let reopened = std::mem::take(&mut outage.closed);
+        for line in &mut outage.lines {
+            line.end.take_if(|(end, _)| reopened && *end == LineEnd::Skipped);
+            line.will.runs |=
+                line.will.stopped_at.is_some_and(|at| age(outage.since, at) < STOPPED_BY_FAULT.0);
+        }
+        if !outage.cause_lasts() || outage.lines.iter().all(|line| !line.will.runs) {
             return Err(format!(
                 "no guest of {node} is known to be down; if a storage under them is lost, name it with --storage"
             ));
@@ -190,6 +200,13 @@ impl Request<'_> {
                 if let Some(row) = row.filter(|row| row.node != outage.node && row.power == Power::Running) {
                     return Err(format!("guest {guest} runs on {}; stop it first", row.node));
                 }
+                if let Some(row) = row.filter(|row| row.lock.as_deref() == Some("create")) {
+                    return Err(format!(
+                        "guest {guest} is locked by its restore; if no task runs: {} unlock {guest} on {}",
+                        row.kind.program(),
+                        row.node
+                    ));
+                }
                 let copy = line.way.copy().ok_or_else(|| {
                     format!("the way of {guest} uses no copy; if its disks are lost: pitlane recovery begin {} --storage NAME", outage.node)
                 })?;
@@ -218,11 +235,19 @@ impl Request<'_> {
         let cluster = view.cluster().map_err(|wait| wait.to_string())?;
         let outage = self.all.iter_mut().rev().find(|outage| &outage.node == node && !outage.closed);
         let outage = outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))?;
+        let before = outage.clone();
         outage.declared.clear();
         if !outage.is_past() {
             lines::observe_cause(outage, cluster, self.facts);
         }
         let whole = !outage.cause_lasts();
+        if !whole && outage.begun_by.is_some() && outage.down().next().is_some() {
+            *outage = before;
+            return Err(format!(
+                "{}, and people wait for them; mark each as done or skip it first",
+                outage.headline()
+            ));
+        }
         for line in &mut outage.lines {
             let runs = cluster
                 .guests

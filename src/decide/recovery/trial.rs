@@ -58,6 +58,8 @@ fn plan(will: &Will, rooms: &Rooms, facts: &Facts) -> Option<TrialPlan> {
         format!("{program} set {copy} --onboot 0 --protection 0"),
         format!("config=$({program} config {copy})"),
         format!("for key in $(echo \"$config\" | {TIES}); do {program} set {copy} --delete \"$key\"; done"),
+        // No option of pct removes raw mounts and cards, so such a copy is not started.
+        r#"test -z "$(echo "$config" | grep -E '^lxc\.(mount|net|hook)')""#.to_owned(),
         format!("{program} start {copy}"),
     ]);
     let tried =

@@ -121,8 +121,9 @@ fn will(
         // A guest that stops because its storage is gone is meant to run.
         let runs =
             will.runs || (old.runs && old.lies_on(&inactive_storages(&row.node, view.cluster().ok()?)));
+        let stopped_at = if old.runs { Some(view.now) } else { old.stopped_at }.filter(|_| !runs);
         let Will { owner, replicas, backups, created_at, paged, red_since, .. } = old;
-        will = Will { runs, owner, replicas, backups, created_at, paged, red_since, ..will };
+        will = Will { runs, stopped_at, owner, replicas, backups, created_at, paged, red_since, ..will };
     }
     if let Some(jobs) = readings.replicas.get(&row.node) {
         will.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();

@@ -57,8 +57,9 @@ pub fn cleared(outage: &Outage, view: &View) -> bool {
 fn watchdog(outage: &Outage, view: &View) -> Testimony {
     let ha = view.ha().map_err(|wait| wait.to_string())?;
     let in_service = ha.nodes.get(&outage.node).is_some_and(|node| node.lrm == Some(LrmMode::Active));
-    // The node may have been back while pitlane did not look.
-    let since = outage.offline_since.unwrap_or(view.now).max(view.seen.watching_since);
+    // If the node was back between two looks, its local manager has written again.
+    let since =
+        outage.offline_since.max(ha.nodes.get(&outage.node).and_then(|node| node.lrm_at)).unwrap_or(view.now);
     if !ha.armed {
         Err("HA is disarmed".to_owned())
     } else if !in_service || !ha.watchdogs.contains(&outage.node) {

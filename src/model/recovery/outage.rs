@@ -23,6 +23,10 @@ pub struct Outage {
     pub storages: BTreeSet<String>,
     /// Those of them that a person calls lost, whatever Proxmox lists.
     pub declared: BTreeSet<String>,
+    /// When a fault was first seen that is not paged yet.
+    pub unpaged_since: Option<Time>,
+    /// When it was last looked at, to some minutes.
+    pub seen_at: Time,
     /// It lasted long enough to tell people.
     pub announced: bool,
     pub case: Option<CaseId>,
@@ -54,7 +58,7 @@ pub struct PlanLine {
     pub folder: NodeName,
     /// The copies that people tried in vain.
     pub failed: Vec<String>,
-    /// How long it would be down by the first plan.
+    /// How long it would be down by the plan, when its commands were first released.
     pub forecast: Option<Period>,
     /// When its file left that folder.
     pub started_at: Option<Time>,
@@ -96,6 +100,8 @@ impl Outage {
             offline_since: None,
             storages: BTreeSet::new(),
             declared: BTreeSet::new(),
+            unpaged_since: None,
+            seen_at: since,
             announced: false,
             case: None,
             begun_by: None,
@@ -184,10 +190,18 @@ impl PlanLine {
         self.end.filter(|(end, _)| *end != LineEnd::Skipped).map(|(_, at)| at)
     }
 
+    /// It came back, and not by the planned way.
+    fn by_hand(&self) -> bool {
+        self.end.is_some_and(|(end, _)| {
+            !self.has_way() || (end == LineEnd::Marked && self.started_at.or(self.running_since).is_none())
+        })
+    }
+
     pub fn data(&self) -> DataState {
         match self.end {
             Some((LineEnd::AtHome, _)) => DataState::Whole,
             Some((LineEnd::Skipped, _)) => DataState::Unknown,
+            _ if self.by_hand() => DataState::Unknown,
             _ => self.way.data,
         }
     }
@@ -196,7 +210,7 @@ impl PlanLine {
         match self.end {
             Some((LineEnd::AtHome, _)) => format!("back on {}", self.will.node),
             Some((LineEnd::Skipped, _)) => "left out".to_owned(),
-            Some(_) if !self.has_way() => "brought back by hand".to_owned(),
+            _ if self.by_hand() => "brought back by hand".to_owned(),
             _ => self.way.to_string(),
         }
     }

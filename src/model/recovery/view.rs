@@ -142,6 +142,7 @@ impl RecoveryView {
                 all.entry(key).or_insert((colour, finding, Vec::new())).2.push(card.guest);
             }
         }
+        all.values_mut().for_each(|(.., guests)| guests.sort());
         all.into_values().collect()
     }
 }

@@ -90,7 +90,7 @@ impl fmt::Display for WayBack {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.way {
             Way::Ha => f.write_str("HA starts it"),
-            Way::Move => f.write_str("start"),
+            Way::Move => f.write_str("use its shared disks"),
             Way::Replica { .. } => f.write_str("start its replica"),
             Way::Restore { from, to, .. } => write!(f, "restore from {from} to {to}"),
             Way::None { .. } => f.write_str("no way back"),

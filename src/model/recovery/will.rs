@@ -29,6 +29,8 @@ pub struct Will {
     pub kind: GuestKind,
     pub node: NodeName,
     pub runs: bool,
+    /// When it was seen to stop.
+    pub stopped_at: Option<Time>,
     pub ha: bool,
     pub template: bool,
     pub memory: u64,
@@ -95,6 +97,7 @@ impl Will {
             kind: row.kind,
             node: row.node.clone(),
             runs: row.power != Power::Stopped,
+            stopped_at: None,
             ha: row.ha,
             template: row.template,
             memory: row.memory,

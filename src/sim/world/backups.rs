@@ -244,7 +244,7 @@ impl World {
         }
     }
 
-    fn last_night(&self) -> Time {
+    pub(crate) fn last_night(&self) -> Time {
         let secs = self.now.as_second() - NIGHTLY_AT_SECS;
         Time::from_second(secs.div_euclid(DAY_SECS) * DAY_SECS + NIGHTLY_AT_SECS).unwrap_or(self.now)
     }

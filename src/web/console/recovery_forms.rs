@@ -122,7 +122,8 @@ pub fn more(address: &str, outage: bool) -> Markup {
         label { "Its name" input name="text" maxlength="400" required; }
         button.btn.danger { "Begin the recovery of its guests" }
     };
-    let close = html! { p { "Guests that are not back are skipped, and the way home is no longer shown." } button.btn { "Close it now" } };
+    let close =
+        html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
     html! { section.card.screen {
         details.fold { summary { "A storage of this node is lost" } (form(&format!("{address}/begin"), lost)) }
         @if outage { details.fold { summary { "Close the recovery" } (form(&format!("{address}/close"), close)) } }

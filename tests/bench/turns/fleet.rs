@@ -13,7 +13,7 @@ use pitlane::adapters::pve::{
 };
 use pitlane::adapters::store::{self, MemoryStore};
 use pitlane::model::time::Time;
-use pitlane::ports::{Clock, Store, Tickets};
+use pitlane::ports::{Clock, Records, Store, Tickets};
 use pitlane::reconcile::{Reconciler, World};
 use pitlane::service::telemetry::Metrics;
 use pitlane::sim::SimulatedPorts;
@@ -102,17 +102,17 @@ pub fn reconciler(
     let settings = Settings::new(members.collect(), ApiToken::new("pitlane@pve!ctl", "secret"));
     let answers = Answers { cluster, clock: clock.clone(), asked: asked.clone() };
     let pve = Proxmox::through(Arc::new(answers), settings, clock.clone());
-    let (store, tickets): (Arc<dyn Store>, Arc<dyn Tickets>) = match state {
+    let (store, records, tickets): (Arc<dyn Store>, Arc<dyn Records>, Arc<dyn Tickets>) = match state {
         Some(dir) => {
             std::fs::create_dir_all(dir).expect("a directory for the state");
             let store = store::open(dir, clock.clone()).expect("a store");
             let board = store.board();
-            (Arc::new(store), Arc::new(board))
+            (Arc::new(store.clone()), Arc::new(store), Arc::new(board))
         }
-        None => (
-            Arc::new(MemoryStore::in_memory(clock.clone())),
-            Arc::new(SimulatedPorts::new(pitlane::sim::World::builder(1).build())),
-        ),
+        None => {
+            let store = Arc::new(MemoryStore::in_memory(clock.clone()));
+            (store.clone(), store, Arc::new(SimulatedPorts::new(pitlane::sim::World::builder(1).build())))
+        }
     };
     let world = World {
         pve: Arc::new(pve),
@@ -129,7 +129,7 @@ pub fn reconciler(
         clock: clock.clone(),
         meter: Arc::new(Metrics::new().expect("metrics")),
         // As an installation has them: one of the cluster, one of all.
-        records: Arc::new(store.clone()),
+        records,
         mailing: None,
         kill_files: vec!["/run/pitlane/turns-bench-cluster".into(), "/run/pitlane/turns-bench".into()],
     };

@@ -79,6 +79,8 @@ impl Call<'_> {
                 ("type", Some(json!("vzdump"))),
                 ("mode", Some(json!("snapshot"))),
                 ("schedule", Some(json!("01:00"))),
+                ("next-run", Some(json!(self.world.last_night().as_second() + 86_400))),
+                ("prune-backups", Some(json!({ "keep-last": "3" }))),
                 ("enabled", Some(json!(u8::from(job.enabled)))),
                 ("storage", job.storage.as_ref().map(|name| json!(name))),
                 ("node", job.node.as_ref().map(|name| json!(name))),
