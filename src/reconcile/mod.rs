@@ -49,7 +49,7 @@ use crate::model::rules::Rules;
 use crate::model::seen::Trouble;
 use crate::model::shown::{Judged, Shown};
 use crate::model::state::Decision;
-use crate::model::time::{Period, just};
+use crate::model::time::Period;
 use gap::TurnGap;
 use heartbeat::Heartbeat;
 use memory::Memory;
@@ -343,18 +343,7 @@ impl Meter for NoMeter {
 #[async_trait]
 impl Looker for Reconciler {
     async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble> {
-        let (inputs, shown) = (self.inputs(), Arc::clone(&self.shown.borrow()));
-        let (world, rules) = (&World { meter: Arc::new(NoMeter), ..inputs.world.clone() }, &inputs.rules);
-        let (state, mut seen) = (self.memory.state(world).await?, shown.observed.clone());
-        if !just(world.clock.now(), seen.at, rules.limits.fresh_for.0) {
-            let mut wish = Wish::default();
-            decide::recovery::wish(&state, &mut wish);
-            seen = match query.node {
-                Some(_) => look::look(world, rules, &self.memory, &wish, &state, &seen).await?,
-                None => Observed { at: world.clock.now(), ..seen },
-            };
-        }
-        Ok(decide::recovery::show(query, &wills::load(world).await?, &state, &seen, rules))
+        self.show_recovery(query.clone()).await
     }
 
     async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {

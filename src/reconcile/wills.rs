@@ -1,15 +1,15 @@
-//! Keeps the guests' wills, beside the turns. It makes one call at a time, so that a turn's look always finds a place at each member.
+//! Keeps the guests' wills, beside the turns. It asks for one guest at a time, so that a turn's look always finds a place at each member.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Reconciler, World};
+use super::{NoMeter, Reconciler, World, look};
 use crate::decide::recovery::{self, Readings, WillsDue};
 use crate::model::news::Post;
-use crate::model::observed::{Observed, Opinion, Power};
+use crate::model::observed::{Observed, Opinion, Power, Wish};
 use crate::model::record::Select;
-use crate::model::recovery::{Will, Wills};
+use crate::model::recovery::{RecoveryQuery, RecoveryView, Will, Wills};
 use crate::model::rules::Rules;
 use crate::model::seen::{Seen, Trouble};
 use crate::model::state::State;
@@ -45,13 +45,32 @@ impl Reconciler {
         let readings = read(world, WillsDue::of(&wills, cluster, now), cluster, &shown.state).await;
         // An outage may have begun meanwhile.
         let state = self.memory.state(world).await?;
-        let decision = recovery::renew(&wills, readings, &state, &shown.observed, rules);
+        let rules = rules.clone();
+        let decision =
+            on_own_thread(move || recovery::renew(&wills, readings, &state, &shown.observed, &rules)).await?;
         if !decision.records.is_empty() {
             world.store.commit(&decision, now).await.map_err(|why| Trouble::Refused(why.to_string()))?;
             super::log_unplaced(&decision, &[]);
             self.delivery.notify_one();
         }
         Ok(())
+    }
+
+    /// From the last turn's look while that is fresh.
+    pub(super) async fn show_recovery(&self, query: RecoveryQuery) -> Result<RecoveryView, Trouble> {
+        let (inputs, shown) = (self.inputs(), Arc::clone(&self.shown.borrow()));
+        let (world, rules) = (&World { meter: Arc::new(NoMeter), ..inputs.world.clone() }, &inputs.rules);
+        let (state, mut seen) = (self.memory.state(world).await?, shown.observed.clone());
+        if !just(world.clock.now(), seen.at, rules.limits.fresh_for.0) {
+            let mut wish = Wish::default();
+            recovery::wish(&state, &mut wish);
+            seen = match query.node {
+                Some(_) => look::look(world, rules, &self.memory, &wish, &state, &seen).await?,
+                None => Observed { at: world.clock.now(), ..seen },
+            };
+        }
+        let wills = load(world).await?;
+        on_own_thread(move || recovery::show(&query, &wills, &state, &seen, &inputs.rules)).await
     }
 
     pub(super) async fn keep_wills(&self) {
@@ -62,6 +81,13 @@ impl Reconciler {
             }
         }
     }
+}
+
+/// The cards of thousands of guests take too long for the thread that makes the turns.
+async fn on_own_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Trouble> {
+    tokio::task::spawn_blocking(work)
+        .await
+        .map_err(|why| Trouble::Nonsense(format!("the cards cannot be made: {why}")))
 }
 
 fn fingerprint(cluster: &Opinion, state: &State) -> u64 {

@@ -4,11 +4,12 @@
 use std::path::Path;
 
 use pitlane::model::ids::GuestId;
+use pitlane::model::time::Time;
 use pitlane::sim::World;
 use pitlane::sim::world::GIB;
 use tokio::process::Command;
 
-use crate::end_to_end::site::{QUICK, SOON, Site};
+use crate::end_to_end::site::{MANUAL, QUICK, SOON, Site};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
@@ -16,6 +17,7 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     let recovery =
         "recovery: {rates: [{from: pbs, rate: 100MiB}]}\njobs: {machines: {pve2: {serial: 5N81-4D2W}}}\n";
     site.configure(&format!("mode: act\nceph: {{setup: none}}\n{QUICK}{recovery}"));
+    site.put("policies/manual.yaml", MANUAL);
     site.start().await;
     shows(&site, "recovery", "guest 103: it has no backup").await;
     shows(&site, "status", "Red cards: 1.").await;
@@ -43,7 +45,7 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
 }
 
 fn cluster() -> World {
-    let mut builder = World::builder(3);
+    let mut builder = World::builder(3).at(Time::now());
     for (id, name, gib) in [(101, "shop", None), (102, "<b>db</b>", Some(60)), (103, "files", Some(80))] {
         builder = builder.guest(id, "pve2", |guest| {
             guest.name = name.to_owned();

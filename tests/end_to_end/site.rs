@@ -194,7 +194,7 @@ impl Site {
         let said = ask.send().await.and_then(reqwest::Response::error_for_status);
         let text = async { said?.text().await }.await;
         // Shown if the test fails.
-        let text = text.inspect_err(|why| println!("{why:#?}")).ok()?;
+        let text = text.inspect_err(|why| println!("{why:?}")).ok()?;
         Some(serde_json::from_str(&text).unwrap_or(Value::String(text)))
     }
 

@@ -78,11 +78,7 @@ fn replication(outage: &Outage, facts: &Facts) -> Vec<Advice> {
         {
             hold.extend(commands::hold_jobs(&line.will));
         }
-        let held = now.replicas.iter().filter(|job| {
-            job.disabled
-                && line.end.is_some()
-                && !(left_disks(line) && matches!(line.way.way, Way::Restore { .. }))
-        });
+        let held = now.replicas.iter().filter(|job| job.disabled && line.end.is_some());
         release.extend(held.map(|job| format!("pvesr enable {}", word(&job.job))));
     }
     let all = [
@@ -146,7 +142,7 @@ fn migrations(away: &[(&PlanLine, &Guest)]) -> impl Iterator<Item = Advice> {
         let warning = match way.way {
             _ if will.replicas.is_empty() => "",
             Way::Restore { .. } => {
-                " Remove their replication jobs first: the old replicas do not fit the restored disks."
+                " Their old replicas do not fit any more: remove the jobs first, which deletes the copies on each job's target."
             }
             _ => " That runs their replication, even a held one.",
         };

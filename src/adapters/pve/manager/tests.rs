@@ -103,3 +103,16 @@ fn services_without_a_node_are_left_out() {
     };
     assert_eq!(view.services, [(GuestId(1), moving), (GuestId(2), still)].into());
 }
+
+/// pve2 is dead there, and pve1 is idle.
+#[test]
+fn a_dead_nodes_last_word_says_whether_its_watchdog_was_active() {
+    let recorded: serde_json::Value = serde_json::from_str(include_str!(
+        "../../../../tests/data/pve/recordings/dead-node-ha-stuck-manager-status.json"
+    ))
+    .expect("a recording");
+    assert_eq!(
+        view(&recorded["response"]["body"].to_string()).watchdogs,
+        ["pve2".into(), "pve3".into()].into()
+    );
+}
