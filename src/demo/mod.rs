@@ -271,6 +271,8 @@ impl Stage {
     async fn serve(&self) -> anyhow::Result<()> {
         let mut put_away = Instant::now();
         let mut quit = std::pin::pin!(tokio::signal::ctrl_c());
+        let (mut beside, reconciler) = (tokio::task::JoinSet::new(), self.reconciler.clone());
+        beside.spawn(async move { reconciler.keep_wills().await });
         loop {
             let pace = self.reconciler.turn().await?.0;
             let handed_over =

@@ -73,7 +73,8 @@ impl Reconciler {
         on_own_thread(move || recovery::show(&query, &wills, &state, &seen, &inputs.rules)).await
     }
 
-    pub(super) async fn keep_wills(&self) {
+    /// After each turn, for ever.
+    pub async fn keep_wills(&self) {
         let mut turns = self.shown();
         while turns.changed().await.is_ok() {
             if let Err(trouble) = self.renew_wills().await {

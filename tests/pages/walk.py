@@ -230,6 +230,7 @@ def with_scripts(walk: Walk) -> None:
     walk.describe("closed")
     walk.look("report", f"{case}/report")
     walk.look("reports", "/reports")
+    walk.look("recovery", "/recovery")
     page.goto(walk.base)
     page.click("details.kill summary")
     page.fill("details.kill input[name=text]", "network work")

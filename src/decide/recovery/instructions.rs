@@ -127,9 +127,9 @@ impl Reader<'_> {
             };
             let text = format!(
                 "Paste the blocks in their order. While a restore runs, go on with the lines that need none. pitlane sees by itself when a \
-                 guest is back.{hangs} If a replica or backup is no good, get the next one:"
+                 guest is back.{hangs} If a replica or backup is no good: pitlane recovery failed GUEST --reason WHY"
             );
-            all.push(Advice::new(text, ["pitlane recovery failed GUEST --reason WHY".to_owned()]));
+            all.push(Advice::new(text, []));
         }
         all
     }

@@ -45,13 +45,13 @@ async fn all(
             div.row { a.btn.main href={ (base) "/recovery/" (node) } { "The plan for " (node) } } } }
         (summary(&view, now))
         (findings(&view))
-        (cards(&base, &view.cards[..view.cards.len().min(CARDS_SHOWN)]))
+        (cards(&base, &view.cards[..view.cards.len().min(CARDS_SHOWN)], now))
         @if view.cards.len() > CARDS_SHOWN { p { "And " (view.cards.len() - CARDS_SHOWN) " more, on the pages of their nodes." } }
         section.card { h2 { "Trial restores" }
             @if view.trials.is_empty() { p { "None was noted yet. Only a trial shows that a backup boots, and how long it takes." } }
             @else { ul.list { @for trial in view.trials.iter().take(TRIALS_SHOWN) { li { p { (trial) " " small { (when::day(now, trial.at)) } } } } } }
             @if let Some(trial) = &view.trial { details.fold { summary { "Try " (trial.name) " next" }
-                @for step in &trial.steps { (advice(step, now)) }
+                @for step in &trial.steps { (advice(step)) }
                 @if who.role.may(Right::Operate) { (recovery_forms::trial(&base, trial)) }
             } }
         }
@@ -94,7 +94,7 @@ pub fn findings(view: &RecoveryView) -> Markup {
     } } } }
 }
 
-pub fn cards(base: &str, all: &[GuestCard]) -> Markup {
+pub fn cards(base: &str, all: &[GuestCard], now: Time) -> Markup {
     html! { @if !all.is_empty() { section.card { h2 { "If its node died now" } table.stack {
         thead { tr { th { "Guest" } th { "Card" } th { "Way back" } th { "Back in" } th { "Lost" } th { "Backup" } th { "Plan" } } }
         tbody { @for card in all { tr {
@@ -102,8 +102,8 @@ pub fn cards(base: &str, all: &[GuestCard]) -> Markup {
             td { (mark(card.colour).tag(card.colour.name())) }
             td { (upper(&card.way_back.to_string())) }
             td data-of="Back in" { (card.back_in.map_or("unknown".to_owned(), |span| when::span(span.0.as_secs()))) }
-            td data-of="Lost" { (card.lost) }
-            td data-of="Backup" { small { (card.backup) } }
+            td data-of="Lost" { (when::in_text(now, &card.lost)) }
+            td data-of="Backup" { small { (when::in_text(now, &card.backup.to_string())) } }
             td data-of="Plan" { a href={ (base) "/recovery/" (card.node) } { (card.node) } }
         } } }
     } } } }

@@ -45,15 +45,15 @@ pub async fn show(
         }
         @if !real { (recovery::findings(&view)) }
         @if !plan.first.is_empty() { section.card { h2 { "First" }
-            @for step in &plan.first { (advice(step, now)) }
+            @for step in &plan.first { (advice(step)) }
             @if let Some(address) = forms.as_ref().filter(|_| !plan.begun) { (recovery_forms::begin(address)) }
         } }
         @if !plan.witnesses.is_empty() { section.card { div data-live="proof" { (witnesses(plan)) }
             @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves)) { (recovery_forms::off(address)) }
         } }
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (line(one, forms.as_deref(), now)) } } } }
-        @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (advice(step, now)) } } }
-        @if !real { (recovery::cards(&base, &view.cards)) }
+        @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (advice(step)) } } }
+        @if !real { (recovery::cards(&base, &view.cards, now)) }
         @if who.role.may(Right::Operate) { (recovery_forms::more(&format!("{base}/recovery/{node}"), real)) }
     };
     Ok(page(
@@ -73,8 +73,8 @@ fn shape(plan: &RecoveryPlan) -> String {
     format!("recovery {:x}", hasher.finish())
 }
 
-pub fn advice(advice: &Advice, now: Time) -> Markup {
-    html! { div.advice { p.whole { (when::in_text(now, &advice.text)) } @if !advice.commands.is_empty() { pre { (advice.commands.join("\n")) "\n" } } } }
+pub fn advice(advice: &Advice) -> Markup {
+    html! { div.advice { p.whole { (advice.text) } @if !advice.commands.is_empty() { pre { (advice.commands.join("\n")) "\n" } } } }
 }
 
 fn witnesses(plan: &RecoveryPlan) -> Markup {
@@ -103,7 +103,7 @@ fn line(line: &LineView, forms: Option<&str>, now: Time) -> Markup {
             p { (when::in_text(now, &line.times())) }
             @for note in &line.notes { p { (upper(note)) "." } }
         }
-        @if let Some(todo) = &line.todo { (advice(todo, now)) }
+        @if let Some(todo) = &line.todo { (advice(todo)) }
         @if let Some(address) = forms.filter(|_| line.state.is_open()) { (recovery_forms::mark(address, line)) }
     } } }
 }
