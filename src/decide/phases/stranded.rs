@@ -1,5 +1,5 @@
-//! The node died with guests aboard, or lost their storage. There is nothing to migrate, and nothing new is taken: noout on a dead node keeps
-//! Ceph from healing. HA and people bring the guests back; then it is the technician's.
+//! The node died with guests aboard, or lost their storage. There is nothing to migrate, and nothing new is taken:
+//! noout on a dead node keeps Ceph from healing. HA and people bring the guests back; then it is the technician's.
 
 use crate::decide::effects::{give_noout_back, give_silence_back, open_work_order};
 use crate::decide::emptiness;
