@@ -102,6 +102,7 @@ fn every_address_of_the_router_stands_in_the_table() {
         include_str!("customers.rs"),
         include_str!("rounds.rs"),
         include_str!("console/rounds.rs"),
+        include_str!("console/recovery.rs"),
         include_str!("console/customers.rs"),
         include_str!("../adapters/alertmanager/route.rs"),
         include_str!("../adapters/tickets/hook.rs"),

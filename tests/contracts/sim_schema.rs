@@ -70,6 +70,8 @@ const SERVED: &[(&str, &str)] = &[
 const REAL_CLUSTER_DIFFERS: &[&str] = &[
     "/cluster/options ha",
     "/cluster/options crs",
+    // Recorded as a text.
+    "/cluster/backup [].prune-backups.keep-last",
     // A disk without an OSD has no list of them.
     "/nodes/{node}/disks/list [].osdid-list: null",
 ];

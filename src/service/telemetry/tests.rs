@@ -122,6 +122,7 @@ fn every_metric_that_operators_are_shown_exists() {
     backups.made();
     let mut shown = noon(Wait::Paused { by: "alice".into() });
     shown.observed.helper = helper(shown.turn_at);
+    std::sync::Arc::make_mut(&mut shown.state).card_counts.read_at = Some(shown.turn_at);
     metrics.turn(Duration::from_millis(20), &shown);
     metrics.look(Source::Ceph, Ok(()));
     metrics.notice(&Ok(()));
