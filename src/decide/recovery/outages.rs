@@ -158,28 +158,33 @@ fn journal(outage: &mut Outage, facts: &Facts, out: &mut Decision) {
     let due = outage.unpaged_since.take_if(|since| age(view.now, *since) >= TOLD_AFTER).is_some();
     if due && outage.cause_lasts() && outage.down().next().is_some() {
         outage.announced = true;
-        note(outage, Noted::OutageSeen { node: node.clone(), headline: outage.headline() }, view, out);
+        note(outage, Noted::OutageSeen { node, headline: outage.headline() }, view, out);
     }
-    if !outage.announced {
-        return;
+    if outage.announced {
+        follow_proof(outage, view, out);
+        follow_end(outage, facts, out);
     }
+}
+
+/// Notes when the node is proved to be off, and when that proof is lost.
+fn follow_proof(outage: &mut Outage, view: &View, out: &mut Decision) {
+    let node = outage.node.clone();
     outage.seen_off_by.take_if(|_| witnesses::power(&node, view) == Ok(Switch::On));
     let proof = witnesses::proof(outage, view);
-    if std::mem::replace(&mut outage.proved, proof.is_some()) != proof.is_some()
-        && outage.offline()
-        && outage.down().next().is_some()
-    {
-        let node = node.clone();
-        note(
-            outage,
-            match proof {
-                Some(witness) => Noted::OffProved { node, witness },
-                None => Noted::OffUnproved { node },
-            },
-            view,
-            out,
-        );
+    let changed = outage.proved != proof.is_some();
+    outage.proved = proof.is_some();
+    if changed && outage.offline() && outage.down().next().is_some() {
+        let what = match proof {
+            Some(witness) => Noted::OffProved { node, witness },
+            None => Noted::OffUnproved { node },
+        };
+        note(outage, what, view, out);
     }
+}
+
+/// Notes when the cause is gone, and when no guest is down. Either can come first.
+fn follow_end(outage: &mut Outage, facts: &Facts, out: &mut Decision) {
+    let (view, node) = (facts.view, outage.node.clone());
     if outage.cause_lasts() {
         outage.returned_at = None;
     } else if outage.returned_at.is_none() {
