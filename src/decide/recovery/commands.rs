@@ -2,6 +2,7 @@
 //! first failure. The move of the guest's file is the interlock: the cluster's file system lets only one person make it.
 
 use super::facts::Facts;
+use super::find_backup::find_backup;
 use crate::model::ids::NodeName;
 use crate::model::observed::{GuestKind, storage_of};
 use crate::model::plain::shell_word as word;
@@ -130,23 +131,6 @@ fn same_age(will: &Will, job: &str, without: &[String], facts: &Facts) -> Vec<St
     ];
     all.extend(others.iter().map(|other| format!("test \"$(copied {first})\" = \"$(copied {other})\"")));
     all
-}
-
-/// Sets `$backup`, and fails before anything is changed if the storage does not list it. Names of backups sort by their time.
-pub fn find_backup(will: &Will, from: &str, volume: Option<&String>) -> [String; 2] {
-    let wanted = match (volume, will.kind) {
-        (Some(volume), _) => format!("grep -oF {}", word(volume)),
-        (None, GuestKind::Qemu) => "grep -oE '^\\S+(/vm/|/vzdump-qemu-)\\S+' | sort".to_owned(),
-        (None, GuestKind::Lxc) => "grep -oE '^\\S+(/ct/|/vzdump-lxc-)\\S+' | sort".to_owned(),
-    };
-    [
-        format!(
-            "backup=$(pvesm list {} --content backup --vmid {} | {wanted} | tail -n 1)",
-            word(from),
-            will.guest
-        ),
-        "test -n \"$backup\"".to_owned(),
-    ]
 }
 
 /// Into a free ID. The option that overwrites a guest would free its old disks and replicas before the first byte is copied.

@@ -5,6 +5,7 @@ mod backups;
 mod cards;
 mod commands;
 mod facts;
+mod find_backup;
 mod findings;
 mod forecast;
 mod home;

@@ -2,6 +2,7 @@
 
 use super::commands;
 use super::facts::Facts;
+use super::find_backup::find_backup;
 use super::rooms::Rooms;
 use super::ways::WayFinder;
 use crate::decide::notices;
@@ -52,7 +53,7 @@ fn plan(will: &Will, rooms: &Rooms, facts: &Facts) -> Option<TrialPlan> {
     let (guest, program) = (will.guest, will.kind.program());
     let copy =
         (COPY_IDS + guest.0 % COPY_IDS..).find(|id| !facts.wills.contains_key(&GuestId(*id)))?.to_string();
-    let mut block = commands::find_backup(will, &from, volume.as_ref()).to_vec();
+    let mut block = find_backup(will, &from, volume.as_ref());
     block.extend([
         format!("time {} --unique 1", commands::restore(will.kind, &copy, &to)),
         format!("{program} set {copy} --onboot 0 --protection 0"),
