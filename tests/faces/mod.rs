@@ -12,6 +12,7 @@ mod instances;
 mod pasted;
 mod planner;
 mod released;
+mod released_records;
 mod reload;
 mod running;
 mod secrets;

@@ -11,15 +11,42 @@ use pitlane::ports::Records;
 
 use crate::end_to_end::lab::Now;
 use crate::faces::said;
-use crate::postgres::{LONG, database, leading, new_cluster};
+use crate::postgres::{Database, LONG, database, leading, new_cluster};
 
-fn data(name: &str) -> PathBuf {
+pub fn data(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/released").join(name)
 }
 
 fn run(command: &mut Command) {
     let output = command.output().expect("it starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+/// All state directories, each in a folder of its name.
+pub fn unpack() -> tempfile::TempDir {
+    let all = tempfile::tempdir().expect("a directory");
+    for archive in ["states.tar.xz", "states-with-records.tar.xz"] {
+        run(Command::new("tar").arg("-xf").arg(data(archive)).current_dir(&all));
+    }
+    all
+}
+
+/// A dump in a database of its own, migrated.
+pub struct RestoredDump {
+    pub fleet: PostgresFleet,
+    pub url: String,
+    _server: Arc<Database>,
+}
+
+pub async fn restore_dump(file: &str) -> RestoredDump {
+    let (server, name) = (database(), new_cluster());
+    let mut url: reqwest::Url = server.url().parse().expect("an address");
+    url.set_path(name.as_str());
+    run(Command::new("psql").args([server.url(), "-c", &format!("CREATE DATABASE \"{name}\"")]));
+    run(Command::new("psql").args([url.as_str(), "-v", "ON_ERROR_STOP=1", "-f"]).arg(data(file)));
+    let settings = PostgresSettings { url: url.to_string(), ..server.settings(LONG) };
+    let fleet = PostgresFleet::connect(&settings).await.expect("migrates");
+    RestoredDump { fleet, url: url.into(), _server: server }
 }
 
 /// The table that the migration adds.
@@ -46,9 +73,17 @@ async fn keeps_records(store: &dyn Records) {
 
 #[tokio::test]
 async fn its_state_directories_say_the_same_before_and_after_the_migration() {
-    let all = tempfile::tempdir().expect("a directory");
-    run(Command::new("tar").arg("-xf").arg(data("states.tar.xz")).current_dir(&all));
-    for name in ["mid-drain", "handed-over", "giving-back", "closed-cases", "paused-with-notices"] {
+    let all = unpack();
+    for name in [
+        "mid-drain",
+        "handed-over",
+        "giving-back",
+        "closed-cases",
+        "paused-with-notices",
+        "round-halfway",
+        "planned-work-with-answers",
+        "recovery-begun",
+    ] {
         let dir = all.path().join(name);
         fs::write(dir.join("pitlane.yaml"), "state: state\n").expect("written");
         let read = |words: [&str; 2]| {
@@ -69,17 +104,8 @@ async fn its_state_directories_say_the_same_before_and_after_the_migration() {
 
 #[tokio::test]
 async fn its_database_is_migrated() {
-    let (server, name) = (database(), new_cluster());
-    let mut url: reqwest::Url = server.url().parse().expect("an address");
-    url.set_path(name.as_str());
-    run(Command::new("psql").args([server.url(), "-c", &format!("CREATE DATABASE \"{name}\"")]));
-    run(Command::new("psql")
-        .args([url.as_str(), "-v", "ON_ERROR_STOP=1", "-f"])
-        .arg(data("handed-over.sql")));
-    let fleet = PostgresFleet::connect(&PostgresSettings { url: url.into(), ..server.settings(LONG) })
-        .await
-        .expect("migrates");
-    let (store, _lease) = leading(&fleet, &"lab".into(), Arc::new(Now)).await;
+    let restored = restore_dump("handed-over.sql").await;
+    let (store, _lease) = leading(&restored.fleet, &"lab".into(), Arc::new(Now)).await;
     keeps_records(&store).await;
     let found = store.inspect().await.expect("is whole");
     assert_eq!((found.owing, found.notices, found.journal.entries()), (1, 2, 27));
