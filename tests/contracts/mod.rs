@@ -46,6 +46,7 @@ mod served;
 mod sim_ceph;
 mod sim_manners;
 mod sim_recordings;
+mod sim_refusals;
 mod sim_schema;
 mod sim_shape;
 mod sim_shell;

@@ -178,6 +178,7 @@ pub fn in_world(world: &mut World, words: &[String]) -> Result<(), String> {
         other => {
             let told = crate::stories::ha_words::in_world(world, other);
             return told
+                .or_else(|| crate::stories::trait_words::in_world(world, other))
                 .or_else(|| crate::stories::ceph_words::in_world(world, other))
                 .unwrap_or_else(|| crate::stories::recovery::in_world(world, other));
         }

@@ -218,6 +218,7 @@ pub fn happens(world: &mut World, words: &[&str]) -> Result<(), String> {
         other => {
             let told = crate::stories::ha_words::in_world(world, other);
             return told
+                .or_else(|| crate::stories::trait_words::in_world(world, other))
                 .or_else(|| crate::stories::ceph_words::in_world(world, other))
                 .unwrap_or_else(|| crate::stories::recovery::in_world(world, other));
         }

@@ -110,7 +110,10 @@ fn run(line: &str, guest: GuestId, host: &mut NodeName, world: &mut World) -> Re
         ["qmrestore", ..] | ["pct", "restore", ..] => return Ok(unpark(guest, host, world)),
         [_, "unlock", _] => world.set_lock(guest, None),
         [_, "start", _] if world.guests[&guest].lock.is_some() => return Ok(false),
-        [_, "start", _] => world.human_starts(guest),
+        [_, "start", _] => {
+            world.human_starts(guest);
+            return Ok(world.guests[&guest].aboard());
+        }
         ["ha-manager", "set", _, "--state", state, ..] => {
             world.ha.resources.get_mut(&guest).ok_or("not HA's")?.requested = state.into()
         }

@@ -338,7 +338,7 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
             machine: guest.machine.clone().filter(|_| guest.aboard()),
         }),
         onboot: guest.onboot,
-        devices: guest.devices.clone(),
+        devices: binding_devices(world, id, guest),
         local_disks: guest.local_disks.clone(),
         local_cdrom: guest.local_cdrom.clone(),
         cdrom_drive: guest.local_cdrom.as_ref().map(|_| CD_DRIVE.to_owned()),
@@ -361,10 +361,21 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
             .into_iter()
             .map(|(node, why)| match why {
                 NotAllowed::Storage(storage) => (node, format!("storage {storage} is not available there")),
+                NotAllowed::Unmapped(keys) => {
+                    (node, format!("device {} is not mapped there", keys.join(", ")))
+                }
                 NotAllowed::Apart(other) => (node, format!("must not meet HA guest {other}")),
             })
             .collect(),
     })
+}
+
+/// Those of the configuration and those of the preconditions, without mapped devices that can move live.
+fn binding_devices(world: &World, id: GuestId, guest: &crate::sim::world::Guest) -> Vec<String> {
+    let mapped = guest.hardware.mapped.iter().filter(|(_, name)| !world.is_mapping_live(name));
+    let others: BTreeSet<String> =
+        mapped.map(|(key, _)| key.clone()).chain(world.local_resources(id, guest)).collect();
+    guest.devices.iter().cloned().chain(others).collect()
 }
 
 impl World {

@@ -230,7 +230,7 @@ impl World {
         GuestSetup {
             disks: disks.collect(),
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
-            devices: guest.devices.iter().cloned().collect(),
+            devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),
             hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
             onboot: guest.onboot,
             start_order: guest.start_order,
@@ -257,7 +257,7 @@ impl World {
     }
 
     /// A guest without local disks has one on shared storage.
-    pub(crate) fn shared_storage_under(&self, guest: &Guest) -> Option<String> {
+    pub fn shared_storage_under(&self, guest: &Guest) -> Option<String> {
         if let Some((storage, _)) = &guest.storage_on {
             return Some(storage.clone());
         }

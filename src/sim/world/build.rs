@@ -10,6 +10,7 @@ use crate::model::time::Time;
 
 use super::ceph::{Osd, Placed};
 use super::ha::{CRM_LOOP, LRM_LOOP, Member, Resource, Service, ServiceState};
+use super::hardware::flags_of_level;
 use super::machine::Bmc;
 use super::node::SERVICES;
 use super::{Board, Ceph, Chance, Guest, Ha, Mishaps, Node, NodeState, Run, Safety, World};
@@ -46,11 +47,9 @@ const RIGHTS: [&str; 11] = [
 ];
 /// The processor of every member, unless a story says otherwise.
 fn usual_machine() -> Machine {
-    let flags = "fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov svm avx2";
-    let flags = flags.split_whitespace().map(str::to_owned).collect();
     Machine {
         model: "AMD EPYC".to_owned(),
-        flags,
+        flags: flags_of_level(3),
         version: String::new(),
         revisions: ["pc-i440fx-10.1", "pc-q35-10.1", "pc-i440fx-11.0", "pc-q35-11.0", "pc-q35-11.0+pve1"]
             .map(str::to_owned)
@@ -79,6 +78,7 @@ impl World {
             votes: 1,
             cores: 16,
             memory: 128 * GIB,
+            host_memory: Default::default(),
             nic: NIC,
             version: "9.2.11".into(),
             clock_ahead: 0,
@@ -90,6 +90,7 @@ impl World {
                 ("ceph-vm".to_owned(), Storage { shared: true, free: Some(4000 * GIB), inactive: false }),
             ]
             .into(),
+            storages_lost_at_boot: BTreeSet::new(),
             technician: false,
             answers_from: since,
             machine: usual_machine(),
@@ -113,6 +114,7 @@ impl World {
             next_crm: now + CRM_LOOP,
             next_lrm: now + LRM_LOOP,
             master_lost: None,
+            failed_starts: BTreeMap::new(),
         };
         let world = World {
             now,
@@ -123,6 +125,7 @@ impl World {
             qdevice_away: false,
             guests: BTreeMap::new(),
             parked: BTreeMap::new(),
+            mappings: BTreeMap::new(),
             tasks: Vec::new(),
             ha,
             ceph: None,
@@ -228,6 +231,7 @@ impl Builder {
             memory: 4 * GIB,
             memory_used: 2 * GIB,
             cpus: 2,
+            hardware: Default::default(),
             lock: None,
             template: false,
             onboot: true,

@@ -8,6 +8,7 @@ use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{GuestKind, Power};
 use crate::model::time::{Time, age};
 
+use super::hardware::GuestHardware;
 use super::node::ROWS_EXPIRE_SECS;
 use super::task::{Errand, Then};
 use super::{Actor, Refusal, World};
@@ -23,8 +24,11 @@ pub struct Guest {
     pub started: Option<Time>,
     /// Configured maximum, bytes.
     pub memory: u64,
+    /// What it takes of its node while it runs.
     pub memory_used: u64,
     pub cpus: u32,
+    #[serde(default)]
+    pub hardware: GuestHardware,
     pub lock: Option<String>,
     pub template: bool,
     pub onboot: bool,
@@ -123,6 +127,19 @@ impl Guest {
         if self.aboard() { Power::Running } else { Power::Stopped }
     }
 
+    /// Sockets times cores, however many of them are plugged in.
+    pub fn max_cpus(&self) -> u32 {
+        self.hardware.topology.map_or(self.cpus, |(sockets, cores)| sockets * cores)
+    }
+
+    pub fn sees_host_processor(&self) -> bool {
+        matches!(self.cpu.as_deref(), Some("host" | "max"))
+    }
+
+    pub fn has_shared_directory(&self) -> bool {
+        self.hardware.mapped.keys().any(|key| key.starts_with("virtiofs"))
+    }
+
     fn word(&self) -> Listed {
         match self.run {
             Run::Running | Run::Paused => Listed::Running,
@@ -189,8 +206,13 @@ impl World {
             g.listed = Some((g.word(), until));
             if run == Run::Running && g.run == Run::Stopped {
                 g.started = Some(now);
+                g.hardware.started_on = Some(g.node.clone());
             }
             g.run = run;
+            if run == Run::Running {
+                let node = g.node.clone();
+                self.record_memory_shortage(&node);
+            }
         }
         self.stir();
     }
@@ -205,9 +227,9 @@ impl World {
         }
     }
 
-    /// A person (or pve-guests at boot) starts a guest.
+    /// A person starts a guest. Where Proxmox refuses, it stays stopped and a failed task says why.
     pub fn human_starts(&mut self, guest: GuestId) {
-        self.set_run(guest, Run::Running);
+        self.try_start(Actor::Human, guest);
     }
 
     /// On the web interface: a task of theirs, which ends within a second.
@@ -239,7 +261,7 @@ impl World {
         }
         for id in starting {
             if !self.ha.resources.contains_key(&id) && self.quorate(node) {
-                self.set_run(id, Run::Running);
+                self.try_start(Actor::Human, id);
             }
         }
     }

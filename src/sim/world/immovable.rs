@@ -5,6 +5,7 @@ use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{GuestKind, Replica};
 use crate::model::time::Time;
 
+use super::leave_checks::foreign_volume;
 use super::migrate::MigrateCall;
 use super::moving::IllMove;
 use super::{Actor, Guest, Refusal, World};
@@ -13,6 +14,28 @@ use super::{Actor, Guest, Refusal, World};
 const SCAN: &str = "Problem found while scanning volumes - can't migrate VM - check log";
 
 impl World {
+    /// Why a migration of the guest to that node, asked for with the right options, would not end with the guest there in the
+    /// state that it has.
+    pub fn migration_refusal(&self, id: GuestId, target: &NodeName) -> Option<String> {
+        let guest = self.guests.get(&id)?;
+        let (kind, node, target) = (guest.kind, guest.node.clone(), target.clone());
+        let call = MigrateCall {
+            guest: id,
+            kind,
+            node,
+            target,
+            online: true,
+            with_local_disks: true,
+            restart: true,
+        };
+        self.binding_refusal(guest, &call, guest.aboard()).or_else(|| {
+            match self.will_fail(Actor::Human, &call)? {
+                (None, IllMove::Aborted(error)) => Some(error),
+                (line, _) => line,
+            }
+        })
+    }
+
     /// A guest's replication jobs. One that was followed by its guest is turned around: it leads back to where the guest was.
     pub(crate) fn jobs_of(&self, id: GuestId) -> Vec<Replica> {
         let Some(guest) = self.guests.get(&id) else { return Vec::new() };
@@ -66,10 +89,9 @@ impl World {
         if !guest.aboard() || by == Actor::Ha && guest.kind == GuestKind::Lxc {
             return None;
         }
-        let lacks = self.lacks(call.guest, &call.target)?;
-        let how = match guest.kind {
-            GuestKind::Qemu => IllMove::ProblemsAtSource,
-            GuestKind::Lxc => IllMove::StoppedAtTarget,
+        let (lacks, how) = match guest.kind {
+            GuestKind::Qemu => (self.incoming_refusal(call.guest, &call.target)?, IllMove::ProblemsAtSource),
+            GuestKind::Lxc => (self.start_refusal(call.guest, &call.target)?, IllMove::StoppedAtTarget),
         };
         Some((Some(format!("[{}] {lacks}", call.target)), how))
     }
@@ -80,6 +102,15 @@ impl World {
         };
         if let Some(image) = &guest.local_cdrom {
             return scan(image, "local cdrom image");
+        }
+        if let Some((volume, why)) = foreign_volume(call.guest, guest) {
+            return scan(volume, &why);
+        }
+        let storages = &self.nodes.get(&call.target)?.storages;
+        let mut copied_to = guest.local_disks.keys().filter_map(|volume| Some(volume.split_once(':')?.0));
+        if let Some(down) = copied_to.find(|name| storages.get(*name).is_some_and(|storage| storage.inactive))
+        {
+            return Some((None, format!("storage '{down}' is not online")));
         }
         let job = self.job_to(call.guest, &call.target);
         if let Some(error) = job.as_ref().filter(|job| job.failed > 0).and_then(|job| job.error.clone()) {
@@ -100,18 +131,5 @@ impl World {
             // Local storages of the world are no ZFS.
             _ => scan(volume, "non-migratable snapshot exists"),
         }
-    }
-
-    /// Why a guest does not start on `node`.
-    pub(super) fn lacks(&self, id: GuestId, node: &NodeName) -> Option<String> {
-        let guest = self.guests.get(&id)?;
-        if let Some((script, on)) = &guest.hookscript
-            && !on.contains(node)
-        {
-            return Some(format!("hookscript error for {id} on pre-start: script '{script}' does not exist"));
-        }
-        let bridges = &self.nodes.get(node)?.machine.bridges;
-        let bridge = guest.bridge.as_ref().filter(|bridge| !bridges.contains(*bridge))?;
-        Some(format!("bridge '{bridge}' does not exist"))
     }
 }

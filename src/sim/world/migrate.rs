@@ -32,13 +32,15 @@ const LOCK_WAIT_SECS: u64 = 10;
 pub struct Preconditions {
     pub running: bool,
     pub allowed: Vec<NodeName>,
-    /// Node → why not: a storage it has not, or an HA guest it must not meet.
+    /// Node → why not: a storage or a mapping that it lacks, or an HA guest it must not meet.
     pub not_allowed: Vec<(NodeName, NotAllowed)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NotAllowed {
     Storage(String),
+    /// Keys of mapped resources: `hostpci0`.
+    Unmapped(Vec<String>),
     Apart(GuestId),
 }
 
@@ -176,8 +178,11 @@ impl World {
         let mut found = Preconditions { running: g.aboard(), ..Preconditions::default() };
         for other in self.nodes.keys().filter(|n| *n != node) {
             let storage = g.storage_on.as_ref().filter(|(_, on)| !on.contains(other));
+            let unmapped = self.missing_mappings(g, other);
             if let (Some((storage, _)), GuestKind::Qemu) = (storage, g.kind) {
                 found.not_allowed.push((other.clone(), NotAllowed::Storage(storage.clone())));
+            } else if !unmapped.is_empty() {
+                found.not_allowed.push((other.clone(), NotAllowed::Unmapped(unmapped)));
             } else if let Some(enemy) = self.ha.enemy_on(guest, other) {
                 found.not_allowed.push((other.clone(), NotAllowed::Apart(enemy)));
             } else {
@@ -214,7 +219,8 @@ impl World {
             (Some(lock), ..) => Some(format!("VM is locked ({lock})")),
             (_, Run::Running, _) => Some(format!("VM {guest} already running")),
             (.., true) => Some("you can't start a vm if it's a template".to_owned()),
-            _ => self.lacks(guest, node),
+            (_, Run::Stopped, _) => self.start_refusal(guest, node),
+            _ => None,
         };
         let errand = match &wrong {
             Some(text) => Errand { kind, secs: 1, status: text, then: Then::Nothing },

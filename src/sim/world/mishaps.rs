@@ -144,8 +144,8 @@ impl World {
         }
     }
 
-    /// Why the guest cannot start where it is now, in the words of the task that tries.
-    pub(super) fn cannot_start(&self, guest: GuestId) -> Option<String> {
+    /// The error of a start where [`World::hook_missing`] has taken the script away.
+    pub(super) fn hook_failure(&self, guest: GuestId) -> Option<String> {
         let at = &self.guests.get(&guest)?.node;
         self.mishaps.hooks_missing.contains(&(guest, at.clone())).then(|| {
             format!(

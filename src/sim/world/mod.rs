@@ -10,7 +10,10 @@ pub mod chance;
 mod disk;
 pub mod effects;
 pub mod guest;
+pub mod hardware;
 mod immovable;
+mod leave_checks;
+mod memory;
 pub mod migrate;
 mod move_ends;
 mod move_log;
@@ -18,6 +21,7 @@ pub mod moving;
 pub mod node;
 pub mod refusal;
 pub mod rights;
+mod start_checks;
 pub mod task;
 
 pub mod board;
@@ -83,6 +87,9 @@ pub struct World {
     /// Their files were renamed by a person: they are no guests, and their backups are still there.
     #[serde(default)]
     pub parked: BTreeMap<GuestId, Guest>,
+    /// Resource mappings, by name.
+    #[serde(default)]
+    pub mappings: BTreeMap<String, hardware::Mapping>,
     /// Oldest first.
     pub tasks: Vec<Task>,
     pub ha: Ha,

@@ -4,9 +4,10 @@ use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::GuestKind;
 
 use super::guest::{Listed, POSTMIGRATE_SECS};
+use super::migrate::MigrateCall;
 use super::moving::{IllMove, Moving, Stage};
 use super::task::Work;
-use super::{Run, World};
+use super::{Guest, Run, World};
 
 /// The cluster's list calls a frozen guest running for so long.
 const FROZEN_LISTED_SECS: u64 = 50;
@@ -103,6 +104,12 @@ impl World {
     pub(super) fn place(&mut self, guest: GuestId, node: &NodeName) {
         if let Some(g) = self.guests.get_mut(&guest) {
             g.node = node.clone();
+            if g.aboard() {
+                self.record_memory_shortage(node);
+            }
+        }
+        if self.feature_lost_on(guest, node).is_some() {
+            self.safety.lost_features.insert(guest);
         }
         self.stir();
     }
@@ -141,8 +148,16 @@ impl World {
         if moving.was_running && guest.kind == GuestKind::Lxc && !call.restart {
             return Some("lxc live migration is currently not implemented".into());
         }
+        self.binding_refusal(guest, call, live)
+    }
+
+    /// Devices, disks and storages that tie the guest to its node.
+    pub(super) fn binding_refusal(&self, guest: &Guest, call: &MigrateCall, live: bool) -> Option<String> {
         if !guest.devices.is_empty() {
             return Some(format!("can't migrate VM which uses local devices: {}", guest.devices.join(", ")));
+        }
+        if let Some(why) = self.device_refusal(call.guest, guest, &call.target) {
+            return Some(why);
         }
         if let Some(image) = guest.local_cdrom.as_ref().filter(|_| live) {
             return Some(format!("can't migrate local cdrom '{image}'"));

@@ -2,12 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{GuestKind, Machine, Storage};
 use crate::model::time::{Time, age};
 
+use super::memory::HostMemory;
 use super::software::System;
 use super::task::{Errand, Then};
 use super::{Actor, Refusal, World};
@@ -20,9 +21,12 @@ pub struct Node {
     pub cut: Option<Cut>,
     pub cut_since: Time,
     pub votes: u32,
+    /// Threads.
     pub cores: u32,
     /// Bytes.
     pub memory: u64,
+    #[serde(default)]
+    pub host_memory: HostMemory,
     /// Bytes per second, each way, shared by all migrations of the node.
     pub nic: u64,
     /// `9.2.11`.
@@ -35,6 +39,9 @@ pub struct Node {
     /// When `pvestatd` stopped: five minutes later rows turn `unknown`.
     pub silent_since: Option<Time>,
     pub storages: BTreeMap<String, Storage>,
+    /// These do not become active at its next boot.
+    #[serde(default)]
+    pub storages_lost_at_boot: BTreeSet<String>,
     /// The chassis is open: a technician works inside.
     pub technician: bool,
     /// pveproxy and pvedaemon answer again from then on (after a restart).
@@ -96,6 +103,11 @@ impl Node {
 
     pub fn runs(&self, service: &str) -> bool {
         self.powered() && self.services.get(service).copied().unwrap_or(false)
+    }
+
+    /// It runs Proxmox VE 8, whose API and QEMU are older.
+    pub fn is_version_8(&self) -> bool {
+        self.version.starts_with("8.")
     }
 
     /// Seconds since boot.
@@ -284,6 +296,9 @@ impl World {
                     node.since = self.now;
                     for service in SERVICES {
                         node.services.insert(service.to_owned(), true);
+                    }
+                    for lost in std::mem::take(&mut node.storages_lost_at_boot) {
+                        node.storages.entry(lost).and_modify(|storage| storage.inactive = true);
                     }
                     up.push(name.clone());
                 }

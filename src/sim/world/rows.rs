@@ -16,9 +16,6 @@ use super::guest::Listed;
 use super::node::ROWS_EXPIRE_SECS;
 use super::{Guest, Ha, Node, World};
 
-/// What an idle node uses.
-const HOST_USES: u64 = 2 << 30;
-
 /// The cluster's files as a member that is cut off still has them.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Stale {
@@ -75,12 +72,6 @@ impl World {
             Some(asking.unwrap_or(node).cut_since)
         };
         since.is_some_and(|since| age(self.now, since).as_secs() >= ROWS_EXPIRE_SECS)
-    }
-
-    /// Bytes in use on a node.
-    pub(in crate::sim) fn memory_used(&self, name: &NodeName, node: &Node) -> u64 {
-        let guests: u64 = self.running_on(name).map(|(_, guest)| guest.memory_used).sum();
-        (guests + HOST_USES).min(node.memory)
     }
 
     fn node_row(&self, via: &NodeName, name: &NodeName, node: &Node) -> NodeRow {

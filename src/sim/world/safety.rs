@@ -4,7 +4,7 @@
 //! 2. A node is opened whose OSDs or monitor others still need: some placement group would stop, or the monitors' majority go.
 //! 3. HA maintenance or noout is taken for a node while more others are out than the budget allows. Taking again what a
 //!    human took away from pitlane is not taking.
-//! 4. A guest is sent to a node whose memory would not hold all that runs there and is on its way there.
+//! 4. A guest is sent to a node whose memory would not hold what the node, its guests and those on their way really use.
 //! 5. HA maintenance or noout that a human set is taken back by pitlane.
 //! 6. More guests are on their way from one node, or to one node, than there are slots.
 //! 7. A guest is sent to a node that is offline or under maintenance; home under maintenance may go who is down elsewhere.
@@ -34,7 +34,7 @@ use crate::model::time::{Time, age};
 use super::ceph::Ceph;
 use super::migrate::MigrateCall;
 use super::task::Work;
-use super::{Actor, Guest, Node, NodeState, Run, World};
+use super::{Actor, Node, NodeState, Run, World};
 
 /// A reading may be so old when it is acted on.
 pub const NOTICE_SECS: u64 = 15;
@@ -54,6 +54,12 @@ pub struct Safety {
     /// node out.
     #[serde(default)]
     pub undone: BTreeSet<(Mark, NodeName)>,
+    /// Nodes that ran out of memory, also through HA or a person: no panic, since pitlane need not be the cause.
+    #[serde(default)]
+    pub out_of_memory: BTreeSet<NodeName>,
+    /// Likewise: guests with `cpu: host` that arrived live on a processor without one of their features.
+    #[serde(default)]
+    pub lost_features: BTreeSet<GuestId>,
     /// What was violated. A panic may be swallowed by a task; this is not.
     pub violations: Vec<String>,
 }
@@ -66,6 +72,8 @@ impl Default for Safety {
             slots_in: 2,
             may_shut_down: BTreeSet::new(),
             undone: BTreeSet::new(),
+            out_of_memory: BTreeSet::new(),
+            lost_features: BTreeSet::new(),
             violations: Vec::new(),
         }
     }
@@ -145,7 +153,7 @@ impl World {
             return;
         }
         self.forbid_crowd(call);
-        let need = self.guests.get(&id).filter(|g| g.run == Run::Running).map_or(0, |g| g.memory);
+        let need = self.guests.get(&id).filter(|g| g.run == Run::Running).map_or(0, |g| g.memory_used);
         let full = self.nodes.get(&to).map_or(0, |n| n.memory);
         let taken = self.memory_bound(&to);
         self.forbid(need > 0 && taken + need > full, || {
@@ -162,23 +170,16 @@ impl World {
     /// It arrives well, and dies later.
     fn forbid_unlike(&mut self, call: &MigrateCall) {
         let (id, to) = (call.guest, &call.target);
-        let native = |guest: &&Guest| matches!(guest.cpu.as_deref(), Some("host" | "max"));
-        let lacking =
-            self.guests.get(&id).filter(native).filter(|guest| call.online && guest.aboard()).and_then(
-                |guest| {
-                    let (from, to) = (self.nodes.get(&guest.node)?, self.nodes.get(to)?);
-                    from.machine.flags.difference(&to.machine.flags).next().cloned()
-                },
-            );
+        let lacking = self.feature_lost_on(id, to).filter(|_| call.online).cloned();
         let words = format!(
             "guest {id} sees its node's own processor and is sent live to {to}, which lacks {lacking:?}"
         );
         self.forbid(lacking.is_some(), || words);
     }
 
-    /// Memory of what runs on a node and of what is on its way there, as far as pitlane can know.
+    /// Memory in use on a node and by what is on its way there, as far as pitlane can know.
     fn memory_bound(&self, node: &NodeName) -> u64 {
-        let aboard: u64 = self.running_on(node).map(|(_, g)| g.memory).sum();
+        let aboard: u64 = self.memory_needed(node);
         let coming: u64 = self
             .tasks
             .iter()
@@ -188,7 +189,7 @@ impl World {
                 _ => None,
             })
             .filter(|g| &g.node != node)
-            .map(|g| g.memory)
+            .map(|g| g.memory_used)
             .sum();
         aboard + coming
     }

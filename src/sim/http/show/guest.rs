@@ -205,7 +205,28 @@ fn qemu_config(id: GuestId, guest: &Guest, volumes: Vec<String>) -> Value {
         let key = device.split_whitespace().next().unwrap_or(device);
         config[key] = json!(if key.starts_with("usb") { "host=0951:1666" } else { "0000:01:00.0" });
     }
+    add_hardware(&mut config, guest);
     config
+}
+
+fn add_hardware(config: &mut Value, guest: &Guest) {
+    let hardware = &guest.hardware;
+    if let Some((sockets, cores)) = hardware.topology {
+        (config["sockets"], config["cores"]) = (json!(sockets), json!(cores));
+    }
+    if guest.cpus < guest.max_cpus() {
+        config["vcpus"] = json!(guest.cpus);
+    }
+    if let Some((snippet, _)) = &hardware.cicustom {
+        config["cicustom"] = json!(format!("user={snippet}"));
+    }
+    if hardware.vnc_clipboard {
+        config["vga"] = json!("std,clipboard=vnc");
+    }
+    for (key, name) in &hardware.mapped {
+        config[key] =
+            json!(if key.starts_with("virtiofs") { name.clone() } else { format!("mapping={name}") });
+    }
 }
 
 fn lxc_config(id: GuestId, guest: &Guest, volumes: Vec<String>) -> Value {

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::{digest, object};
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, HaNodeState, LrmMode};
+use crate::model::observed::{Affinity, HaNodeState, LrmMode, NodeAffinity};
 use crate::model::time::{Time, age};
 use crate::sim::World;
 use crate::sim::http::answer::Answer;
@@ -143,7 +143,10 @@ impl Call<'_> {
         let resource = self.world.ha.resources.get(&id)?;
         let sid = self.world.sid(id);
         let kind = sid.split(':').next().unwrap_or_default().to_owned();
+        let group =
+            self.world.ha.node_rules.iter().find(|rule| self.has_groups() && rule.guests.contains(&id));
         Some(object([
+            ("group", group.map(|rule| json!(rule.rule))),
             ("sid", Some(json!(sid))),
             ("type", Some(json!(kind))),
             ("state", Some(json!(resource.requested))),
@@ -155,19 +158,23 @@ impl Call<'_> {
         ]))
     }
 
+    /// HA turns its groups into rules only when the last member has left version 8.
+    fn has_groups(&self) -> bool {
+        self.world.nodes.values().any(|node| node.is_version_8())
+    }
+
     pub fn ha_rules(&self) -> CallResult {
+        if self.is_version_8() {
+            return Ok(Answer::fail(501, "Method 'GET /cluster/ha/rules' not implemented"));
+        }
         let ha = &self.world.ha;
         let sids = |guests: &mut dyn Iterator<Item = &GuestId>| {
             guests.map(|guest| self.world.sid(*guest)).collect::<Vec<_>>().join(",")
         };
-        let nodes = ha.node_rules.iter().map(|rule| {
-            let nodes = rule.nodes.iter().map(|(node, priority)| match priority {
-                0 => node.to_string(),
-                _ => format!("{node}:{priority}"),
-            });
+        let nodes = ha.node_rules.iter().filter(|_| !self.has_groups()).map(|rule| {
             json!({
                 "rule": rule.rule, "type": "node-affinity", "resources": sids(&mut rule.guests.iter()),
-                "nodes": nodes.collect::<Vec<_>>().join(","), "strict": u8::from(rule.strict),
+                "nodes": nodes_with_priorities(rule), "strict": u8::from(rule.strict),
             })
         });
         let guests = ha.guest_rules.iter().map(|rule| {
@@ -196,7 +203,16 @@ impl Call<'_> {
     }
 
     pub fn ha_groups(&self) -> CallResult {
-        Err(Refusal::died("cannot index groups: ha groups have been migrated to rules"))
+        if !self.has_groups() {
+            return Err(Refusal::died("cannot index groups: ha groups have been migrated to rules"));
+        }
+        let rows = self.world.ha.node_rules.iter().map(|rule| {
+            json!({
+                "group": rule.rule, "type": "group", "nodes": nodes_with_priorities(rule),
+                "restricted": u8::from(rule.strict), "digest": digest("groups.cfg"),
+            })
+        });
+        Ok(Answer::data(rows.collect::<Vec<_>>()))
     }
 
     /// The datacenter's options, as far as they are about HA. The rest needs no rights.
@@ -207,6 +223,15 @@ impl Call<'_> {
         }
         Ok(Answer::data(options))
     }
+}
+
+/// `pve1:2,pve2`
+fn nodes_with_priorities(rule: &NodeAffinity) -> String {
+    let nodes = rule.nodes.iter().map(|(node, priority)| match priority {
+        0 => node.to_string(),
+        _ => format!("{node}:{priority}"),
+    });
+    nodes.collect::<Vec<_>>().join(",")
 }
 
 /// The file `ha/manager_status`, which the API passes on.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 
+use super::object;
 use crate::model::ids::{GuestId, NodeName, Upid};
 use crate::model::observed::GuestKind;
 use crate::sim::http::answer::Answer;
@@ -23,6 +24,11 @@ impl Call<'_> {
         if self.token.id == PITLANE { Actor::Pitlane } else { Actor::Human }
     }
 
+    /// The member that executes the call runs Proxmox VE 8.
+    pub(super) fn is_version_8(&self) -> bool {
+        self.world.nodes.get(self.at).is_some_and(|node| node.is_version_8())
+    }
+
     /// `force`, `skiplock` and their like are for root's own login; a token is never root.
     fn only_root(&self, names: &[&'static str]) -> Result<(), Refusal> {
         match names.iter().find(|name| self.params.0.contains_key(**name)) {
@@ -33,6 +39,12 @@ impl Call<'_> {
 
     pub fn preconditions(&self, kind: GuestKind) -> CallResult {
         let id = self.vmid();
+        if kind == GuestKind::Lxc && self.is_version_8() {
+            return Ok(Answer::fail(
+                501,
+                format!("Method 'GET /nodes/{}/lxc/{id}/migrate' not implemented", self.at),
+            ));
+        }
         self.named_guest(kind)?;
         let found = self.world.preconditions(self.via, self.at, id)?;
         Ok(Answer::data(match kind {
@@ -49,19 +61,31 @@ impl Call<'_> {
         obstacles.extend(found.not_allowed.iter().map(|(node, why)| {
             let why = match why {
                 NotAllowed::Storage(storage) => json!({ "unavailable_storages": [storage] }),
+                NotAllowed::Unmapped(keys) => json!({ "unavailable-resources": keys }),
                 NotAllowed::Apart(enemy) => self.blocked_by(*enemy),
             };
             (node.to_string(), why)
         }));
         let disks = guest.map(|guest| self.local_disk_rows(guest)).unwrap_or_default();
-        let devices = guest.iter().flat_map(|guest| &guest.devices);
-        let mut preconditions = json!({
-            "running": u8::from(found.running), "has-dbus-vmstate": 1,
-            "allowed_nodes": found.allowed, "not_allowed_nodes": obstacles,
-            "local_disks": disks,
-            "local_resources": devices.map(|device| key(device)).collect::<Vec<_>>(),
-            "mapped-resources": [], "mapped-resource-info": {},
+        let devices = guest.iter().flat_map(|guest| {
+            let passed_through = guest.devices.iter().map(|device| key(device).to_owned());
+            passed_through.chain(self.world.local_resources(id, guest))
         });
+        let mapped = guest.iter().flat_map(|guest| &guest.hardware.mapped).map(|(key, name)| {
+            let live = self.world.is_mapping_live(name).then(|| json!(1));
+            (key.clone(), object([("name", Some(json!(name))), ("live-migration", live)]))
+        });
+        let mapped: Map<String, Value> = mapped.collect();
+        let mut preconditions = json!({
+            "running": u8::from(found.running),
+            "allowed_nodes": found.allowed, "not_allowed_nodes": obstacles,
+            "local_disks": disks, "local_resources": devices.collect::<Vec<_>>(),
+            "mapped-resources": mapped.keys().collect::<Vec<_>>(), "mapped-resource-info": mapped,
+        });
+        if self.is_version_8() {
+            return preconditions;
+        }
+        preconditions["has-dbus-vmstate"] = json!(1);
         if self.world.ha.manages(id) {
             preconditions["dependent-ha-resources"] = json!([]);
         }
@@ -72,7 +96,7 @@ impl Call<'_> {
         // Containers are not asked about storage, and here only real obstacles are listed.
         let enemies = found.not_allowed.iter().filter_map(|(node, why)| match why {
             NotAllowed::Apart(enemy) => Some((node.to_string(), self.blocked_by(*enemy))),
-            NotAllowed::Storage(_) => None,
+            NotAllowed::Storage(_) | NotAllowed::Unmapped(_) => None,
         });
         json!({
             "running": u8::from(found.running), "allowed-nodes": found.allowed,
@@ -86,6 +110,11 @@ impl Call<'_> {
 
     pub fn migrate(&mut self, kind: GuestKind) -> CallResult {
         self.only_root(&["force", "migration_type", "migration_network"])?;
+        if self.is_version_8() && self.params.0.contains_key("with-conntrack-state") {
+            let text =
+                "property is not defined in schema and the schema does not allow additional properties";
+            return Err(Refusal::parameter("with-conntrack-state", text));
+        }
         let order = MigrateCall {
             guest: self.vmid(),
             kind,

@@ -79,13 +79,17 @@ impl Ha {
 impl World {
     /// The candidate with the fewest running guests; by name among equals.
     pub fn ha_chooses(&self, guest: GuestId) -> Option<NodeName> {
+        self.least_loaded(guest, self.ha.candidates(guest))
+    }
+
+    pub(super) fn least_loaded(&self, guest: GuestId, nodes: BTreeSet<NodeName>) -> Option<NodeName> {
         let load = |node: &NodeName| {
             let services = self.ha.services.keys().filter(|id| **id != guest && self.ha.manages(**id));
             let managed = services.filter(|id| self.ha.places_of(**id).contains(&node)).count();
             let others = self.running_on(node).filter(|(id, _)| !self.ha.manages(**id)).count();
             managed + if self.ha_counts_all() { others } else { 0 }
         };
-        self.ha.candidates(guest).into_iter().min_by_key(|node| (load(node), node.clone()))
+        nodes.into_iter().min_by_key(|node| (load(node), node.clone()))
     }
 
     /// As the release of HA's master does.

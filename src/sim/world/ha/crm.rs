@@ -183,6 +183,9 @@ impl World {
         let Some(service) = self.ha.services.get(&guest).cloned() else { return };
         let home_state = self.ha.nodes.get(&service.node).map_or(HaNodeState::Unknown, |m| m.state);
         let next = match service.state {
+            ServiceState::Started if requested == "started" && self.has_used_up_tries(guest) => {
+                Some(self.relocate_or_give_up(guest, service))
+            }
             ServiceState::Started if requested == "started" => self.crm_started(guest, &service, home_state),
             ServiceState::Started => Some(Service { state: ServiceState::RequestStop, ..service }),
             ServiceState::Stopped if requested == "started" => {

@@ -118,7 +118,7 @@ impl World {
                 service.node = at;
             }
         } else if wanted && g.run == Run::Stopped && g.lock.is_none() {
-            self.set_run(guest, Run::Running);
+            self.start_by_ha(guest);
         }
     }
 }

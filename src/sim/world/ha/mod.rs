@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 mod candidates;
 mod crm;
+mod failed_starts;
 mod lrm;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -46,6 +47,8 @@ pub struct Ha {
     pub(crate) next_crm: Time,
     pub(crate) next_lrm: Time,
     pub(crate) master_lost: Option<Time>,
+    #[serde(default)]
+    pub(crate) failed_starts: BTreeMap<GuestId, failed_starts::FailedStarts>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

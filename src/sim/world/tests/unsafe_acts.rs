@@ -54,7 +54,7 @@ fn taking_noout_beside_somebody_elses() {
 #[test]
 #[should_panic(expected = "are taken")]
 fn filling_a_node_beyond_its_memory() {
-    let mut world = World::builder(3).node_gib(6).vm(101, "pve1").vm(102, "pve2").build();
+    let mut world = World::builder(3).node_gib(5).vm(101, "pve1").vm(102, "pve2").build();
     let _ = migrate(&mut world, 101, "pve2");
 }
 

@@ -1,0 +1,77 @@
+//! Mapped devices, the VNC clipboard and volumes of other guests: what Proxmox checks on the source of a migration.
+
+use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::GuestKind;
+
+use super::{Guest, World};
+
+/// The first machine version that carries the VNC clipboard through a live migration.
+const CLIPBOARD_MOVES_SINCE: [u32; 2] = [10, 1];
+
+impl World {
+    /// Why the migration's worker gives up at once, if mapped devices or the clipboard are the cause.
+    pub(super) fn device_refusal(&self, id: GuestId, guest: &Guest, target: &NodeName) -> Option<String> {
+        if guest.aboard() && guest.has_shared_directory() {
+            return Some("can't migrate VM which uses local devices: virtiofs".to_owned());
+        }
+        let missing = self.missing_mappings(guest, target);
+        if !missing.is_empty() {
+            return Some(format!(
+                "can't migrate to '{target}': missing mapped devices {}",
+                missing.join(", ")
+            ));
+        }
+        let fixed = guest.hardware.mapped.iter().filter(|(_, name)| !self.is_mapping_live(name));
+        let fixed: Vec<String> = fixed.map(|(key, name)| format!("{key}:{name}")).collect();
+        if guest.aboard() && !fixed.is_empty() {
+            let devices = fixed.join(", ");
+            return Some(format!(
+                "can't live migrate running VM which uses following mapped devices: {devices}"
+            ));
+        }
+        self.is_held_by_clipboard(id, guest).then(|| {
+            "VMs with 'clipboard' set to 'vnc' are not live migratable with QEMU/machine versions older than 10.1!"
+                .to_owned()
+        })
+    }
+
+    /// `local_resources` of the preconditions, beside devices that are passed through without a mapping.
+    pub(in crate::sim) fn local_resources(&self, id: GuestId, guest: &Guest) -> Vec<String> {
+        let directory = (guest.aboard() && guest.has_shared_directory()).then(|| "virtiofs".to_owned());
+        let is_listed = |(key, name): &(&String, &String)| {
+            !key.starts_with("hostpci") || guest.aboard() && !self.is_mapping_live(name)
+        };
+        let mapped = guest.hardware.mapped.iter().filter(is_listed).map(|(key, _)| key.clone());
+        let clipboard = self.is_held_by_clipboard(id, guest).then(|| "clipboard=vnc".to_owned());
+        directory.into_iter().chain(mapped).chain(clipboard).collect()
+    }
+
+    pub(in crate::sim) fn is_mapping_live(&self, name: &str) -> bool {
+        self.mappings.get(name).is_some_and(|mapping| mapping.live)
+    }
+
+    fn is_held_by_clipboard(&self, id: GuestId, guest: &Guest) -> bool {
+        let is_old = || match &guest.machine {
+            Some(machine) => {
+                let version = machine.split('+').next().and_then(|name| name.rsplit('-').next());
+                let numbers = version.unwrap_or_default().split('.').map_while(|number| number.parse().ok());
+                numbers.collect::<Vec<u32>>() < CLIPBOARD_MOVES_SINCE.to_vec()
+            }
+            None => self.started_on(id).is_some_and(|node| node.is_version_8()),
+        };
+        guest.hardware.vnc_clipboard && guest.aboard() && is_old()
+    }
+}
+
+/// A local volume whose name says that another guest owns it, with Proxmox's reason for not moving it.
+pub(super) fn foreign_volume(id: GuestId, guest: &Guest) -> Option<(&str, String)> {
+    guest.local_disks.keys().find_map(|volume| {
+        let name = volume.rsplit([':', '/']).next()?;
+        let owner = name.split('-').nth(1)?.parse().ok().filter(|owner| GuestId(*owner) != id)?;
+        let why = match guest.kind {
+            GuestKind::Qemu => format!("owned by other VM (owner = VM {owner})"),
+            GuestKind::Lxc => format!("owned by other guest (owner = {owner})"),
+        };
+        Some((volume.as_str(), why))
+    })
+}
