@@ -6,14 +6,14 @@ use serde_json::json;
 
 use super::Say;
 use super::args::{DrainArgs, WaitArgs};
-use super::client::Client;
+use super::client::{CallFailed, Client};
 use super::exit::{Ended, Exit, Stop};
 use super::follow::{Goal, Until, follow, left_alone, shown};
 use super::meant::Meant;
 use super::verdict;
 use crate::model::case::{Phase, PhaseName};
 use crate::model::ids::{CaseId, NodeName, PlanHash};
-use crate::model::request::{Ask, Reply};
+use crate::model::request::{Ask, REQUEST_VALID_FOR, Reply};
 use crate::model::rules::Mode;
 use crate::model::shown::{Answered, CaseView, Judged, Receipt, Status};
 use crate::model::time::Period;
@@ -32,15 +32,17 @@ pub async fn ask(
     until: Option<&Until>,
     say: Say,
 ) -> Result<Option<CaseId>, Stop> {
-    // One key per command: when the first try's answer is lost, the second is the same request.
-    let key = format!("cli-{}", random_hex::<16>());
-    let receipt: Receipt = match client.post("/api/v1/requests", ask, &key).await {
-        Err(stop) if stop.exit == Exit::Unseen => client.post("/api/v1/requests", ask, &key).await?,
-        other => other?,
-    };
+    let receipt = submit(client, ask).await?;
     let reply = Until::after(Period(until.map_or(REPLY_WITHIN, |until| until.left().min(REPLY_WITHIN))));
     loop {
-        let answered: Answered = client.get(&format!("/api/v1/requests/{}", receipt.request)).await?;
+        let answered: Answered =
+            client.get(&format!("/api/v1/requests/{}", receipt.request)).await.map_err(|stop| {
+                let text = format!(
+                    "the request is stored, and its answer could not be read: {stop}. {}",
+                    outlook(ask)
+                );
+                Stop::new(Exit::Waiting, text)
+            })?;
         match answered.reply {
             Some(Reply::Accepted { case }) => {
                 let text =
@@ -50,12 +52,44 @@ pub async fn ask(
             }
             Some(Reply::Refused { why }) => return Err(Stop::new(Exit::Refused, format!("refused: {why}"))),
             None if reply.over() => {
-                let text = "the request is stored, and no turn has answered it in time; see `pitlane status`";
+                let text = format!(
+                    "the request is stored, and no turn has answered it in time; see `pitlane status`. {}",
+                    outlook(ask)
+                );
                 return Err(Stop::new(Exit::Waiting, text));
             }
             None => tokio::time::sleep(REPLY_EVERY.min(reply.left())).await,
         }
     }
+}
+
+/// Has the service store the request. If the connection breaks before it says so, nobody here knows whether it did.
+async fn submit(client: &Client, ask: &Ask) -> Result<Receipt, Stop> {
+    // One key per command: when the first try's answer is lost, the second is the same request.
+    let key = format!("cli-{}", random_hex::<16>());
+    let first = match client.try_post("/api/v1/requests", ask, &key).await {
+        Err(failed) if failed.stop.exit == Exit::Unseen => failed,
+        other => return other.map_err(|failed| failed.stop),
+    };
+    client.try_post("/api/v1/requests", ask, &key).await.map_err(|CallFailed { stop, may_have_arrived }| {
+        match first.may_have_arrived || may_have_arrived {
+            true => {
+                Stop::new(stop.exit, format!("the request may have been stored: {stop}. {}", outlook(ask)))
+            }
+            false => stop,
+        }
+    })
+}
+
+/// What becomes of a stored request that has no answer yet.
+fn outlook(ask: &Ask) -> String {
+    let counts = match ask.expires() {
+        true => format!(
+            "It counts if the service takes it up within {REQUEST_VALID_FOR}, also after a restart; later it is refused"
+        ),
+        false => "It counts as soon as the service takes it up, also after a restart".to_owned(),
+    };
+    format!("{counts}. `pitlane audit export` shows what became of it")
 }
 
 /// Asks for something about an open case; with `--wait` stays until it is closed.

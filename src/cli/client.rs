@@ -24,6 +24,19 @@ pub struct Client {
     base: String,
 }
 
+/// Why a call failed, for a caller who has to say whether it had an effect.
+pub struct CallFailed {
+    pub stop: Stop,
+    /// The request was sent, and the service did not say what became of it.
+    pub may_have_arrived: bool,
+}
+
+impl From<Stop> for CallFailed {
+    fn from(stop: Stop) -> Self {
+        Self { stop, may_have_arrived: false }
+    }
+}
+
 impl Client {
     /// Asks the cluster that is meant; without a name, the only one there is.
     ///
@@ -78,7 +91,7 @@ impl Client {
     /// # Errors
     /// As the service says, or that it does not answer.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Stop> {
-        self.send(Method::GET, path, None::<&()>, None).await
+        self.send(Method::GET, path, None::<&()>, None).await.map_err(|failed| failed.stop)
     }
 
     /// The same key twice is one request.
@@ -91,6 +104,17 @@ impl Client {
         body: &impl Serialize,
         key: &str,
     ) -> Result<T, Stop> {
+        self.try_post(path, body, key).await.map_err(|failed| failed.stop)
+    }
+
+    /// # Errors
+    /// As [`Self::post`], and whether the service may have taken it all the same.
+    pub async fn try_post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+        key: &str,
+    ) -> Result<T, CallFailed> {
         self.send(Method::POST, path, Some(body), Some(key)).await
     }
 
@@ -100,7 +124,7 @@ impl Client {
         path: &str,
         body: Option<&impl Serialize>,
         key: Option<&str>,
-    ) -> Result<T, Stop> {
+    ) -> Result<T, CallFailed> {
         let mut request = self.http.request(method, format!("{}{path}", self.base));
         if let Some(body) = body {
             request = request.json(body);
@@ -108,21 +132,26 @@ impl Client {
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
         }
-        let answer = self.http.send(request).await.map_err(|failure| self.unreachable(&failure))?;
+        let answer = self.http.send(request).await.map_err(|failure| CallFailed {
+            stop: self.unreachable(&failure),
+            may_have_arrived: !failure.certainly_not_sent(),
+        })?;
         if !answer.status().is_success() {
             if answer.status() == StatusCode::NOT_FOUND && said(answer.body()).is_none() {
                 let text =
                     format!("there is no pitlane at {}; write its address without a page's path", self.base);
-                return Err(Stop::new(Exit::Usage, text));
+                return Err(Stop::new(Exit::Usage, text).into());
             }
-            return Err(said_no(answer.status(), answer.body()));
+            let may_have_arrived =
+                matches!(answer.status(), StatusCode::BAD_GATEWAY | StatusCode::GATEWAY_TIMEOUT);
+            return Err(CallFailed { stop: said_no(answer.status(), answer.body()), may_have_arrived });
         }
         serde_json::from_slice(answer.body()).map_err(|error| {
             let text = format!(
                 "{} answered what this pitlane does not understand ({error}); is it the same version?",
                 self.base
             );
-            Stop::new(Exit::Failed, text)
+            Stop::new(Exit::Failed, text).into()
         })
     }
 

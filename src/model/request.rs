@@ -7,6 +7,9 @@ use super::recovery::{RecoveryAsk, VendorEntry};
 use super::round::RoundAsk;
 use super::time::{Period, Time};
 
+/// How long a request that [expires](Ask::expires) waits for a turn. Enough for a restart, or for another instance to take over.
+pub const REQUEST_VALID_FOR: Period = Period::mins(10);
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request {
     pub id: RequestId,
@@ -95,6 +98,59 @@ pub enum Ask {
         #[serde(flatten)]
         entry: Box<VendorEntry>,
     },
+}
+
+impl Ask {
+    /// It begins or releases something, so it counts only for [`REQUEST_VALID_FOR`]. Requests that stop work or record a fact
+    /// count however late they are answered.
+    pub fn expires(&self) -> bool {
+        !matches!(
+            self,
+            Self::Abort { .. }
+                | Self::Pause { .. }
+                | Self::Note { .. }
+                | Self::Vendor { .. }
+                | Self::Round(RoundAsk::Pause { .. } | RoundAsk::Stop { .. })
+                | Self::Recovery(RecoveryAsk::Failed { .. } | RecoveryAsk::Tried { .. })
+        )
+    }
+
+    /// The command that makes it, without options.
+    pub fn command(&self) -> String {
+        match self {
+            Self::Drain { node, .. } | Self::Schedule { node, .. } => format!("drain {node}"),
+            Self::Proceed { case, .. } => format!("proceed {case}"),
+            Self::Approve { case, .. } => format!("approve {case}"),
+            Self::Abort { case, .. } => format!("abort {case}"),
+            Self::Done { case, .. } => format!("done {case}"),
+            Self::Note { case, .. } => format!("note {case}"),
+            Self::Retire { case, .. } => format!("retire {case}"),
+            Self::Accept { case, .. } => format!("accept {case}"),
+            Self::Heal { case } => format!("heal {case}"),
+            Self::Retry { case, .. } => format!("retry {case}"),
+            Self::Vendor { case, .. } => format!("vendor {case}"),
+            Self::Pause { .. } => "pause".to_owned(),
+            Self::Resume => "resume".to_owned(),
+            Self::Round(ask) => match ask {
+                RoundAsk::Start { file, .. } => format!("round start {}", file.round),
+                RoundAsk::Approve { round, .. } => format!("round approve {round}"),
+                RoundAsk::Pause { round, .. } => format!("round pause {round}"),
+                RoundAsk::Resume { round, .. } => format!("round resume {round}"),
+                RoundAsk::Stop { round, .. } => format!("round stop {round}"),
+                RoundAsk::Skip { round, node, .. } => format!("round skip {round} {node}"),
+                RoundAsk::Again { round, node } => format!("round again {round} {node}"),
+            },
+            Self::Recovery(ask) => match ask {
+                RecoveryAsk::Begin { node, .. } => format!("recovery begin {node}"),
+                RecoveryAsk::Off { node, .. } => format!("recovery off {node}"),
+                RecoveryAsk::Close { node } => format!("recovery close {node}"),
+                RecoveryAsk::Done { guest } => format!("recovery done {guest}"),
+                RecoveryAsk::Failed { guest, .. } => format!("recovery failed {guest}"),
+                RecoveryAsk::Skip { guest, .. } => format!("recovery skip {guest}"),
+                RecoveryAsk::Tried { guest, .. } => format!("recovery tried {guest}"),
+            },
+        }
+    }
 }
 
 /// What became of a request.
