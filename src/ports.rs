@@ -3,6 +3,7 @@
 //! Every call ends: adapters keep their own deadlines, the loop keeps one above them. An error here is a [`Trouble`]:
 //! what a person needs to know, without the library that it came from.
 
+mod clock;
 mod customers;
 mod leases;
 mod news;
@@ -37,6 +38,7 @@ use crate::model::state::{Decision, State};
 use crate::model::step::{Outcome, StepId, Switch, WorkOrder};
 use crate::model::time::Time;
 
+pub use clock::CorrectedClock;
 pub use customers::{CustomerChannel, Customers, Mailing};
 pub use leases::{Fence, FileLock, Lease, LeaseCheck, LeaseHolder, Leases, NoLease, Renewed, Wakes};
 pub use random::random_hex;
@@ -59,6 +61,9 @@ pub trait Pve: Send + Sync {
     fn not_asked(&self) -> BTreeMap<NodeName, String> {
         BTreeMap::new()
     }
+
+    /// Seconds by which each member that answers in time is ahead of our clock. One call each, to a few members.
+    async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64>;
 
     /// Disks, network cards, memory and processors of a node, as its running system sees them. Slow; ask seldom.
     /// `avoid`: nodes never to be asked through.
@@ -249,6 +254,11 @@ impl<S: Store + ?Sized> Inbox for S {
 pub trait Store: Send + Sync {
     async fn load(&self) -> Result<State, Trouble>;
 
+    /// As [`Store::load`], but it deletes nothing that is old, and succeeds while the store takes no writes.
+    async fn snapshot(&self) -> Result<State, Trouble> {
+        self.load().await
+    }
+
     /// A number that changes with every write by any process, and is durable when it is returned. While it is the same,
     /// [`Store::load`] and [`Store::episodes`] say the same, but for what is forgotten with time. `None`: this store does not count.
     ///
@@ -412,6 +422,11 @@ pub trait Clock: Send + Sync {
     fn ran(&self) -> Duration {
         static BEGAN: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
         BEGAN.get_or_init(std::time::Instant::now).elapsed()
+    }
+
+    /// `None`: this clock is believed as it is.
+    fn corrected(&self) -> Option<&CorrectedClock> {
+        None
     }
 }
 

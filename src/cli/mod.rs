@@ -30,6 +30,7 @@ mod planner;
 mod policy_test;
 mod progress;
 mod recovery;
+mod recovery_source;
 mod resolve;
 mod round;
 mod screen;
@@ -64,6 +65,7 @@ use crate::model::ids::{CaseId, GuestId, NodeName};
 use crate::model::notice::ChannelName;
 use crate::model::observed::HelperVersion;
 use crate::model::plain::{deceives, printable};
+use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::report::{PostMortem, Report, Reports};
 use crate::model::request::Ask;
 use crate::model::rights::{CephRights, TokenRights};
@@ -123,6 +125,14 @@ pub trait Local: Send + Sync {
 
     /// Looks at the configured cluster once, in this process, and judges one node or all of them.
     async fn judge(&self, config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop>;
+
+    /// Cards and plans from the store, without the service. `config`: where it can be used.
+    async fn recovery(
+        &self,
+        state: &Whereabouts,
+        config: Option<&Config>,
+        query: &RecoveryQuery,
+    ) -> Result<RecoveryView, Stop>;
 
     /// The files of a status page in this directory.
     fn site_copy(&self, dir: &std::path::Path) -> Box<dyn SiteCopy>;
@@ -240,7 +250,7 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
             None => ask::drain(&client()?, args, say).await,
         },
         Command::Proceed(args) => date::proceed(&client()?, args, say).await,
-        Command::Recovery(args) => recovery::run(&client()?, args, say).await,
+        Command::Recovery(args) => recovery::run(global, args, local, say).await,
         Command::Vendor(args) => vendor::run(&client()?, args, say).await,
         Command::Round(command) => round::run(client, command, say).await,
         Command::Customers(command) => customers::run(&client()?, command, say).await,

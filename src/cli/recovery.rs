@@ -6,22 +6,24 @@ use clap_complete::ArgValueCandidates;
 use super::ask::ask;
 use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
+use super::recovery_source::RecoverySource;
 use super::screen::{as_lines, table};
-use super::{Say, complete};
+use super::{Global, Local, Say, complete};
 use crate::model::ids::GuestId;
 use crate::model::plain::one_line;
-use crate::model::recovery::{Colour, RecoveryAsk, RecoveryView};
+use crate::model::recovery::{Colour, RecoveryAsk, RecoveryQuery, RecoveryView};
 use crate::model::request::Ask;
 use crate::model::time::{Period, to_the_second};
 use crate::model::words::{guests, upper};
-
-const PATH: &str = "/api/v1/recovery";
 
 #[derive(Clone, Debug, Args)]
 pub struct RecoveryArgs {
     /// Only this node: its plan while its guests are down, and else its cards.
     #[arg(add = ArgValueCandidates::new(complete::nodes))]
     node: Option<String>,
+    /// Read the store instead of asking the service.
+    #[arg(long)]
+    offline: bool,
     #[command(subcommand)]
     command: Option<RecoveryCommand>,
 }
@@ -32,6 +34,9 @@ enum RecoveryCommand {
     Plan {
         #[arg(add = ArgValueCandidates::new(complete::nodes))]
         node: String,
+        /// Read the store instead of asking the service.
+        #[arg(long)]
+        offline: bool,
     },
     /// Take an outage on: open its case, and tell customers and the status page.
     Begin {
@@ -88,13 +93,15 @@ enum RecoveryCommand {
     },
 }
 
-pub async fn run(client: &Client, args: &RecoveryArgs, say: Say) -> Ended {
+pub async fn run(global: &Global, args: &RecoveryArgs, local: &dyn Local, say: Say) -> Ended {
+    let offline = args.offline || matches!(args.command, Some(RecoveryCommand::Plan { offline: true, .. }));
+    let source = &RecoverySource { global, local, offline };
     let Some(command) = args.command.clone() else {
-        return show(client, args.node.as_deref(), false, say).await;
+        return show(source, args.node.as_deref(), false, say).await;
     };
     let request = match command {
-        RecoveryCommand::Plan { node } => return show(client, Some(&node), true, say).await,
-        RecoveryCommand::Trial { guest } => return trial(client, guest, say).await,
+        RecoveryCommand::Plan { node, .. } => return show(source, Some(&node), true, say).await,
+        RecoveryCommand::Trial { guest } => return trial(source, guest, say).await,
         RecoveryCommand::Begin { node, storage } => {
             RecoveryAsk::Begin { node: super::node(&node)?, storages: storage }
         }
@@ -107,16 +114,19 @@ pub async fn run(client: &Client, args: &RecoveryArgs, say: Say) -> Ended {
             RecoveryAsk::Tried { guest: GuestId(guest), from, to, took }
         }
     };
-    ask(client, &Ask::Recovery(request.clone()), None, say).await?;
+    if offline {
+        return Err(Stop::new(Exit::Usage, "--offline only reads; this command needs the service"));
+    }
+    ask(&Client::new(global)?, &Ask::Recovery(request.clone()), None, say).await?;
     if let RecoveryAsk::Begin { node, .. } | RecoveryAsk::Off { node, .. } = request {
         say.hint(&format!("Go on with: pitlane recovery {node}"));
     }
     Ok(Exit::Done)
 }
 
-async fn show(client: &Client, node: Option<&str>, always_plan: bool, say: Say) -> Ended {
-    let query = node.map(super::node).transpose()?.map(|node| format!("?node={node}")).unwrap_or_default();
-    let view: RecoveryView = client.get(&format!("{PATH}{query}")).await?;
+async fn show(source: &RecoverySource<'_>, node: Option<&str>, always_plan: bool, say: Say) -> Ended {
+    let query = RecoveryQuery { node: node.map(super::node).transpose()?, trial: None };
+    let view = source.read(&query, say).await?;
     match view.plan.as_ref().filter(|plan| always_plan || plan.offline || plan.since.is_some()) {
         Some(plan) => say.print(&view, || plan.to_string()),
         None if view.read_at.is_none() => {
@@ -136,9 +146,9 @@ async fn show(client: &Client, node: Option<&str>, always_plan: bool, say: Say) 
     Ok(Exit::Done)
 }
 
-async fn trial(client: &Client, guest: Option<u32>, say: Say) -> Ended {
-    let query = guest.map(|guest| format!("?trial={guest}")).unwrap_or_default();
-    let view: RecoveryView = client.get(&format!("{PATH}{query}")).await?;
+async fn trial(source: &RecoverySource<'_>, guest: Option<u32>, say: Say) -> Ended {
+    let query = RecoveryQuery { node: None, trial: guest.map(GuestId) };
+    let view = source.read(&query, say).await?;
     let none = "no trial is possible: it needs a guest with a backup, and another node on which it can start; see `pitlane recovery`";
     let trial = view.trial.ok_or_else(|| Stop::new(Exit::Refused, none))?;
     say.print(&trial, || trial.to_string());

@@ -3,6 +3,7 @@
 //! [`decide`] is called once a turn. It never fails and never acts: what it cannot see it waits for, and what it wants
 //! done it returns as steps, together with the debts and the journal that belong to them.
 
+mod clock;
 mod correlate;
 mod customers;
 mod disks;

@@ -288,6 +288,21 @@ pub(super) fn of_pitlane(view: &View, out: &mut Decision) {
         );
         add(draft(format!("clock/{}/{secs}", view.now), text, Recipients::default()), false, view, out);
     }
+    match (view.seen.machine_clock_changed, view.seen.clock.machine_ahead) {
+        (false, _) => {}
+        (true, 0) => note(view, out, Noted::MachineClockRight),
+        (true, secs) => {
+            note(view, out, Noted::MachineClockWrong { secs });
+            let text = notice_text(
+                Tell,
+                "",
+                format!("the clock of pitlane's machine is {}", crate::model::note::clock_error(secs)),
+                "keeps the members' time. Work that has a date or a calendar does not begin until the clocks agree.",
+                "set the clock, here or on the members (timedatectl, chronyc tracking)".to_owned(),
+            );
+            add(draft(format!("clock/{}/{secs}", view.now), text, Recipients::default()), false, view, out);
+        }
+    }
     if let Some(BackupFails { since, why }) = &view.seen.backup_fails {
         let text = notice_text(
             Tell,

@@ -1,6 +1,7 @@
 //! What people asked for. Every request is answered: done, or refused with what to do instead.
 
 mod dates;
+mod expiry;
 mod retry;
 
 use super::recovery::{self, Outages};
@@ -36,6 +37,7 @@ pub(super) fn apply<'a>(
     out: &mut Decision,
 ) {
     let reply = match &request.ask {
+        _ if let Some(why) = expiry::expired(request, view) => Err(why),
         Ask::Drain { node, reason, yes } => dates::none(case_of(node, turns))
             .and_then(|()| drain(request, node, reason, *yes, turns, next_case, view)),
         Ask::Schedule { node, reason, yes, at, lasts } => {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::clock::is_date_missed;
 use super::faults::believed;
 use super::plan::Planned;
 use super::time_box::clock_agrees;
@@ -33,7 +34,7 @@ pub fn time_left(case: &Case, now: Time) -> Duration {
 pub fn still_valid(turn: &mut Turn) -> Result<(), Wait> {
     weigh_new_faults(turn);
     match turn.case.schedule.awaited() {
-        Some(date) if date.missed(turn.view.now) => {
+        Some(date) if is_date_missed(date, &turn.case, turn.view) => {
             Err(Wait::DateMissed { node: turn.case.node.clone(), begins: date.begins })
         }
         _ => Ok(()),

@@ -250,7 +250,8 @@ fn choice(turn: &Turn) -> Option<OnOverrun> {
 /// The members that were read show the time that we have; and where none was, our clock was not set since one did. A
 /// machine that is being repaired tells nothing: its clock may be what broke.
 pub(super) fn clock_agrees(view: &View) -> bool {
-    let set = view.seen.clock_off.unsigned_abs() > CLOCK_OFF_MAX_SECS.unsigned_abs();
+    let off = view.seen.clock_off.unsigned_abs().max(view.seen.clock.machine_ahead.unsigned_abs());
+    let set = off > CLOCK_OFF_MAX_SECS.unsigned_abs();
     let repaired = |node: &NodeName| {
         let with_technician =
             |case: &&Case| matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. });

@@ -299,6 +299,8 @@ fn ends_a_wait(what: &Noted) -> bool {
             | Noted::LastSafeAbort { .. }
             | Noted::WorkOrderWarned { .. }
             | Noted::ClockJumped { .. }
+            | Noted::MachineClockWrong { .. }
+            | Noted::MachineClockRight
     )
 }
 

@@ -51,6 +51,7 @@ pub async fn end_leaked(world: &World, leaked: &BTreeSet<String>) {
 
 /// A step that outlives its turn, or its instance's right to act, would undo the work of the living: it is not begun late.
 async fn take(world: &World, step: &Step) -> Outcome {
+    super::clock_check::check_new_step(world).await;
     // Looked at before every effect: the kill switch takes effect before the next one.
     let late = world.clock.now() > step.not_after;
     if late || super::look::kill_file(world).await || !lease::good(&*world.lease) {

@@ -72,7 +72,7 @@ impl LetterSender {
             return Ok(false);
         };
         let mut pending: Vec<Letter> = mailing.records.read(Select::Pending).await?;
-        if pending.is_empty() || rules.mode == Mode::Observe {
+        if pending.is_empty() || rules.mode == Mode::Observe || world.clock.needs_check() {
             return Ok(false);
         }
         let list = mailing.customers.list().await?;
@@ -104,6 +104,10 @@ impl Round<'_> {
         let mut letter = stored.clone();
         let old = letter.update.stage != Stage::Announced
             && age(self.world.clock.now(), letter.update.at.max(letter.update.begins)) > GIVE_UP_AFTER;
+        if old && self.world.clock.corrected().is_some_and(|clock| clock.status().unconfirmed) {
+            // It is neither sent nor given up on the word of a clock that no member has confirmed.
+            return Ok(());
+        }
         letter.delivery.ended |= old || thread.last() != Some(stored);
         let routes = customer.map_or(&[][..], |customer| &customer.routes);
         for _ in 0..=routes.len() {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use crate::model::case::Case;
+use crate::model::clock::STEP_MIN;
 use crate::model::customers::CustomerList;
 use crate::model::fault::FaultKey;
 use crate::model::ids::{HostName, NodeName, OsdId};
@@ -18,14 +19,13 @@ use crate::model::step::{Outcome, StepId};
 use crate::model::time::{Period, Time, age};
 use crate::model::wait::Source;
 
-use super::{Memory, World, alarms, machines, places, rounds, silences, survey, wills};
+use super::{Memory, World, alarms, clock_check, machines, places, rounds, silences, survey, wills};
 
 /// No source may take longer: a fact has to be fresh when the slowest one is in, and `check` answers within 15 s.
 pub(super) const SOURCE_MAX: Duration = Duration::from_secs(11);
 /// A longer gap between two looks is no watching.
 const UNWATCHED_MAX: Duration = Duration::from_secs(120);
-/// A clock that is kept in step is moved by less.
-const JUMP_SECS_MIN: u64 = 10;
+const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
 /// Episodes are read back at least so far, and as far as the longest window of any policy.
 const EPISODES_KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
 
@@ -41,6 +41,8 @@ pub async fn look(
     state: &State,
     before: &Observed,
 ) -> Result<Observed, Trouble> {
+    clock_check::check_new_step(world).await;
+    let machine_was_ahead = before.clock.machine_ahead;
     let (jumped, nothing) = (jumped(world, before), Observed::nothing(world.clock.now()));
     let clock_off = before.clock_off.saturating_add(jumped.unwrap_or(0));
     // The age of readings from before the jump is unknown.
@@ -86,7 +88,9 @@ pub async fn look(
         episodes = memory.episodes(world, since).await?;
     }
     let Stops { ceph, ok_to_stop, may_stop } = ceph;
-    let at = world.clock.now();
+    clock_check::check_new_step(world).await;
+    let (at, clock) =
+        (world.clock.now(), world.clock.corrected().map(|clock| clock.status()).unwrap_or_default());
     let mut observed = Observed {
         at,
         episodes,
@@ -115,6 +119,8 @@ pub async fn look(
         ran: Period(world.clock.ran()),
         jumped,
         clock_off,
+        clock,
+        machine_clock_changed: (clock.machine_ahead == 0) != (machine_was_ahead == 0),
     };
     let mut read = observed.pve.nodes.values().filter_map(|seen| seen.any_age());
     if read.any(|detail| detail.clock_ahead.unsigned_abs() < JUMP_SECS_MIN) {

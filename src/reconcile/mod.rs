@@ -5,6 +5,7 @@
 
 mod act;
 mod alarms;
+mod clock_check;
 pub mod delivery;
 mod drain_requests;
 mod gap;
@@ -18,6 +19,7 @@ mod machines;
 mod memory;
 mod places;
 mod quick_look;
+mod read_only;
 mod reasons;
 mod rest;
 mod rounds;
@@ -49,12 +51,13 @@ use crate::model::rules::Rules;
 use crate::model::seen::Trouble;
 use crate::model::shown::{Judged, Shown};
 use crate::model::state::Decision;
-use crate::model::time::Period;
+use crate::model::time::{Period, Time};
 use gap::TurnGap;
 use heartbeat::Heartbeat;
 use memory::Memory;
 use quick_look::QuickLook;
 pub use spread::Spread;
+pub use wills::load as load_wills;
 
 use crate::ports::{
     Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Mailing, Meter, Pve, Records, Sensors,
@@ -207,6 +210,7 @@ impl Reconciler {
         let inputs = self.inputs();
         let TurnInputs { world, rules } = &*inputs;
         world.meter.begins();
+        self.check_clock().await;
         let state = self.memory.state(world).await.map_err(TurnFailed::Load)?;
         let wish = drain_requests::look_at_drained(decide::wish(&state), &state.requests);
         let before = Arc::clone(&self.shown.borrow());
@@ -284,6 +288,15 @@ impl Reconciler {
         }
     }
 
+    /// With what is stored: a process that starts on a full disk has had no turn, and must not show that there are no cases.
+    async fn show_failure(&self, failed: &TurnFailed) {
+        self.shown.send_modify(|shown| Arc::make_mut(shown).failing = Some(failed.to_string()));
+        let (inputs, has_turned) = (self.inputs(), self.shown.borrow().turn_at != Time::MIN);
+        if !has_turned && let Ok(state) = inputs.world.store.snapshot().await {
+            self.shown.send_modify(|shown| Arc::make_mut(shown).state = Arc::new(state));
+        }
+    }
+
     async fn turns(&self, stop: CancellationToken) {
         let mut patience = backoff::ExponentialBackoff {
             initial_interval: Duration::from_secs(1),
@@ -310,8 +323,7 @@ impl Reconciler {
                 }
                 Err(failed) => {
                     error!(error = %failed, "the turn failed: {failed}");
-                    let failing = Some(failed.to_string());
-                    self.shown.send_modify(|shown| Arc::make_mut(shown).failing = failing);
+                    self.show_failure(&failed).await;
                     patience.next_backoff().unwrap_or(AT_ONCE)
                 }
             };
@@ -348,14 +360,14 @@ impl Looker for Reconciler {
 
     async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
         let inputs = self.inputs();
-        let world = World { meter: Arc::new(NoMeter), ..inputs.world.clone() };
+        let world = inputs.world.for_reading();
         rounds::plan(&world, &inputs.rules, &self.memory, file).await
     }
 
     async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
         let inputs = self.inputs();
         let TurnInputs { world, rules } = &*inputs;
-        let world = &World { meter: Arc::new(NoMeter), ..world.clone() };
+        let world = &world.for_reading();
         let state = self.memory.state(world).await?;
         let only: BTreeSet<NodeName> = [node.clone()].into();
         let mut wish = decide::wish(&state);
@@ -397,7 +409,9 @@ fn log_unplaced(decision: &Decision, logged: &[Unplaced]) {
     for note in &decision.notes {
         match note.case {
             // The one line about it: reported spans may be wrong by as much.
-            None if matches!(note.what, Noted::ClockJumped { .. }) => warn!("{}", note.what),
+            None if matches!(note.what, Noted::ClockJumped { .. } | Noted::MachineClockWrong { .. }) => {
+                warn!("{}", note.what);
+            }
             Some(case) => info!(case.id = %case, "case {case}: {}", note.what),
             None => info!("{}", note.what),
         }

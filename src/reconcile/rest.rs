@@ -92,7 +92,7 @@ impl Reconciler {
             let left = end.saturating_duration_since(tokio::time::Instant::now());
             tokio::time::sleep(left.min(if idle { NAP } else { quick_look::EVERY })).await;
             let left = end.saturating_duration_since(tokio::time::Instant::now());
-            if left.is_zero() || (!idle && self.quick_look().await) {
+            if left.is_zero() || inputs.world.clock.needs_check() || (!idle && self.quick_look().await) {
                 self.beat(heartbeat::STOOD);
                 return;
             }

@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{NoMeter, Reconciler, World, look};
+use super::{Reconciler, World, look};
 use crate::decide::recovery::{self, Readings, WillsDue};
 use crate::model::news::Post;
 use crate::model::observed::{Observed, Opinion, Power, Wish};
@@ -14,6 +14,7 @@ use crate::model::rules::Rules;
 use crate::model::seen::{Seen, Trouble};
 use crate::model::state::State;
 use crate::model::time::{Time, just};
+use crate::ports::Records;
 
 /// The wills are neither renewed nor read from the store more often: during a drain the list changes in every turn.
 const APART: Duration = Duration::from_secs(50);
@@ -41,7 +42,7 @@ impl Reconciler {
             return Ok(());
         }
         last.0 = Some((now, listed));
-        let wills = load(world).await?;
+        let wills = load(&*world.records).await?;
         let readings = read(world, WillsDue::of(&wills, cluster, now), cluster, &shown.state).await;
         // An outage may have begun meanwhile.
         let state = self.memory.state(world).await?;
@@ -59,7 +60,8 @@ impl Reconciler {
     /// From the last turn's look while that is fresh.
     pub(super) async fn show_recovery(&self, query: RecoveryQuery) -> Result<RecoveryView, Trouble> {
         let (inputs, shown) = (self.inputs(), Arc::clone(&self.shown.borrow()));
-        let (world, rules) = (&World { meter: Arc::new(NoMeter), ..inputs.world.clone() }, &inputs.rules);
+        // A plan needs no alerts, and a poll of them would be stored.
+        let (world, rules) = (&World { alarms: None, ..inputs.world.for_reading() }, &inputs.rules);
         let (state, mut seen) = (self.memory.state(world).await?, shown.observed.clone());
         if !just(world.clock.now(), seen.at, rules.limits.fresh_for.0) {
             let mut wish = Wish::default();
@@ -69,7 +71,7 @@ impl Reconciler {
                 None => Observed { at: world.clock.now(), ..seen },
             };
         }
-        let wills = load(world).await?;
+        let wills = load(&*world.records).await?;
         on_own_thread(move || recovery::show(&query, &wills, &state, &seen, &inputs.rules)).await
     }
 
@@ -139,9 +141,11 @@ async fn read(world: &World, due: WillsDue, cluster: &Opinion, state: &State) ->
     readings
 }
 
-pub(super) async fn load(world: &World) -> Result<Wills, Trouble> {
-    let guests: Vec<Will> = world.records.read(Select::All).await?;
-    let cluster = world.records.read(Select::All).await?.pop().unwrap_or_default();
+/// # Errors
+/// The store cannot be read.
+pub async fn load(records: &dyn Records) -> Result<Wills, Trouble> {
+    let guests: Vec<Will> = records.read(Select::All).await?;
+    let cluster = records.read(Select::All).await?.pop().unwrap_or_default();
     Ok(Wills { cluster, guests: guests.into_iter().map(|will| (will.guest, will)).collect() })
 }
 
@@ -156,7 +160,7 @@ pub(super) async fn add(world: &World, rules: &Rules, state: &State, before: &Ob
         let posts: Vec<Post> = if public { world.records.read(Select::All).await? } else { Vec::new() };
         match before.wills.at().filter(|at| just(seen.at, *at, APART) && state.requests.is_empty()) {
             Some(_) => Ok((before.wills.clone(), posts)),
-            None => Ok((Seen::known(Arc::new(load(world).await?), seen.at), posts)),
+            None => Ok((Seen::known(Arc::new(load(&*world.records).await?), seen.at), posts)),
         }
     };
     (seen.wills, seen.posts) = read.await.unwrap_or_else(|why: Trouble| (why.into(), Vec::new()));

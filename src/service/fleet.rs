@@ -58,13 +58,21 @@ pub fn surface(
     let front = Front {
         members: Arc::new(members),
         archive: fleet_parts.refused.archive.clone(),
-        clock: Arc::new(super::SystemClock),
+        clock: clock_of(units),
         access: Arc::new(Access::new(config.tokens.clone(), config.http.tls.is_some())),
         pace: any.map(|context| context.pace.clone()).unwrap_or_default(),
         configuration: any.and_then(|context| context.configuration.clone()),
         registry: fleet_parts.metrics.registry(),
     };
     Ok(web::front(front, alerts(service, config, units, fleet_parts)))
+}
+
+/// For what belongs to no single cluster: any cluster's clock is free of the machine's steps.
+fn clock_of(units: &[Unit]) -> Arc<dyn crate::ports::Clock> {
+    match units.first() {
+        Some(unit) => unit.context.clock.clone(),
+        None => Arc::new(super::SystemClock),
+    }
 }
 
 /// The receiver for alerts of all clusters: each alert goes to its own cluster. For tokens that are valid for all clusters.
@@ -75,7 +83,7 @@ fn alerts(service: &Service, config: &Config, units: &Arc<Vec<Unit>>, fleet_part
         let (inbox, wake) = (unit.context.stored.inbox.clone(), unit.context.wake.clone());
         Some((unit.name.clone()?, Sink { inbox, wake }))
     });
-    let clock: Arc<dyn crate::ports::Clock> = Arc::new(super::SystemClock);
+    let clock = clock_of(units);
     let sorter = Sorter {
         clusters: sinks.collect(),
         directory,

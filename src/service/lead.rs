@@ -22,6 +22,9 @@ use crate::ports::{Lease, LeaseCheck, Leases as _, Meter as _, Renewed};
 /// The stored state of a quiet cluster that another instance leads is read again after this.
 const LOAD_QUIET_EVERY: Duration = Duration::from_secs(60);
 
+/// The members are asked only after a start, or after the machine's clock was set.
+const CLOCK_CHECK_EVERY: Duration = Duration::from_secs(5);
+
 /// Takes the cluster whenever it is free, and looks after it as long as it is held.
 pub async fn lead(
     shared: Shared,
@@ -30,6 +33,8 @@ pub async fn lead(
     context: ClusterContext,
     stop: CancellationToken,
 ) {
+    let clock_checks = stop.clone().run_until_cancelled_owned(check_clock_in_standby(leadership.clone()));
+    tokio::spawn(clock_checks);
     let mut standby =
         Standby { shared: &shared, leadership: &leadership, context: &context, logged: None, loaded: None };
     loop {
@@ -54,6 +59,16 @@ pub async fn lead(
         }
         // A sign of life: here is no loop that gives one.
         context.meter.begins();
+    }
+}
+
+/// Beside the watch on the lease, so that members that hang do not delay a takeover.
+async fn check_clock_in_standby(leadership: Arc<Leadership>) {
+    loop {
+        if leadership.shown().borrow().led_by.is_some() {
+            leadership.check_clock().await;
+        }
+        tokio::time::sleep(CLOCK_CHECK_EVERY).await;
     }
 }
 

@@ -181,6 +181,11 @@ impl Looker for Leadership {
 }
 
 impl Leadership {
+    /// For an instance without the lease: it dates requests and posts, and has no turns that would check its clock.
+    pub async fn check_clock(&self) {
+        self.looker().check_clock().await;
+    }
+
     /// An instance without the lease may look, and nothing more.
     fn looker(&self) -> Arc<Reconciler> {
         let current = self.current();

@@ -12,6 +12,7 @@ mod lead;
 mod leadership;
 mod lease_watch;
 mod notify;
+mod offline_recovery;
 mod outside;
 mod program;
 pub mod public;
@@ -53,6 +54,7 @@ use crate::model::ids::{CaseId, ClusterName, NodeName};
 use crate::model::jobs::Jobs;
 use crate::model::notice::ChannelName;
 use crate::model::observed::HelperVersion;
+use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::rights::{CephRights, TokenRights};
 use crate::model::seen::Trouble;
 use crate::model::shown::Judged;
@@ -165,6 +167,15 @@ impl Local for LocalState {
 
     async fn judge(&self, config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop> {
         standalone::judge(config, only).await
+    }
+
+    async fn recovery(
+        &self,
+        state: &Whereabouts,
+        config: Option<&Config>,
+        query: &RecoveryQuery,
+    ) -> Result<RecoveryView, Stop> {
+        offline_recovery::show(state, config, query).await
     }
 
     fn site_copy(&self, dir: &std::path::Path) -> Box<dyn cli::SiteCopy> {

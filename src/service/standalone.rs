@@ -18,7 +18,7 @@ use crate::model::seen::Seen;
 use crate::model::shown::Judged;
 use crate::model::words::list;
 use crate::ports::{Clock, Looker as _};
-use crate::reconcile::Reconciler;
+use crate::reconcile::{Reconciler, World};
 
 /// Nodes that are judged at the same time: most of it is waiting, and members have other work.
 const AT_ONCE: usize = 4;
@@ -29,30 +29,11 @@ const AT_ONCE: usize = 4;
 /// A matter of configuration, or a cluster that cannot be seen.
 pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop> {
     let mut config = config.clone();
-    // A verdict rests on Proxmox, Ceph and the helper alone.
-    let file = &mut config.file;
-    (file.alertmanager, file.prometheus, file.tickets) = (None, None, None);
-    (file.bmc, file.notify) = Default::default();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     if config.ceph.client.is_none() && config.rules.ceph == CephSetup::Hyperconverged {
         config.rules.ceph = ceph_there(&config, clock.clone()).await;
     }
-    let metrics = Arc::new(Metrics::new().map_err(|e| failed("metrics", e))?);
-    let (meter, _) = systemd::watched(metrics.clone());
-    let context = ClusterContext {
-        cluster: None,
-        stored: Stored::memory(&MemoryStore::in_memory(clock.clone())),
-        directory: Default::default(),
-        clock,
-        metrics,
-        meter,
-        wake: Arc::default(),
-        alerts_missed: Arc::default(),
-        status_page: Arc::default(),
-        pace: Arc::default(),
-        configuration: None,
-    };
-    let world = outside::outside(&config, &context)?.world(&context.stored);
+    let world = world(&config, Stored::memory(&MemoryStore::in_memory(clock)))?;
     let pve = world.pve.clone();
     let looker = Reconciler::new(world, config.rules.clone(), Arc::default());
     let unseen = |why: &dyn std::fmt::Display| Stop::new(Exit::Unseen, why.to_string());
@@ -78,6 +59,34 @@ pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judge
     let looks: Vec<_> = nodes.iter().map(|node| looker.judge(node)).collect();
     let judged = stream::iter(looks).buffered(AT_ONCE).try_collect().await;
     judged.map_err(|why| unseen(&why))
+}
+
+/// What a single look in this process needs.
+///
+/// # Errors
+/// A matter of configuration.
+pub(super) fn world(config: &Config, stored: Stored) -> Result<World, Stop> {
+    let mut config = config.clone();
+    // A verdict rests on Proxmox, Ceph and the helper alone.
+    let file = &mut config.file;
+    (file.alertmanager, file.prometheus, file.tickets) = (None, None, None);
+    (file.bmc, file.notify) = Default::default();
+    let metrics = Arc::new(Metrics::new().map_err(|e| failed("metrics", e))?);
+    let (meter, _) = systemd::watched(metrics.clone());
+    let context = ClusterContext {
+        cluster: None,
+        stored,
+        directory: Default::default(),
+        clock: Arc::new(SystemClock),
+        metrics,
+        meter,
+        wake: Arc::default(),
+        alerts_missed: Arc::default(),
+        status_page: Arc::default(),
+        pace: Arc::default(),
+        configuration: None,
+    };
+    Ok(outside::outside(&config, &context)?.world(&context.stored))
 }
 
 /// A short configuration does not say whether there is Ceph, so Proxmox is asked. What it cannot tell stays unknown.

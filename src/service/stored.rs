@@ -59,6 +59,11 @@ impl Stored {
         Self::of(store, Arc::new(store.board()), fleet, Arc::new(FileLock))
     }
 
+    /// For the command line, which only reads.
+    pub fn without_rights(store: &PostgresStore) -> Self {
+        Self::of(store, Arc::new(store.board()), None, Arc::new(NoLease))
+    }
+
     /// Gone with this process: for a single look.
     pub fn memory(store: &MemoryStore) -> Self {
         Self::of(store, Arc::new(store.board()), None, Arc::new(FileLock))

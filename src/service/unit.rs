@@ -17,7 +17,7 @@ use crate::adapters::store::{self, PostgresFleet, SqliteStore};
 use crate::cli::Stop;
 use crate::config::Config;
 use crate::model::ids::ClusterName;
-use crate::ports::{Clock, Configuration, Fleet};
+use crate::ports::{Clock, Configuration, CorrectedClock, Fleet};
 use crate::reconcile::last_word;
 use crate::service::reload::{Cluster, ReloadHandle};
 use crate::service::systemd;
@@ -76,6 +76,8 @@ impl Unit {
         let name = common.in_fleet.then(|| config.cluster.as_deref().map(ClusterName::from)).flatten();
         let of =
             |what: &str| name.as_ref().map_or_else(|| what.to_owned(), |name| format!("{what} of {name}"));
+        // Each cluster has its own correction, because it is compared with its own members.
+        let common = &Common { clock: Arc::new(CorrectedClock::new(common.clock.clone())), ..common.clone() };
         let shared = common.database.clone().map(|(database, leases)| {
             let cluster = ClusterName(config.cluster.clone().unwrap_or_default());
             let (clock, keep, in_fleet) = (common.clock.clone(), retention(config), common.in_fleet);

@@ -234,8 +234,12 @@ async fn with_story(shared: &Shared, id: CaseId, story: Vec<(u64, Note)>) -> Res
             .cloned()
             .filter(|_| case.open())
             .unwrap_or_default(),
-        safe_to_power_off: safe(&shared.shown.borrow(), &case, now),
-        safe_to_pull: shared.shown.borrow().safe_to_pull(id, now).filter(|_| case.open()),
+        safe_to_power_off: safe(&shared.shown.borrow(), &case, shared.clock.latest_possible_now()),
+        safe_to_pull: shared
+            .shown
+            .borrow()
+            .safe_to_pull(id, shared.clock.latest_possible_now())
+            .filter(|_| case.open()),
         moves,
         story,
         case,

@@ -15,6 +15,7 @@ mod ceph_program;
 mod ceph_recordings;
 mod ceph_replay;
 mod ceph_writes;
+mod clock_correction;
 mod exporters;
 mod ha_ordinary;
 mod helm_pod;

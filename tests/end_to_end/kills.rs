@@ -148,7 +148,7 @@ async fn step(site: &Site, case: u64, node: &str, number: usize) -> Option<Value
     match number {
         0 => {
             let drain = json!({"ask": "drain", "node": node, "reason": "dust", "yes": true});
-            site.ask("alice", &drain, &format!("drain-{case}")).await?;
+            is_accepted(site, "alice", &drain, format!("drain-{case}")).await?;
             Some(json!(view().await.is_some()))
         }
         1 => {
@@ -165,15 +165,24 @@ async fn step(site: &Site, case: u64, node: &str, number: usize) -> Option<Value
         }
         2 => {
             let done = json!({"ask": "done", "case": case, "note": "cleaned", "hands_off": false});
-            let receipt = site.ask("tom", &done, &format!("done-{case}")).await?;
-            let id = receipt["request"].as_str()?.to_owned();
-            let reply = site.get(&format!("/api/v1/requests/{id}")).await?;
-            Some(json!(reply["reply"]["reply"] == "accepted"))
+            Some(json!(is_accepted(site, "tom", &done, format!("done-{case}")).await?))
         }
         _ => {
             let view = view().await?;
             let closed = view["case"]["phase"]["phase"] == "closed";
             Some(if closed { json!(true) } else { view["case"].clone() })
+        }
+    }
+}
+
+/// The simulated members' time runs fast, so a request that waits through a restart may expire. It is then made again, under a key
+/// that follows from the refused one.
+async fn is_accepted(site: &Site, who: &str, ask: &Value, mut key: String) -> Option<bool> {
+    loop {
+        key = site.ask(who, ask, &key).await?["request"].as_str()?.to_owned();
+        let reply = site.get(&format!("/api/v1/requests/{key}")).await?;
+        if !reply["reply"]["why"].as_str().is_some_and(|why| why.contains("has expired")) {
+            return Some(reply["reply"]["reply"] == "accepted");
         }
     }
 }

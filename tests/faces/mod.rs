@@ -9,6 +9,7 @@ mod flood;
 mod habits;
 mod hostile;
 mod instances;
+mod offline_recovery;
 mod pasted;
 mod planner;
 mod released;
@@ -18,6 +19,7 @@ mod running;
 mod secrets;
 mod service;
 mod store;
+mod stored_request;
 mod waiting;
 
 use std::path::Path;

@@ -114,6 +114,10 @@ impl Pve for Deadly {
         Pve::look(&self.ports, nodes, guests, avoid).await
     }
 
+    async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: std::time::Duration) -> Vec<i64> {
+        self.ports.clocks_ahead(avoid, within).await
+    }
+
     async fn inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<Inventory> {
         Pve::inventory(&self.ports, node, avoid).await
     }
@@ -321,6 +325,10 @@ impl Notifier for Deadly {
 impl Store for Deadly {
     async fn load(&self) -> Result<State, Trouble> {
         self.store.load().await
+    }
+
+    async fn snapshot(&self) -> Result<State, Trouble> {
+        self.store.snapshot().await
     }
 
     async fn written(&self) -> Result<Option<u64>, Trouble> {

@@ -134,6 +134,12 @@ impl Teller {
                 self.restart();
                 Ok(())
             }
+            // The same process goes on afterwards, and its steady clock has stood.
+            ["pitlane", "sleeps", "for", secs] => {
+                self.dead_until = after(self.now(), Duration::from_secs(number(secs)?));
+                self.ports.world().machine_suspended += number(secs)?;
+                Ok(())
+            }
             ["page", node] => self.look_at_page(node),
             ["status"] => self.look_at_status().await,
             ["verdict", node] => self.look_at_verdict(node),

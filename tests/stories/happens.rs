@@ -103,7 +103,7 @@ pub fn happens(world: &mut World, words: &[&str]) -> Result<(), String> {
             world.human_joins(&(*node).into(), &(*other).into()).map_err(str::to_owned)?;
         }
         // pitlane's own clock, and nobody else's.
-        ["our-clock", secs] => world.our_clock = secs.parse().map_err(|_| "seconds?")?,
+        ["our-clock", secs] => world.machine_clock = secs.parse().map_err(|_| "seconds?")?,
         ["human", "disarms"] => world.human_arms_ha(Switch::Off),
         ["human", "arms"] => world.human_arms_ha(Switch::On),
         ["human", "starts", id] => world.human_starts(guest(id)?),

@@ -421,7 +421,7 @@ pub fn outside(
         bmc: Some(deadly.clone()),
         tickets: deadly.clone(),
         store: deadly.clone(),
-        clock: Arc::new(ports.clone()),
+        clock: crate::stories::clock::ProcessClock::start(ports),
         meter: Arc::new(Silent),
         records: deadly.clone(),
         fleet: None,

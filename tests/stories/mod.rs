@@ -5,6 +5,7 @@
 //! tell them over the real stores, in the same words; `STORY=…` only those whose names have this in them.
 
 mod ceph_words;
+mod clock;
 mod crash;
 mod customers;
 pub mod deadly;

@@ -14,6 +14,7 @@ pub mod bindings;
 pub mod calls;
 pub mod classify;
 pub mod client;
+mod clocks;
 pub mod detail;
 mod discovery;
 pub mod endpoint;

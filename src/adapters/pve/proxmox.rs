@@ -132,6 +132,10 @@ impl Pve for Proxmox {
         self.others.as_ref().map(Others::not_asked).unwrap_or_default()
     }
 
+    async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
+        super::clocks::clocks_ahead(self, avoid, within).await
+    }
+
     async fn inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<Inventory> {
         super::inventory::inventory(self, node, avoid).await
     }

@@ -155,6 +155,12 @@ impl<D: Database> Store for SqlStore<D> {
         Ok(State { rates: self.rates(now).await, ..state })
     }
 
+    async fn snapshot(&self) -> Result<State, Trouble> {
+        let now = self.shared.clock.now();
+        let (state, _) = self.read(now).await?;
+        Ok(State { rates: self.rates(now).await, ..state })
+    }
+
     async fn written(&self) -> Result<Option<u64>, Trouble> {
         Ok(self.shared.database.written().await?)
     }

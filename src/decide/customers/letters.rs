@@ -87,11 +87,12 @@ fn next(
         (Stage::Done, _) => Occasion::Finished,
         (Stage::Cancelled, _) => Occasion::Cancelled,
         (Stage::Postponed, _) => Occasion::Postponed,
-        (Stage::Announced, Stage::Postponed) => Occasion::Moved,
         (Stage::Announced, _) if (update.begins, update.ends) != (last.update.begins, last.update.ends) => {
             Occasion::Moved
         }
         _ if graver => Occasion::Changed,
+        // It was postponed by clocks that have been set back since. The answers to this date stand.
+        (Stage::Announced, Stage::Postponed) => Occasion::Announced,
         (Stage::Announced, _) => reminder(thread, &guests, rules, turn)?,
         _ if update.eta != Eta::OnTime && update.ends != last.update.ends => Occasion::Late,
         _ => return None,

@@ -10,6 +10,7 @@ mod news;
 
 use std::time::Duration;
 
+use super::clock::is_time_unknown;
 use super::schedule::time_left;
 use super::turn::Turn;
 use crate::model::case::{Case, Origin, Phase};
@@ -27,7 +28,10 @@ pub(super) fn follow(turn: &mut Turn, out: &mut Decision) {
     // In mode observe only the end of what was announced before, and work that has begun, are news.
     let muted = turn.may_take().is_err() && time_left(&turn.case, turn.view.now) > Duration::ZERO;
     out.show.outlooks.extend(outlook(turn).map(|outlook| (turn.case.id, outlook)));
-    if !turn.view.rules.public || muted {
+    // Without a request only the time can have changed for work that waits for its date.
+    let is_waiting =
+        matches!(turn.case.phase, Phase::Preparing { .. }) && turn.view.state.requests.is_empty();
+    if !turn.view.rules.public || muted || (is_waiting && is_time_unknown(turn.view)) {
         return;
     }
     let plan = approved_plan(turn).cloned();

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::is_emergency;
+use crate::decide::clock::is_date_missed;
 use crate::decide::schedule::harms;
 use crate::decide::time_box;
 use crate::decide::view::View;
@@ -55,7 +56,7 @@ pub fn first(case: &Case, view: &View) -> Update {
 
 fn next(maintenance: &Maintenance, harm: Option<Harm>, case: &Case, view: &View) -> Option<Update> {
     let last = maintenance.latest;
-    let (stage, harm) = (stage(case, last.stage, view.now), harm.unwrap_or(last.harm));
+    let (stage, harm) = (stage(case, last.stage, view), harm.unwrap_or(last.harm));
     let same = Update { at: view.now, change: Change::Stage, stage, ..last };
     let fresh = Update { harm, stage, ..first(case, view) };
     let moved = (fresh.begins, fresh.ends, stage) != (last.begins, last.ends, last.stage);
@@ -63,7 +64,8 @@ fn next(maintenance: &Maintenance, harm: Option<Harm>, case: &Case, view: &View)
         // A fault that returns before the case is closed begins the work again.
         _ if last.stage.over() && stage != Stage::Moving => return None,
         Stage::Announced if moved && case.schedule.date.is_some() => {
-            Update { change: Change::Moved, ..fresh }
+            let is_same_date = (fresh.begins, fresh.ends) == (last.begins, last.ends);
+            Update { change: if is_same_date { Change::Stage } else { Change::Moved }, ..fresh }
         }
         Stage::Announced if case.schedule.date.is_none() && view.now > last.begins => {
             Update { stage: Stage::Postponed, ..same }
@@ -85,12 +87,12 @@ fn next(maintenance: &Maintenance, harm: Option<Harm>, case: &Case, view: &View)
     })
 }
 
-fn stage(case: &Case, last: Stage, now: Time) -> Stage {
+fn stage(case: &Case, last: Stage, view: &View) -> Stage {
     let ends = matches!(case.phase, Phase::GivingBack { .. } | Phase::Closed { .. });
     match (&case.phase, case.schedule.awaited()) {
         _ if ends && !case.schedule.begun() => Stage::Cancelled,
         _ if ends && !case.holds_the_node() => Stage::Done,
-        (_, Some(date)) if date.missed(now) => Stage::Postponed,
+        (_, Some(date)) if is_date_missed(date, case, view) => Stage::Postponed,
         (_, Some(_)) => Stage::Announced,
         (Phase::Draining { .. }, _) => Stage::Moving,
         (Phase::HandedOver { .. }, _) => Stage::Working,

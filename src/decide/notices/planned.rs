@@ -1,6 +1,7 @@
 //! Notices to operators about planned work and its customers.
 
 use super::table::{NoticeText, notice_text};
+use crate::decide::clock::{is_date_missed, is_time_unknown};
 use crate::decide::schedule::time_left;
 use crate::decide::turn::Turn;
 use crate::model::case::{Case, Phase};
@@ -71,8 +72,8 @@ pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
 /// Not from the journal: a case has one wait, and another one must not hide these.
 pub(super) fn of_the_date(turn: &Turn) -> Vec<NoticeText> {
     let (case, view) = (&turn.case, turn.view);
-    let open = case.schedule.awaited().is_some_and(|date| !date.missed(view.now));
-    if !open || !matches!(case.phase, Phase::Preparing { .. }) {
+    let open = case.schedule.awaited().is_some_and(|date| !is_date_missed(date, case, view));
+    if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
     }
     let (id, node, left) = (case.id, &case.node, time_left(case, view.now));

@@ -132,6 +132,9 @@ pub fn replication_turns(outage: &Outage, line: &PlanLine, view: &View, out: &mu
 
 /// It wakes a person only while guests are down.
 pub fn of_vendor(entry: &VendorEntry, turn: &Turn, out: &mut Decision) {
+    if crate::decide::clock::is_time_unknown(turn.view) {
+        return;
+    }
     let urgency = if turn.down.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
     let (number, next) =
         (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));

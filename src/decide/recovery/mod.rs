@@ -73,7 +73,8 @@ pub fn show(
     rules: &Rules,
 ) -> RecoveryView {
     let view = View::new(state, seen, rules);
-    let facts = Facts::new(wills, &view);
+    let last_known = seen.pve.first.any_age().is_none().then(|| with_dead_nodes_offline(wills, state));
+    let facts = Facts::new(last_known.as_ref().unwrap_or(wills), &view);
     let mut trials = state.trials.clone();
     trials.sort_by_key(|trial| Reverse(trial.at));
     RecoveryView {
@@ -84,4 +85,13 @@ pub fn show(
         trial: trial::next(query.trial, &facts),
         trials,
     }
+}
+
+/// The saved list of members may be older than a node's death, and no plan may send a guest to that node.
+fn with_dead_nodes_offline(wills: &Wills, state: &State) -> Wills {
+    let mut wills = wills.clone();
+    for outage in state.outages.iter().filter(|outage| outage.offline() && !outage.closed) {
+        wills.cluster.nodes.entry(outage.node.clone()).and_modify(|row| row.online = false);
+    }
+    wills
 }

@@ -9,6 +9,7 @@ mod outcome;
 mod own_case;
 mod planning;
 mod requests;
+mod restarts;
 mod round_turn;
 mod versions;
 mod wish;

@@ -1,8 +1,8 @@
 //! What halts a round, and when a node is done.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
+use super::restarts::{has_restarted, uptimes};
 use super::round_turn::RoundTurn;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
@@ -12,9 +12,6 @@ use crate::model::note::Noted;
 use crate::model::round::{NodeStanding, NodeWork, StopOn, WorkStage};
 use crate::model::time::age;
 use crate::model::wait::Wait;
-
-/// The cluster's list tells an uptime some seconds late, and stands still for minutes when a storage hangs.
-const UPTIME_LAG: Duration = Duration::from_secs(300);
 
 /// New alarms, and finished nodes that went down.
 pub fn watch_the_cluster(turn: &mut RoundTurn, cases: &[Turn]) {
@@ -37,13 +34,11 @@ pub fn watch_the_cluster(turn: &mut RoundTurn, cases: &[Turn]) {
     turn.round.known_faults.extend(alarms);
     turn.round.known_faults.retain(|key| !is_over(key, turn.view));
 
-    let mut down = Vec::new();
+    let (mut down, uptimes) = (Vec::new(), uptimes(cluster));
     for entry in &mut turn.round.nodes {
         let NodeStanding::Done { at, watched: watched @ true } = &mut entry.state else { continue };
-        let uptime =
-            cluster.nodes.get(&entry.node).and_then(|row| row.capacity).map(|capacity| capacity.uptime);
-        let restarted = uptime
-            .is_some_and(|secs| secs > 0 && Duration::from_secs(secs) + UPTIME_LAG < age(turn.view.now, *at));
+        let restarted =
+            has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age(turn.view.now, *at));
         if cases.iter().any(|other| other.case.node == entry.node && other.case.holds_the_node()) {
             *watched = false;
         } else if restarted || !cluster.online(&entry.node) {
@@ -103,6 +98,7 @@ fn close(turn: &mut RoundTurn, case: &Turn, work: &NodeWork, ending: &Ending) {
         _ if entry.state != NodeStanding::Waiting => {}
         Ending::Returned if work.stage == WorkStage::Over => {
             entry.state = NodeStanding::Done { at: turn.view.now, watched: true };
+            entry.uptimes_when_done = turn.view.cluster().map(uptimes).unwrap_or_default();
             turn.note(Noted::NodeDone { round, node, result: work.result.in_words() });
         }
         Ending::Retired { .. } => turn.skip(&node, ending.to_string()),

@@ -71,6 +71,7 @@ pub fn draft(
         plan: None,
         cases: Vec::new(),
         left_at: None,
+        uptimes_when_done: Default::default(),
         result: WorkResult::default(),
     };
     Ok(Round {

@@ -41,6 +41,8 @@ mod rounds;
 #[macro_use]
 mod technician;
 
+pub use people::clock_error;
+
 /// One line of the story.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Note {

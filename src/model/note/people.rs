@@ -43,10 +43,25 @@ macro_rules! people {
             if *secs < 0 { "back" } else { "forward" },
             Period::secs(secs.unsigned_abs())
         );
+    /// Seconds by which it is ahead; negative: behind.
+    MachineClockWrong { secs: i64 }
+        says(
+            "This machine's clock is {}. pitlane keeps the members' time, and begins no work that has a date or a calendar.",
+            people::clock_error(*secs)
+        );
+    MachineClockRight
+        says("This machine's clock agrees with the members' again.");
 
     } };
 }
 
 pub(super) fn called(nobody: bool) -> &'static str {
     if nobody { "Nobody is called, for notify.page is empty" } else { "A person is called" }
+}
+
+/// `2h ahead`. Beyond an hour the seconds are noise from the measurement.
+pub fn clock_error(secs: i64) -> String {
+    let size = secs.unsigned_abs();
+    let size = if size < 3570 { size } else { size.saturating_add(30) / 60 * 60 };
+    format!("{} {}", crate::model::time::Period::secs(size), if secs < 0 { "behind" } else { "ahead" })
 }

@@ -31,6 +31,7 @@ pub use survey::{Backup, Machine, Replica, Store, Survey};
 pub use votes::Votes;
 
 use super::alert::Episodes;
+use super::clock::ClockStatus;
 use super::customers::CustomerList;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
@@ -112,6 +113,12 @@ pub struct Observed {
     /// By how many seconds it was set in all since a member last agreed with it.
     #[serde(default)]
     pub clock_off: i64,
+    /// How `at` relates to the machine's clock.
+    #[serde(default, skip_serializing_if = "ClockStatus::is_default")]
+    pub clock: ClockStatus,
+    /// Since the look before, the machine's clock has gone wrong, or is right again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub machine_clock_changed: bool,
 }
 
 impl Observed {
@@ -156,6 +163,8 @@ impl Observed {
             ran: Period::secs(0),
             jumped: None,
             clock_off: 0,
+            clock: ClockStatus::default(),
+            machine_clock_changed: false,
         }
     }
 }

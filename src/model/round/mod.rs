@@ -7,7 +7,7 @@ mod report;
 mod view;
 mod work;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -93,6 +93,9 @@ pub struct RoundNode {
     pub cases: Vec<CaseId>,
     /// When its guests began to leave.
     pub left_at: Option<Time>,
+    /// Every member's uptime in seconds when this node was done.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub uptimes_when_done: BTreeMap<NodeName, u64>,
     pub result: WorkResult,
 }
 

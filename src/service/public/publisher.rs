@@ -63,7 +63,7 @@ impl Publisher {
         let copy = self.page.copy.borrow().clone();
         let (Some(edition), Some(leader)) = (self.refresh().await?, (self.leader)()) else { return Ok(()) };
         // Until the first pull after a start, an update that seems late may be in the copy.
-        if copy == Some(CopyStatus::default()) {
+        if copy == Some(CopyStatus::default()) || self.clock.needs_check() {
             return Ok(());
         }
         let sent: Vec<Reminder> = self.records.read(Select::All).await?;

@@ -63,6 +63,12 @@ impl Pve for SimulatedPorts {
         view
     }
 
+    async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, _within: std::time::Duration) -> Vec<i64> {
+        let world = self.world();
+        let answering = world.nodes.keys().filter(|name| !avoid.contains(*name));
+        answering.filter_map(|name| Some(world.reach(name).ok()?.clock_ahead - world.our_clock)).collect()
+    }
+
     async fn inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<Inventory> {
         self.part(Call::PveInventory, |world| {
             let via = way_in(world, |name| avoid.contains(name))?;

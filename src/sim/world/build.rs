@@ -119,6 +119,8 @@ impl World {
         let world = World {
             now,
             our_clock: 0,
+            machine_clock: 0,
+            machine_suspended: 0,
             chance: Chance::new(1),
             nodes: names.iter().enumerate().map(|(n, name)| (name.clone(), node(n))).collect(),
             qdevice: 0,

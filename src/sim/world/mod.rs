@@ -76,6 +76,12 @@ pub struct World {
     /// Seconds that pitlane's own clock is ahead of the world's.
     #[serde(default)]
     pub our_clock: i64,
+    /// The same for the clock of pitlane's machine, which a service corrects.
+    #[serde(default)]
+    pub machine_clock: i64,
+    /// Seconds for which the steady clock of pitlane's machine has stood.
+    #[serde(default)]
+    pub machine_suspended: u64,
     pub chance: Chance,
     pub nodes: BTreeMap<NodeName, Node>,
     /// Votes of a quorum device; 0 without one.

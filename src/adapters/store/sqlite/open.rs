@@ -106,7 +106,7 @@ pub(super) fn readable(dir: &Path) -> Result<Connection, StoreError> {
     }
     let conn = match rustix::fs::access(dir, rustix::fs::Access::WRITE_OK) {
         Err(rustix::io::Errno::ROFS) => connect_unwritable(&file)?,
-        _ => connect(&file, OpenFlags::SQLITE_OPEN_READ_WRITE)?,
+        _ => connect_beside_writer(&file)?,
     };
     refuse_foreign(&conn, &file)?;
     match version(&conn, &file)? {
@@ -123,6 +123,18 @@ pub(super) fn readable(dir: &Path) -> Result<Connection, StoreError> {
 /// As [`readable`], with every page checked: for commands that show what is owed.
 pub(super) fn readable_whole(dir: &Path) -> Result<(), StoreError> {
     whole(&readable(dir)?, &dir.join(DATABASE))
+}
+
+/// SQLite makes the log's index when the first connection opens. Where the disk has no room for it, no service runs either.
+fn connect_beside_writer(file: &Path) -> Result<Connection, StoreError> {
+    use rusqlite::ErrorCode::{CannotOpen, DiskFull, SystemIoFailure};
+    let opened = connect(file, OpenFlags::SQLITE_OPEN_READ_WRITE);
+    let Err(StoreError::Open { source, .. }) = &opened else { return opened };
+    if !matches!(source.sqlite_error_code(), Some(CannotOpen | DiskFull | SystemIoFailure)) {
+        return opened;
+    }
+    let has_log = file.with_extension("db-wal").exists();
+    (if has_log { connect_without_index(file) } else { connect_unwritable(file) }).or(opened)
 }
 
 /// On a mount for reading alone. SQLite reads the log that a service left behind, and would make one where there is none.
