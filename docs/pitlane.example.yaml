@@ -110,6 +110,7 @@ budgets:                            # they stop new drains, never the way back
   drains_per_day_max: 2
   attempts_per_node: {max: 3, within: 30d}   # drains of one node by alarms; after that a person decides
   nodes_alarming_max: 3             # more at once is the room or the power, not a broken part
+  # spare_nodes: [pve5, pve6]       # members that are meant to be off do not count as out
   # domains: {pve1: feed-a, pve2: feed-b}   # at most one node of each may be out
 
 limits:
@@ -135,6 +136,8 @@ recovery:                           # see RED-CARDS.md
   # rates: [{from: pbs, to: tank, rate: 200MiB}]
   # first: [100, 102]               # guests that the recovery itself needs
   # served_by: {pbs: 105}           # the guest that serves a storage
+  # served_by_node: {tank: pve1}    # the member that serves a storage; see CHECKS.md
+  # served_outside: [san]           # storages that no member or guest has a part in
   # back_within: 4h                 # a guest that needs longer has a red card
   # promised: {acme: 30m}           # the same for one customer's guests
   # accept: [900]                   # guests whose cards are never red

@@ -20,6 +20,7 @@ use crate::model::fault::FaultKey;
 use crate::model::ids::{CaseId, GuestId, HostName, NodeName, OsdId, RequestId, TicketRef, Upid};
 use crate::model::note::Note;
 use crate::model::notice::{ChannelName, Notice, NoticeId, Undelivered};
+use crate::model::observed::layout::{Addresses, ClusterLayout};
 use crate::model::observed::software::Software;
 use crate::model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, Inventory,
@@ -86,6 +87,16 @@ pub trait Pve: Send + Sync {
     -> Result<Vec<Replica>, Trouble>;
 
     async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble>;
+
+    /// The configuration of the storages and of corosync, in three calls.
+    async fn layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble>;
+
+    /// The addresses of the node's network interfaces, in one call.
+    async fn interface_addresses(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Addresses, Trouble>;
 
     /// Guests whose migrations run on this node now, in one cheap call: what wakes the loop between two looks.
     async fn moves_running(

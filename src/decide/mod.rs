@@ -4,6 +4,7 @@
 //! done it returns as steps, together with the debts and the journal that belong to them.
 
 mod clock;
+pub mod cluster_needs;
 mod correlate;
 mod customers;
 mod disks;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::cluster_needs::spare_nodes::is_off_on_purpose;
 use super::view::{Mark, View};
 use crate::model::ids::NodeName;
 use crate::model::observed::HaNodeState;
@@ -12,7 +13,8 @@ use crate::model::wait::Wait;
 /// # Errors
 /// It cannot be seen.
 pub fn seen_out(view: &View) -> Result<BTreeSet<NodeName>, Wait> {
-    let members = &view.cluster()?.nodes;
+    let cluster = view.cluster()?;
+    let members = &cluster.nodes;
     let offline = members.iter().filter(|(_, row)| !row.online);
     let mut out: BTreeSet<NodeName> = offline.map(|(name, _)| name.clone()).collect();
     let ha = view.ha()?;
@@ -24,6 +26,7 @@ pub fn seen_out(view: &View) -> Result<BTreeSet<NodeName>, Wait> {
             .filter(|(name, n)| members.contains_key(*name) && (n.maintenance_requested || away(n.state)))
             .map(|(name, _)| name.clone()),
     );
+    out.retain(|node| !is_off_on_purpose(node, cluster, view));
     if view.has_ceph() {
         let ceph = view.ceph()?;
         for (name, host) in ceph.buckets() {

@@ -166,6 +166,8 @@ pub struct Budgets {
     pub nodes_alarming_max: u32,
     /// Node → failure domain (rack, feed); at most one node out of each.
     pub domains: BTreeMap<NodeName, String>,
+    /// Members that are meant to be off: they do not count as out. Their votes and OSDs are missing all the same.
+    pub spare_nodes: BTreeSet<NodeName>,
     /// How often alarms may take one and the same node out; then a person decides.
     pub attempts_per_node: Option<Attempts>,
 }
@@ -195,6 +197,7 @@ impl Default for Budgets {
             drains_per_day_max: 2,
             nodes_alarming_max: 3,
             domains: BTreeMap::new(),
+            spare_nodes: BTreeSet::new(),
             attempts_per_node: Attempts::some(),
         }
     }

@@ -107,6 +107,8 @@ pub enum CheckName {
     CephFlags,
     OkToStop,
     Redundancy,
+    /// Does the node, or one of its guests, serve a storage?
+    Storage,
     Budgets,
     Channels,
     /// Which OSDs the broken disks carry.
@@ -140,6 +142,7 @@ impl fmt::Display for CheckName {
             Self::CephFlags => "ceph-flags",
             Self::OkToStop => "ok-to-stop",
             Self::Redundancy => "redundancy",
+            Self::Storage => "storage",
             Self::Budgets => "budgets",
             Self::Channels => "channels",
             Self::Disks => "disks",

@@ -19,7 +19,9 @@ use crate::model::step::{Outcome, StepId};
 use crate::model::time::{Period, Time, age};
 use crate::model::wait::Source;
 
-use super::{Memory, World, alarms, clock_check, machines, places, rounds, silences, survey, wills};
+use super::{
+    Memory, World, alarms, clock_check, machines, places, rounds, silences, storage_readings, survey, wills,
+};
 
 /// No source may take longer: a fact has to be fresh when the slowest one is in, and `check` answers within 15 s.
 pub(super) const SOURCE_MAX: Duration = Duration::from_secs(11);
@@ -52,7 +54,7 @@ pub async fn look(
     let (
         poll,
         silences,
-        pve,
+        (pve, storage),
         ceph,
         helper,
         sensors,
@@ -68,7 +70,7 @@ pub async fn look(
     ) = tokio::join!(
         alarms::read(world, rules, memory, before, since),
         silences::silences(world, rules, wish, before),
-        pve(world, wish),
+        storage_readings::with(pve(world, wish), world, rules, wish, &before.storage),
         ceph(world, rules, wish, state),
         helper(world, rules, wish),
         sensors(world, rules, wish, state),
@@ -106,6 +108,7 @@ pub async fn look(
         inventory,
         bmc,
         surveys,
+        storage,
         places,
         customers,
         software,

@@ -25,6 +25,7 @@ mod rest;
 mod rounds;
 mod silences;
 mod spread;
+mod storage_readings;
 mod survey;
 mod wills;
 

@@ -121,6 +121,7 @@ async fn read(world: &World, due: WillsDue, cluster: &Opinion, state: &State) ->
             return readings;
         }
         readings.survey = Some((cluster.member.clone(), survey));
+        readings.layout = super::storage_readings::for_recovery(world, cluster, &avoid).await;
         readings.jobs = world.pve.backup_jobs(&avoid).await.ok();
     }
     if let Some(mailing) = &world.mailing {

@@ -12,6 +12,7 @@ use pitlane::model::alert::{Episode, EpisodeKey, Episodes, Listed};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
 use pitlane::model::notice::Notice;
+use pitlane::model::observed::layout::{Addresses, ClusterLayout};
 use pitlane::model::observed::software::Software;
 use pitlane::model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, Inventory,
@@ -145,6 +146,18 @@ impl Pve for Deadly {
 
     async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {
         self.ports.backup_jobs(avoid).await
+    }
+
+    async fn layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble> {
+        self.ports.layout(avoid).await
+    }
+
+    async fn interface_addresses(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Addresses, Trouble> {
+        self.ports.interface_addresses(node, avoid).await
     }
 
     async fn moves_running(

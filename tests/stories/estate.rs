@@ -27,6 +27,10 @@ use pitlane::sim::world::backups::{BackupStore, StoredBackup, mac};
 use crate::stories::setting::number;
 
 pub fn scene(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<Builder, String> {
+    let builder = match crate::stories::cluster_needs_words::in_rules(words, builder, rules)? {
+        (builder, true) => return Ok(builder),
+        (builder, false) => builder,
+    };
     let id = |word: &str| word.parse::<u32>().map(GuestId).map_err(|_| format!("{word} is not a guest"));
     match words {
         ["require-backup"] => {
@@ -179,6 +183,7 @@ pub fn in_world(world: &mut World, words: &[String]) -> Result<(), String> {
             let told = crate::stories::ha_words::in_world(world, other);
             return told
                 .or_else(|| crate::stories::trait_words::in_world(world, other))
+                .or_else(|| crate::stories::cluster_needs_words::in_world(world, other))
                 .or_else(|| crate::stories::ceph_words::in_world(world, other))
                 .unwrap_or_else(|| crate::stories::recovery::in_world(world, other));
         }

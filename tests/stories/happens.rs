@@ -219,6 +219,7 @@ pub fn happens(world: &mut World, words: &[&str]) -> Result<(), String> {
             let told = crate::stories::ha_words::in_world(world, other);
             return told
                 .or_else(|| crate::stories::trait_words::in_world(world, other))
+                .or_else(|| crate::stories::cluster_needs_words::in_world(world, other))
                 .or_else(|| crate::stories::ceph_words::in_world(world, other))
                 .unwrap_or_else(|| crate::stories::recovery::in_world(world, other));
         }

@@ -6,6 +6,7 @@
 
 mod ceph_words;
 mod clock;
+mod cluster_needs_words;
 mod crash;
 mod customers;
 pub mod deadly;

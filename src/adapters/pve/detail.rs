@@ -115,6 +115,7 @@ pub fn guest(
         storages: bound.storages,
         cpu: bound.cpu,
         macs: bound.macs,
+        addresses: setup.addresses().map(str::to_owned).collect(),
         cdrom_drive: bound.cdrom_drive,
         unreplicated: bound.unreplicated,
         hookscript: bound.hookscript,

@@ -21,6 +21,7 @@ pub mod endpoint;
 pub mod error;
 pub mod https;
 mod inventory;
+mod layout;
 mod look;
 mod look_closer;
 pub mod manager;

@@ -21,6 +21,7 @@ use super::{
     wire::ClusterStatus,
 };
 use crate::model::ids::{GuestId, NodeName, Upid};
+use crate::model::observed::layout::{Addresses, ClusterLayout};
 use crate::model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, Inventory, PveView, Replica, Survey, Task, TaskLog,
 };
@@ -176,6 +177,18 @@ impl Pve for Proxmox {
             .iter()
             .map(super::setup::backup_job)
             .collect())
+    }
+
+    async fn layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble> {
+        super::layout::layout(self, avoid).await
+    }
+
+    async fn interface_addresses(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Addresses, Trouble> {
+        super::layout::interface_addresses(self, node, avoid).await
     }
 
     async fn moves_running(

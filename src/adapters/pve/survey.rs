@@ -251,7 +251,7 @@ pub(super) fn replica(row: &wire::ReplicationJob) -> Option<Replica> {
     })
 }
 
-fn store(row: &wire::StorageConfig) -> Store {
+pub(super) fn store(row: &wire::StorageConfig) -> Store {
     let kind = row.kind.0.clone();
     let server = row.server.as_ref().or(row.portal.as_ref()).map(|server| server.0.clone());
     let shared = SHARED.contains(&kind.as_str()) || row.shared == Some(wire::Flag(true));
@@ -268,7 +268,21 @@ fn store(row: &wire::StorageConfig) -> Store {
         row.content.0.iter().map(|kind| kind.to_string()).collect(),
         row.encryption_key.as_ref().map(|key| key.0.clone()),
     );
-    Store { kind, shared, nodes: nodes.collect(), server, base, backups: Seen::NotAsked, content, pool, key }
+    let on_storage = row.base.as_deref().map(|volume| crate::model::observed::storage_of(volume).to_owned());
+    let ceph = super::layout::ceph_storage(row);
+    Store {
+        kind,
+        shared,
+        nodes: nodes.collect(),
+        server,
+        base,
+        backups: Seen::NotAsked,
+        content,
+        pool,
+        key,
+        on_storage,
+        ceph,
+    }
 }
 
 /// `None` for a file of which nobody can tell whose it is, or when it was made.

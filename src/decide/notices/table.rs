@@ -251,6 +251,20 @@ pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
             "begins nothing new and holds what it holds.",
             format!("tell the technician at once, then bring the other monitors back. {show}"),
         ),
+        Noted::Waits { wait: wait @ (Wait::QuorumAfter { .. } | Wait::NodeServesStorage { .. }) } => notice_text(
+            Page,
+            &wait.name(),
+            format!("{node} must not be switched off: {wait}"),
+            "holds what it holds, and goes on when that is fixed.",
+            format!("tell the technician at once, then {}. {show}", wait.remedy()),
+        ),
+        Noted::Waits { wait: wait @ Wait::GuestServesStorage { .. } } => notice_text(
+            Page,
+            &wait.name(),
+            format!("the drain of {node} waits: {wait}"),
+            "moves no further guest, and goes on when that is fixed.",
+            format!("{}. {show}", wait.remedy()),
+        ),
         Noted::Waits { wait: wait @ Wait::CameAboard { .. } } => notice_text(
             Page,
             "came-aboard",

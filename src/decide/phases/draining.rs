@@ -1,7 +1,8 @@
 //! The node leaves: manager moved off, HA maintenance on, noout held, guests away; then seen empty twice.
 
 use super::presence::died;
-use super::{monitors, second_failure};
+use super::second_failure;
+use crate::decide::cluster_needs::{obstacle_to_power_off, served_storage};
 use crate::decide::effects::{
     ahead, away, follow, ha_still_fits, hold_maintenance, hold_noout, hold_silence, move_mgr,
     none_down_unreported, owe_all, warn_on_work_order,
@@ -61,6 +62,10 @@ fn drain(turn: &mut Turn) -> Result<Phase, Wait> {
     }
     owe_all(turn)?;
     follow(turn)?;
+    if let Phase::Draining { clearance, .. } = &turn.case.phase {
+        let stopping = clearance.plan().stops.keys().copied().collect();
+        served_storage::check_leaving(&turn.case.node, &stopping, turn.view)?;
+    }
     if first_moves(turn) {
         begin_the_clock(turn);
     }
@@ -71,7 +76,7 @@ fn drain(turn: &mut Turn) -> Result<Phase, Wait> {
     hold_noout(turn)?;
     begin_the_clock(turn);
     away(turn)?;
-    if let Some(wait) = monitors::look(&turn.case, turn.view)? {
+    if let Some(wait) = obstacle_to_power_off(&turn.case.node, turn.view)? {
         return Err(wait);
     }
     none_down_unreported(turn)?;

@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 
 use super::presence::{self, died};
-use super::{monitors, second_failure};
+use super::second_failure;
+use crate::decide::cluster_needs::obstacle_to_power_off;
 use crate::decide::effects::{
     comment_called_off, give_noout_back, give_silence_back, hold, hold_silence, light, open_work_order,
     warn_on_work_order, work_order_shown,
@@ -65,7 +66,8 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         Err(wait) => {
             // Before what cannot be held just now: a technician stands at the machine.
             let danger = match second_failure::look(&turn.case, turn.view) {
-                Ok(None) if !(in_place || halfway) => match monitors::look(&turn.case, turn.view) {
+                Ok(None) if !(in_place || halfway) => match obstacle_to_power_off(&turn.case.node, turn.view)
+                {
                     Ok(None) => came_aboard(turn),
                     alone => alone,
                 },
@@ -185,7 +187,7 @@ pub fn safe_to_power_off(case: &Case, view: &View) -> Result<Time, Wait> {
     if let Some(wait) = second_failure::look(case, view)? {
         return Err(wait);
     }
-    if let Some(wait) = monitors::look(case, view)? {
+    if let Some(wait) = obstacle_to_power_off(&case.node, view)? {
         return Err(wait);
     }
     // Once it is off there is nothing left to ask Ceph about this host.

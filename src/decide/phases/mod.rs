@@ -4,7 +4,6 @@ mod confirming;
 mod draining;
 mod giving_back;
 mod handed_over;
-mod monitors;
 mod overdue;
 mod preparing;
 mod presence;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::decide::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::decide::in_place;
 use crate::decide::view::View;
 use crate::model::case::Case;
@@ -23,6 +24,7 @@ pub fn look(case: &Case, view: &View) -> Result<Option<Wait>, Wait> {
         .iter()
         .filter(|(name, row)| !row.online && **name != case.node && !ours.contains(name))
         .map(|(name, _)| name)
+        .filter(|name| !is_off_on_purpose(name, cluster, view))
         .collect();
     if !offline.is_empty() {
         return Ok(Some(Wait::SecondFailure {

@@ -7,7 +7,7 @@ use super::budgets;
 use super::ceph_health::codes;
 use super::ok_to_stop::counted_nothing;
 use super::question::{CheckResult, Question};
-use super::redundancy::{holding, last, on_one_host};
+use crate::decide::cluster_needs::ceph::{holding, last, on_one_host};
 use crate::decide::in_place::find;
 use crate::decide::plan::empty;
 use crate::decide::view::{Mark, View};

@@ -23,6 +23,7 @@ mod question;
 mod quorum;
 mod recoverability;
 mod redundancy;
+mod storage;
 mod window;
 
 use crate::model::case::Case;
@@ -72,6 +73,7 @@ pub fn judge(
         neighbours::check(&question),
         itself::check(&question, policy),
     ];
+    checks.extend(storage::check(&question));
     checks.extend(channel::check(&question));
     let (recoverability, cards) = recoverability::check(&question);
     checks.push(recoverability);

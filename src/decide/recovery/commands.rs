@@ -93,7 +93,7 @@ pub fn hold_jobs(will: &Will) -> impl Iterator<Item = String> {
     will.replicas.iter().map(|job| format!("pvesr disable {}", word(&job.job)))
 }
 
-fn still_offline(node: &NodeName) -> String {
+pub fn still_offline(node: &NodeName) -> String {
     format!("grep -q {} /etc/pve/.members", word(&format!("\"{node}\": .*\"online\": 0")))
 }
 

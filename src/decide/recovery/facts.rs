@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::backups::{BackupStores, Loss};
+use super::node_loss::{NodeLosses, add_served_storages};
+use crate::decide::cluster_needs::storage_servers::Server;
 use crate::decide::view::View;
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{Disk, NodeRow};
@@ -16,23 +18,20 @@ pub struct Facts<'a> {
     pub nodes: &'a BTreeMap<NodeName, NodeRow>,
     /// Storage → the guest of this cluster that serves it.
     pub servers: BTreeMap<&'a str, &'a Will>,
+    pub losses: NodeLosses<'a>,
 }
 
 impl<'a> Facts<'a> {
     pub fn new(wills: &'a Wills, view: &'a View<'a>) -> Self {
         let (Wills { cluster, guests }, rules) = (wills, &view.rules.recovery);
-        let servers = cluster.stores.iter().filter_map(|(name, store)| {
-            let server = match rules.served_by.get(name) {
-                Some(guest) => guests.get(guest),
-                None => store
-                    .server
-                    .as_ref()
-                    .and_then(|server| guests.values().find(|will| answers_as(will, server))),
-            };
-            Some((name.as_str(), server?))
-        });
         let nodes = view.seen.pve.first.any_age().map_or(&cluster.nodes, |seen| &seen.nodes);
-        Self { view, rules, wills: guests, cluster, nodes, servers: servers.collect() }
+        let losses = NodeLosses::new(wills, nodes, view);
+        let servers = losses.servers.iter().filter_map(|(name, server)| match server {
+            Server::Guest(id) => Some((*name, guests.get(id)?)),
+            Server::Node(_) => None,
+        });
+        let servers = servers.collect();
+        Self { view, rules, wills: guests, cluster, nodes, servers, losses }
     }
 
     pub fn stores(&self) -> BackupStores<'a> {
@@ -56,7 +55,12 @@ impl<'a> Facts<'a> {
                 .any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
         };
         let lost = outage.storages.iter().filter(|name| !used(name)).chain(&outage.declared);
-        self.loss_of(&outage.node, lost.filter(|name| self.cluster.is_shared(name)).cloned().collect())
+        let mut loss =
+            self.loss_of(&outage.node, lost.filter(|name| self.cluster.is_shared(name)).cloned().collect());
+        if outage.offline() {
+            add_served_storages(&mut loss, self);
+        }
+        loss
     }
 
     /// The disks that no other node can reach.
@@ -64,9 +68,4 @@ impl<'a> Facts<'a> {
         let lost = |storage: &str| !self.cluster.is_shared(storage) || loss.storages.contains(storage);
         will.setup.disks.iter().filter(|disk| lost(disk.storage())).collect()
     }
-}
-
-fn answers_as(will: &Will, server: &str) -> bool {
-    let named = [Some(server), server.split('.').next()].contains(&Some(will.name.as_str()));
-    will.runs && (named || will.setup.network_values("ip").any(|ip| ip.split('/').next() == Some(server)))
 }

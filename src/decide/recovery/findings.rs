@@ -34,6 +34,7 @@ impl Subject<'_> {
             self.replication(),
             self.not_backed_up(),
         ];
+        all.extend(super::node_loss_texts::findings(will, facts));
         // Without the storages it is not known which disks are local.
         if hidden_storages(&facts.cluster.privileges).is_none() {
             all.extend([self.way(), self.not_replicated(), self.ha(), self.time()]);

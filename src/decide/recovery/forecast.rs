@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::facts::Facts;
+use super::node_loss::has_no_forecast;
 use crate::model::ids::GuestId;
 use crate::model::recovery::{Outage, PlanLine, Way};
 use crate::model::time::{Time, after};
@@ -61,6 +62,8 @@ fn run<'a>(outage: &'a Outage, now: Time, queues: &mut Queues<'a>, facts: &Facts
             };
             ends
         };
+        let ends = ends
+            .filter(|_| !(outage.offline() && has_no_forecast(&line.will, &line.way, &outage.node, facts)));
         back.extend(ends.filter(|_| line.way.obstacle.is_none()).map(|at| (line.will.guest, at)));
     }
     back

@@ -4,7 +4,7 @@ use super::facts::Facts;
 use super::forecast::{self, Forecast, HA_WITHIN};
 use super::lines::ha_state;
 use super::rooms::Rooms;
-use super::{commands, home, news, plan, witnesses};
+use super::{commands, home, lost_quorum, news, node_loss_texts, plan, witnesses};
 use crate::model::ids::NodeName;
 use crate::model::observed::Guest;
 use crate::model::recovery::{
@@ -43,7 +43,7 @@ pub fn of(node: &NodeName, facts: &Facts) -> Option<RecoveryPlan> {
         offline: outage.offline(),
         case: outage.case,
         begun: outage.begun_by.is_some(),
-        first: if open { reader.first() } else { Vec::new() },
+        first: if open { reader.first() } else { Vec::from_iter(lost_quorum::advice(facts)) },
         witnesses: if open && outage.offline() { witnesses::of(outage, view) } else { Vec::new() },
         lines: outage.lines.iter().map(|line| reader.line(line)).collect(),
         home: of_node
@@ -72,7 +72,12 @@ fn on_paper(node: &NodeName, offline: bool, facts: &Facts) -> RecoveryPlan {
         offline,
         case: None,
         begun: false,
-        first: blind(facts).into_iter().chain([Advice::new(rule, [])]).collect(),
+        first: blind(facts)
+            .into_iter()
+            .chain(lost_quorum::advice_beforehand(node, facts))
+            .chain(node_loss_texts::advice(&facts.loss(&outage), facts))
+            .chain([Advice::new(rule, [])])
+            .collect(),
         witnesses: Vec::new(),
         lines: outage.lines.iter().map(|line| reader.line(line)).collect(),
         home: Vec::new(),
@@ -81,7 +86,8 @@ fn on_paper(node: &NodeName, offline: bool, facts: &Facts) -> RecoveryPlan {
 
 fn blind(facts: &Facts) -> Option<Advice> {
     let text = "Do nothing until the cluster has quorum: bring members back. Do not lower the expected votes, because the other side may be at work.";
-    facts.view.cluster().err().map(|wait| Advice::new(format!("{wait}. {text}"), []))
+    lost_quorum::advice(facts)
+        .or_else(|| facts.view.cluster().err().map(|wait| Advice::new(format!("{wait}. {text}"), [])))
 }
 
 struct Reader<'a> {
@@ -100,6 +106,9 @@ impl Reader<'_> {
             return vec![Advice::new("The plan has stopped. Paste nothing from an older copy of it.", [])];
         }
         let mut all = Vec::new();
+        if outage.offline() {
+            all.extend(node_loss_texts::advice(&self.facts.loss(outage), self.facts));
+        }
         if outage.begun_by.is_none() && (outage.down().next().is_some() || !outage.offline()) {
             let when = if outage.offline() {
                 "If the guests are really down"

@@ -21,7 +21,7 @@ const RUNS_FOR: Duration = Duration::from_secs(20);
 /// Turns are 10 s apart, so a shorter restore cannot be timed.
 const TIMED_FROM: Duration = Duration::from_secs(60);
 /// In a longer time without a look, the node may have been back.
-const UNSEEN_MAX: Duration = Duration::from_secs(600);
+pub const UNSEEN_MAX: Duration = Duration::from_secs(600);
 
 pub fn observe(outage: &mut Outage, cluster: &Opinion, facts: &Facts, out: &mut Decision) {
     let now = facts.view.now;
@@ -110,7 +110,10 @@ pub fn plan_anew(outage: &mut Outage) {
 
 /// The list's word is the newest, but a node that shuts down lists its guests as stopped.
 fn will_at_the_fault(id: GuestId, row: &Guest, facts: &Facts) -> Will {
-    let will = facts.wills.get(&id).cloned().unwrap_or_else(|| Will::listed(id, row));
+    // Nothing is known of the guests of a spare that has been off all along.
+    let is_spare = facts.view.rules.budgets.spare_nodes.contains(&row.node);
+    let listed = || Will { runs: !is_spare && row.power != Power::Stopped, ..Will::listed(id, row) };
+    let will = facts.wills.get(&id).cloned().unwrap_or_else(listed);
     let meant_off = facts.view.state.cases.iter().filter(|case| case.node == row.node).any(|case| {
         let shut_down =
             |at: &Whereabouts| matches!(at, Whereabouts::ShutDown | Whereabouts::Leaving { to: None, .. });

@@ -69,6 +69,7 @@ impl<'a> Outages<'a> {
             }
             all.retain(|outage| outage.announced || (outage.cause_lasts() && outage.down().next().is_some()));
         }
+        super::lost_quorum::watch(&mut all, view);
         Self { view, facts, all }
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::backups::Loss;
 use super::facts::Facts;
+use super::node_loss::with_age_of_server;
 use super::rooms::Rooms;
 use super::ways::WayFinder;
 use crate::model::ids::NodeName;
@@ -44,7 +45,7 @@ pub fn complete(outage: &mut Outage, rooms: &mut Rooms, facts: &Facts, reorder: 
 
 fn way(line: &PlanLine, loss: &Loss, at: Time, offline: bool, rooms: &Rooms, facts: &Facts) -> WayBack {
     let finder = WayFinder { will: &line.will, loss, at, failed: &line.failed, rooms, facts };
-    let way = finder.find(line.will.ha && offline);
+    let way = with_age_of_server(finder.find(line.will.ha && offline), &line.will, loss, facts);
     if line.failed.is_empty() || !matches!(way.way, Way::None { .. }) {
         return way;
     }

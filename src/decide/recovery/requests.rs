@@ -2,7 +2,7 @@
 
 use super::facts::Facts;
 use super::outages::{Outages, note};
-use super::{lines, witnesses};
+use super::{lines, lost_quorum, witnesses};
 use crate::decide::requests::{MANUAL, new_case};
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
@@ -157,8 +157,6 @@ impl Request<'_> {
 
     fn off(&mut self, node: &NodeName, serial: &str) -> Reply {
         let view = self.facts.view;
-        let at = self.current(node).filter(|at| self.all[*at].offline());
-        let outage = &mut self.all[at.ok_or_else(|| format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more"))?];
         let fits = self.facts.rules.machines.get(node).and_then(|machine| machine.is_it(serial));
         if serial.is_empty() || serial == "SERIAL" {
             return Err("write the serial number that stands on the machine".to_owned());
@@ -169,6 +167,9 @@ impl Request<'_> {
         } else if witnesses::power(node, view) == Ok(Switch::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
+        lost_quorum::open_outage(node, self.all, self.facts);
+        let at = self.current(node).filter(|at| self.all[*at].offline());
+        let outage = &mut self.all[at.ok_or_else(|| format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more"))?];
         outage.seen_off_by = Some(self.by.clone());
         note(
             outage,

@@ -138,16 +138,11 @@ impl WayFinder<'_> {
         if self.failed.contains(copy) {
             return Some("its restore failed".to_owned());
         }
+        if self.facts.losses.is_served_by(store, &self.loss.node) {
+            return Some(format!("its server is {} itself", self.loss.node));
+        }
         let server = self.facts.servers.get(store)?;
-        let hit = server.node == self.loss.node || server.lies_on(&self.loss.storages);
-        let replicated = |disk: &&Disk| {
-            disk.replicated
-                && !self.facts.cluster.is_shared(disk.storage())
-                && server.replicas.iter().any(|job| job.current())
-        };
-        let lost = hit
-            && (!server.setup.devices.is_empty()
-                || !self.facts.lost_disks(server, self.loss).iter().all(replicated));
+        let lost = super::node_loss::loses_its_data(server, self.loss, self.facts);
         (lost || server.guest == self.will.guest)
             .then(|| format!("its server is guest {}, whose disks are lost, too", server.label()))
     }

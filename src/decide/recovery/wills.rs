@@ -9,7 +9,8 @@ use crate::decide::view::View;
 use crate::model::customers::CustomerList;
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{
-    BackupJob, Guest, GuestSetup, Opinion, Power, Replica, Store, Survey, storage_of,
+    Addresses, BackupJob, ClusterLayout, Guest, GuestSetup, Opinion, Power, Replica, Store, Survey,
+    storage_of,
 };
 use crate::model::recovery::{BackupCopy, ClusterSetup, Will, Wills};
 use crate::model::seen::{Seen, Trouble};
@@ -34,6 +35,8 @@ pub struct WillsDue {
 pub struct Readings {
     /// With the node for which it was made.
     pub survey: Option<(NodeName, Survey)>,
+    /// With the addresses of the members that answered.
+    pub layout: Option<(ClusterLayout, BTreeMap<NodeName, Addresses>)>,
     pub jobs: Option<Vec<BackupJob>>,
     pub replicas: BTreeMap<NodeName, Vec<Replica>>,
     pub setups: BTreeMap<GuestId, GuestSetup>,
@@ -100,6 +103,9 @@ pub fn renewed(old: &Wills, mut readings: Readings, view: &View) -> Option<Wills
         setup.bridges.extend(bridges.filter(|(_, bridges)| !bridges.is_empty()));
         setup.stores = by_place(stores, &node, setup);
         hand_out_backups(&mut new);
+    }
+    if let Some((layout, interfaces)) = readings.layout {
+        super::node_loss::remember(&mut new.cluster, layout, interfaces, view);
     }
     new.cluster.read_at.is_some().then_some(new)
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::round_turn::RoundTurn;
 use super::{fitness, versions};
+use crate::decide::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::decide::own_guest::{moves_itself, own_guest};
 use crate::decide::preflight::judge;
 use crate::decide::processors::older;
@@ -51,7 +52,9 @@ pub fn draft(
             list(cluster.nodes.keys())
         ));
     }
-    let nodes: Vec<&NodeName> = cluster.nodes.keys().filter(|node| file.takes(node)).collect();
+    let is_left_out = |node: &NodeName| file.listed().is_empty() && is_off_on_purpose(node, cluster, &view);
+    let nodes: Vec<&NodeName> =
+        cluster.nodes.keys().filter(|node| file.takes(node) && !is_left_out(node)).collect();
     for node in &nodes {
         if !cluster.online(node) {
             wrong.push(format!("{node} is offline; bring it back, or write except: [{node}]"));

@@ -1,8 +1,9 @@
 //! The way home of a guest that was moved. Whatever was done to it meanwhile counts: a disc put in, a snapshot taken.
 
+use crate::decide::cluster_needs::served_storage::obstacle_to_restart;
 use crate::decide::view::View;
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, Power};
+use crate::model::observed::{Guest, GuestDetail, GuestKind, Power};
 use crate::model::plan::How;
 use crate::model::wait::Wait;
 
@@ -31,6 +32,12 @@ pub fn home(
     }
     if let Some(why) = targets::closed(guest, detail, home, of, view) {
         return Ok(Err(Obstacle::new(format!("{home} cannot take it: {why}"), "")));
+    }
+    if !stopped
+        && guest.kind == GuestKind::Lxc
+        && let Some(in_use) = obstacle_to_restart(id, &guest.node, view)?
+    {
+        return Ok(Err(Obstacle::new(in_use.to_string(), in_use.remedy())));
     }
     Ok(Ok(if stopped { How::Offline } else { how(guest.kind, detail) }))
 }

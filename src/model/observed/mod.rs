@@ -4,6 +4,7 @@ pub mod alarms;
 pub mod ceph;
 pub mod ha;
 pub mod inventory;
+pub mod layout;
 pub mod pve;
 pub mod setup;
 pub mod software;
@@ -22,6 +23,7 @@ pub use ha::{
     NodeAffinity, ResourceAffinity,
 };
 pub use inventory::{BmcView, Inventories, Inventory, LocateTarget, Part, PartKey, PartKind, PartSource};
+pub use layout::{Addresses, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
 pub use pve::{
     Capacity, Guest, GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, NodeRow, Opinion, Power,
     Privileges, PveView, Storage, Task, TaskEnd, TaskLog, dated_since,
@@ -76,6 +78,9 @@ pub struct Observed {
     /// Backups, replication and processors, for the wished nodes.
     #[serde(default)]
     pub surveys: BTreeMap<NodeName, Survey>,
+    /// Who serves the storages, and who uses them.
+    #[serde(default)]
+    pub storage: StorageReadings,
     /// Which clusters hold places in the shared budgets; not read where there is none.
     #[serde(default)]
     pub places: Seen<Vec<Place>>,
@@ -150,6 +155,7 @@ impl Observed {
             inventory: BTreeMap::new(),
             bmc: BTreeMap::new(),
             surveys: BTreeMap::new(),
+            storage: StorageReadings::default(),
             places: Seen::NotAsked,
             customers: Seen::NotAsked,
             software: BTreeMap::new(),

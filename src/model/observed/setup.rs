@@ -64,6 +64,11 @@ impl GuestSetup {
         self.disks.iter().map(|disk| disk.storage().to_owned()).collect()
     }
 
+    /// Of its network cards, as configured: `192.0.2.7/24`, `dhcp`.
+    pub fn addresses(&self) -> impl Iterator<Item = &str> {
+        self.network_values("ip").chain(self.network_values("ip6"))
+    }
+
     /// The values of one option (`bridge`, `ip`) of all its network cards.
     pub fn network_values<'a>(&'a self, option: &'a str) -> impl Iterator<Item = &'a str> {
         let parts = self.network.values().flat_map(|card| card.split(','));

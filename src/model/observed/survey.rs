@@ -70,9 +70,18 @@ pub struct Store {
     pub pool: Option<String>,
     /// The fingerprint of its key for backups, or `1`.
     pub key: Option<String>,
+    /// Of LVM on iSCSI: the storage under it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_storage: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ceph: Option<super::CephStorage>,
 }
 
 impl Store {
+    pub fn holds_disks(&self) -> bool {
+        self.content.contains("images") || self.content.contains("rootdir")
+    }
+
     pub fn is_on(&self, node: &NodeName) -> bool {
         self.nodes.is_empty() || self.nodes.contains(node)
     }

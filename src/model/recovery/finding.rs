@@ -19,6 +19,8 @@ pub struct Finding {
 #[serde(rename_all = "kebab-case")]
 pub enum FindingKind {
     NoWayBack,
+    QuorumLost,
+    CephStops,
     NoGoodBackup,
     BackupUnreadable,
     TrialFailed,
@@ -29,6 +31,9 @@ pub enum FindingKind {
     CannotStart,
     TooSlow,
     BackupsUnseen,
+    /// It also stops when another node or guest dies.
+    NeedsAnotherMachine,
+    CopiesUnknown,
     DiskNotBackedUp,
     JobBoundToNode,
     RateUnknown,
@@ -58,7 +63,13 @@ impl FindingKind {
     pub fn depends_on_other_nodes(self) -> bool {
         matches!(
             self,
-            Self::NoWayBack | Self::Replication | Self::HaOnLocalDisk | Self::CannotStart | Self::TooSlow
+            Self::NoWayBack
+                | Self::QuorumLost
+                | Self::CephStops
+                | Self::Replication
+                | Self::HaOnLocalDisk
+                | Self::CannotStart
+                | Self::TooSlow
         )
     }
 }

@@ -26,6 +26,11 @@ pub struct RecoveryRules {
     /// in its configuration.
     #[schemars(with = "BTreeMap<String, u32>")]
     pub served_by: BTreeMap<String, GuestId>,
+    /// Storage → the member that serves it. Needed only where the storage's `server` is neither the member's name nor an address
+    /// of its network interfaces.
+    pub served_by_node: BTreeMap<String, NodeName>,
+    /// Storages that no member or guest serves or holds copies of, whatever their type or their server's name suggests.
+    pub served_outside: BTreeSet<String>,
     /// A guest that needs longer has a red card.
     pub back_within: Option<Period>,
     /// Customer → the same for their guests. The shortest promise comes first in a plan.
@@ -72,6 +77,8 @@ impl Default for RecoveryRules {
             rates: Vec::new(),
             first: Vec::new(),
             served_by: BTreeMap::new(),
+            served_by_node: BTreeMap::new(),
+            served_outside: BTreeSet::new(),
             back_within: None,
             promised: BTreeMap::new(),
             accept: BTreeSet::new(),

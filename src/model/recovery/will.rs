@@ -8,7 +8,8 @@ use super::FindingKind;
 use crate::model::customers::CustomerId;
 use crate::model::ids::{GuestId, NodeName, Person};
 use crate::model::observed::{
-    Backup, BackupJob, Guest, GuestKind, GuestSetup, NodeRow, Power, Privileges, Replica, Store,
+    Addresses, Backup, BackupJob, CephView, Guest, GuestKind, GuestSetup, NodeRow, Power, Privileges,
+    Replica, Store, Votes,
 };
 use crate::model::plain::plain;
 use crate::model::record::Record;
@@ -69,6 +70,14 @@ pub struct ClusterSetup {
     /// `None`: they could never be read.
     pub jobs: Option<Vec<BackupJob>>,
     pub privileges: Privileges,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub votes: Option<Votes>,
+    /// Of the members' corosync links and network interfaces.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub addresses: BTreeMap<NodeName, Addresses>,
+    /// For the times in which Ceph does not answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ceph: Option<CephView>,
     /// The last reminder to try a restore, or the first reading.
     pub reminded_at: Option<Time>,
     /// Pages are sent, which needs a channel and another mode than observe.

@@ -7,7 +7,7 @@ macro_rules! budgets {
 
     NodesOut { out: Vec<NodeName>, max: u32 }
         says("already out: {} (at most {max} at once)", words::list(out))
-        help("wait until it is back, or raise the budget");
+        help("wait until it is back, or raise the budget; members that are meant to be off go into budgets.spare_nodes");
     SharedBudgetSpent { budget: BudgetName, out: Vec<(ClusterName, NodeName)>, max: u32 }
         says(
             "budget {budget}: already out: {} (at most {max} at once)",

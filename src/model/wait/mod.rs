@@ -46,6 +46,8 @@ mod recovery;
 #[macro_use]
 mod rounds;
 #[macro_use]
+mod storage;
+#[macro_use]
 mod technician;
 
 mod source;
@@ -116,7 +118,7 @@ macro_rules! wait {
     };
 }
 
-wait!([alarms approval budgets ceph customers guests ha members moves recovery rounds technician]);
+wait!([alarms approval budgets ceph customers guests ha members moves recovery rounds storage technician]);
 
 /// `HaDisarmed` → `ha-disarmed`, as it is stored. The root helper's file is `pitlane-hand`, and its wait is named after that.
 fn kebab(name: &str) -> String {

@@ -39,6 +39,9 @@ impl Wait {
             NotOkToStop { .. } | TooFewCopies { .. } | DisksNeeded { .. } | NoSpareCopy { .. } => {
                 "data would have had too few copies, and the guests that use it would have stood still"
             }
+            NodeServesStorage { .. } | GuestServesStorage { .. } => {
+                "running guests would have lost their storage"
+            }
             NodesOut { .. }
             | HelperLimit { .. }
             | DomainOut { .. }

@@ -7,6 +7,7 @@ use jiff::SignedDuration;
 
 use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName, Upid};
+use crate::model::observed::layout::{Addresses, ClusterLayout};
 use crate::model::observed::{
     self, BackupJob, Guest, GuestDetail, GuestKind, GuestSetup, Inventory, LiveState, Maintained, NodeDetail,
     Opinion, Privileges, PveView, Replica, Survey, TaskEnd, TaskLog,
@@ -117,6 +118,24 @@ impl Pve for SimulatedPorts {
         self.ask(Call::PveSurvey, |world| {
             way_in(world, |name| avoid.contains(name))?;
             world.audit("/").map(|()| world.backups.schedule.clone())
+        })
+    }
+
+    async fn layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble> {
+        self.ask(Call::PveLayout, |world| {
+            let via = way_in(world, |name| avoid.contains(name))?;
+            world.audit("/").map(|()| world.layout(via))
+        })
+    }
+
+    async fn interface_addresses(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Addresses, Trouble> {
+        self.ask(Call::PveLayout, |world| {
+            world.proxy(way_in(world, |name| avoid.contains(name))?, node)?;
+            Ok(world.served.node_addresses.get(node).cloned().into_iter().collect())
         })
     }
 
@@ -360,6 +379,7 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
         machine: guest.machine.clone(),
         storages: world.storages_under(guest).into_iter().collect(),
         cpu: is_qemu.then(|| guest.cpu.clone().unwrap_or_else(|| USUAL_CPU.to_owned())),
+        addresses: world.setup_of(id, guest).addresses().map(str::to_owned).collect(),
         macs: [mac(id, guest.kind)].into(),
         tags: guest.tags.iter().cloned().collect(),
         customer: guest.notes.as_deref().and_then(customer_in_notes),

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::customers::customer_in_notes;
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{
-    Backup, BackupJob, Disk, GuestKind, GuestSetup, JobGuests, Machine, Replica, Store, Survey,
+    Backup, BackupJob, CephStorage, Disk, GuestKind, GuestSetup, JobGuests, Machine, Replica, Store, Survey,
 };
 use crate::model::seen::{Seen, Trouble};
 use crate::model::time::Time;
@@ -120,7 +120,7 @@ impl World {
         let mut found = BTreeMap::new();
         for (name, has) in self.nodes.values().flat_map(|node| &node.storages) {
             if self.sees_storage(name) {
-                found.insert(name.clone(), disks_on(has.shared));
+                found.insert(name.clone(), self.store_for_guests(name, disks_on(has.shared)));
             }
         }
         for (name, store) in &self.backups.stores {
@@ -227,7 +227,7 @@ impl World {
                     bytes,
                 }
             });
-        GuestSetup {
+        let setup = GuestSetup {
             disks: disks.collect(),
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
             devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),
@@ -241,7 +241,8 @@ impl World {
             .into(),
             tags: guest.tags.iter().cloned().collect(),
             customer: guest.notes.as_deref().and_then(customer_in_notes),
-        }
+        };
+        self.with_address_and_image(id, setup)
     }
 
     pub(crate) fn last_night(&self) -> Time {
@@ -262,7 +263,10 @@ impl World {
             return Some(storage.clone());
         }
         let storages = &self.nodes.get(&guest.node).filter(|_| guest.local_disks.is_empty())?.storages;
-        storages.iter().find(|(_, has)| has.shared).map(|(name, _)| name.clone())
+        storages
+            .iter()
+            .find(|(name, has)| has.shared && !self.served.storages.contains_key(*name))
+            .map(|(name, _)| name.clone())
     }
 }
 
@@ -279,6 +283,7 @@ fn disks_on(shared: bool) -> Store {
         shared,
         content: ["images", "rootdir"].map(str::to_owned).into(),
         base: shared.then(|| "this cluster's Ceph".to_owned()),
+        ceph: shared.then(|| CephStorage { pools: ["rbd".to_owned()].into(), ..CephStorage::default() }),
         ..Store::default()
     }
 }

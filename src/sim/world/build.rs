@@ -125,6 +125,8 @@ impl World {
             nodes: names.iter().enumerate().map(|(n, name)| (name.clone(), node(n))).collect(),
             qdevice: 0,
             qdevice_away: false,
+            expected_votes: None,
+            served: Default::default(),
             guests: BTreeMap::new(),
             parked: BTreeMap::new(),
             mappings: BTreeMap::new(),

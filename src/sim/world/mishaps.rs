@@ -46,6 +46,7 @@ pub enum Call {
     PveTaskLog,
     PveQuickLook,
     PveSurvey,
+    PveLayout,
     SilenceLook,
     SilenceSet,
     SilenceEnd,

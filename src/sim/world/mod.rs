@@ -34,6 +34,7 @@ pub mod mishaps;
 pub mod rows;
 pub mod safety;
 pub mod sensor;
+pub mod served_storage;
 pub mod software;
 pub mod word;
 
@@ -89,6 +90,11 @@ pub struct World {
     /// It is not connected: its votes are expected, and it gives none.
     #[serde(default)]
     pub qdevice_away: bool,
+    /// What root has set with `pvecm expected`, until every member is back.
+    #[serde(default)]
+    pub expected_votes: Option<u32>,
+    #[serde(default)]
+    pub served: served_storage::ServedStorages,
     pub guests: BTreeMap<GuestId, Guest>,
     /// Their files were renamed by a person: they are no guests, and their backups are still there.
     #[serde(default)]
@@ -202,6 +208,8 @@ impl World {
         self.tick_tasks();
         self.tick_ha();
         self.tick_ceph();
+        self.tick_served_storages();
+        self.tick_expected_votes();
     }
 }
 

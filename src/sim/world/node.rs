@@ -129,7 +129,7 @@ impl World {
                 self.nodes.values().filter(|n| n.joined()).map(|n| n.votes).sum::<u32>() + given
             }
         };
-        have * 2 > total
+        have * 2 > self.expected_votes.filter(|_| node.joined()).unwrap_or(total)
     }
 
     /// What `via` believes of `node`: a sudden death or a cut is noticed some seconds later.

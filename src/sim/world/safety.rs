@@ -17,6 +17,7 @@
 //! 14. A silence is set that is no lease; one that a human set or changed is ended.
 //! 15. A running guest that sees its node's own processor is sent live to a node that lacks one of its features.
 //! 16. A job of a round begins on a node that may not be switched off (1, 2), without noout, or beside another node that is out.
+//! 17. The server of a storage, a node or a guest, is stopped under running guests (`served_storage`).
 //!
 //! Facts are held against pitlane only once they have been visible for [`NOTICE_SECS`]: it may act on readings that are
 //! this old. What it did itself counts at once. Nothing here looks at why pitlane did it, and no rule is shared with
@@ -33,6 +34,7 @@ use crate::model::time::{Time, age};
 
 use super::ceph::Ceph;
 use super::migrate::MigrateCall;
+use super::served_storage::Provider;
 use super::task::Work;
 use super::{Actor, Node, NodeState, Run, World};
 
@@ -50,6 +52,9 @@ pub struct Safety {
     pub slots_in: usize,
     /// Guests that a policy and a person allowed to shut down.
     pub may_shut_down: BTreeSet<GuestId>,
+    /// Members that do not count as out while they are off.
+    #[serde(default)]
+    pub spare_nodes: BTreeSet<NodeName>,
     /// Marks of pitlane's that a human took away, and that it has not given back itself: asked for again, they are no further
     /// node out.
     #[serde(default)]
@@ -71,6 +76,7 @@ impl Default for Safety {
             slots_out: 3,
             slots_in: 2,
             may_shut_down: BTreeSet::new(),
+            spare_nodes: BTreeSet::new(),
             undone: BTreeSet::new(),
             out_of_memory: BTreeSet::new(),
             lost_features: BTreeSet::new(),
@@ -149,6 +155,7 @@ impl World {
             format!("guest {id} is sent to {to}, which is under maintenance")
         });
         self.forbid_unlike(call);
+        self.forbid_restarting_servers(&[id].into());
         if self.ha.manages(id) {
             return;
         }
@@ -222,6 +229,7 @@ impl World {
             self.forbid_killed("shutting down a guest");
             let allowed = self.safety.may_shut_down.contains(&guest);
             self.forbid(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
+            self.forbid_stopping_server(&Provider::Guest(guest), "is shut down");
         }
     }
 
@@ -239,6 +247,8 @@ impl World {
             self.forbid(!already && others.len() >= max, || {
                 format!("maintenance for {node} while {others:?} are out already")
             });
+            let by_ha = self.running_on(node).map(|(id, _)| *id).filter(|id| self.ha.manages(*id)).collect();
+            self.forbid_restarting_servers(&by_ha);
         } else {
             self.forbid(owner == Some(Actor::Human), || {
                 format!("maintenance of {node} is taken back, and a human had set it")
@@ -276,6 +286,7 @@ impl World {
         let visible = |(who, since): &(Actor, Time)| *who == Actor::Pitlane || self.noticed(*since);
         let mut out: BTreeSet<NodeName> =
             self.nodes.iter().filter(|(_, n)| self.known_gone(n)).map(|(name, _)| name.clone()).collect();
+        out.retain(|name| !self.safety.spare_nodes.contains(name));
         out.extend(
             self.ha.maintenance_by.iter().filter(|(_, set)| visible(set)).map(|(name, _)| name.clone()),
         );
@@ -304,6 +315,7 @@ impl World {
     }
 
     fn forbid_aboard(&mut self, node: &NodeName, what: &str) {
+        self.forbid_stopping_server(&Provider::Node(node.clone()), what);
         let aboard: Vec<GuestId> = self.running_on(node).map(|(id, _)| *id).collect();
         self.forbid(!aboard.is_empty(), || format!("{node} {what} with guests aboard: {aboard:?}"));
         let coming: Vec<GuestId> = self

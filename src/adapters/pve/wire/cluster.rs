@@ -78,6 +78,8 @@ pub struct ClusterMember {
     /// Newer versions say it again as `name`.
     pub node: Text,
     pub quorum_votes: Option<Int>,
+    pub ring0_addr: Option<Text>,
+    pub ring1_addr: Option<Text>,
 }
 
 /// `/cluster/config/qdevice`: an empty object when there is none.

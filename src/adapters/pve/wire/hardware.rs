@@ -33,6 +33,8 @@ pub struct NetworkRow {
     pub exists: Option<Flag>,
     /// It is up. Some versions say only this.
     pub active: Option<Flag>,
+    pub address: Option<Text>,
+    pub address6: Option<Text>,
 }
 
 /// A row of `/nodes/N/capabilities/qemu/machines`.

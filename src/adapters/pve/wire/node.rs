@@ -74,6 +74,13 @@ pub struct StorageConfig {
     pub monhost: Option<Text>,
     pub path: Option<Text>,
     pub pool: Option<Text>,
+    /// Of `rbd`: the erasure-coded pool that holds the data.
+    #[serde(rename = "data-pool")]
+    pub data_pool: Option<Text>,
+    #[serde(rename = "fs-name")]
+    pub fs_name: Option<Text>,
+    /// Of LVM: the volume of an iSCSI storage that it lies on.
+    pub base: Option<Text>,
     /// The key's fingerprint, never the key.
     #[serde(rename = "encryption-key")]
     pub encryption_key: Option<Text>,

@@ -36,6 +36,9 @@ pub struct GuestDetail {
     /// Addresses of its network cards, lower case.
     #[serde(default)]
     pub macs: BTreeSet<String>,
+    /// IP addresses in its configuration.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub addresses: BTreeSet<String>,
     /// Local volumes that snapshots refer to → their names.
     #[serde(default)]
     pub snapshots: BTreeMap<String, BTreeSet<String>>,

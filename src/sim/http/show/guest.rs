@@ -101,6 +101,7 @@ impl Call<'_> {
             GuestKind::Qemu => qemu_config(id, guest, self.volumes(id, guest)),
             GuestKind::Lxc => lxc_config(id, guest, self.volumes(id, guest)),
         };
+        self.add_address_and_image(id, &mut config);
         if !guest.tags.is_empty() {
             config["tags"] = json!(guest.tags.join(";"));
         }

@@ -35,6 +35,6 @@ impl Call<'_> {
                 "families": ["inet"], "priority": 3,
             })
         });
-        Ok(Answer::data(self.interfaces(cards.collect())))
+        Ok(Answer::data(self.interfaces(cards.chain(self.storage_interface()).collect())))
     }
 }

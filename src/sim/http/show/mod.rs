@@ -9,6 +9,7 @@ mod ha;
 mod machine;
 mod node;
 mod order;
+mod served_storage;
 mod storage;
 mod task;
 

@@ -55,14 +55,15 @@ impl Call<'_> {
             self.sees_storage(storage) && wanted.as_deref().is_none_or(|wanted| wanted == plugin(has.shared))
         });
         let rows = rows.map(|(storage, (has, on))| {
-            object([
+            let row = object([
                 ("storage", Some(json!(storage))),
                 ("type", Some(json!(plugin(has.shared)))),
                 ("content", Some(json!(CONTENT))),
                 ("digest", Some(json!(digest("storage.cfg")))),
                 ("shared", has.shared.then(|| json!(1))),
                 ("nodes", (on.len() < self.world.nodes.len()).then(|| json!(on.join(",")))),
-            ])
+            ]);
+            self.with_server(storage, row)
         });
         let stores = self.world.backups.stores.iter().filter(|(storage, store)| {
             self.sees_storage(storage) && wanted.as_deref().is_none_or(|wanted| wanted == store.kind)
