@@ -851,6 +851,12 @@ components:
         forecast: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
         promised: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
         lost: {type: string}
+        losses:
+          description: Left out where only recent data is lost
+          type: object
+          properties:
+            disks: {type: array, items: {type: object, properties: {key: {type: string}, bytes: {type: integer}}}}
+            settings_reverted: {type: boolean}
         red_since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
     RoundFile:
       description: The keys of round.example.yaml; `pitlane files` writes its whole schema

@@ -74,6 +74,9 @@ pub trait Pve: Send + Sync {
     /// not be read say so; the call never fails. `avoid`: nodes never to be asked through.
     async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey;
 
+    /// The same, but each list of backups may take as long as Proxmox waits for it. Never within a turn.
+    async fn survey_patiently(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey;
+
     /// For a guest's will, in one call.
     async fn guest_setup(
         &self,

@@ -73,4 +73,7 @@ letter.outage.back: Läuft wieder.
 letter.outage.left: Weiterhin ausgefallen. Bitte melden Sie sich bei uns.
 letter.data.whole: Die Festplatten sind nicht betroffen.
 letter.data.as_of: "Daten, die nach {time} geschrieben wurden, können fehlen."
+letter.data.disk_lost: "Die Festplatte {disk} ({size}) fehlt, mit allen Daten darauf."
+letter.data.others_whole: Die übrigen Festplatten sind nicht betroffen.
+letter.data.settings: "Die Einstellungen sind die der Sicherung; spätere Änderungen daran fehlen."
 letter.data.unknown: Neuere Daten können fehlen.

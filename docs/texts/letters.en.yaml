@@ -73,4 +73,7 @@ letter.outage.back: Runs again.
 letter.outage.left: Still down. Please contact us.
 letter.data.whole: Its disks are not affected.
 letter.data.as_of: "Data written after {time} may be missing."
+letter.data.disk_lost: "Its disk {disk} ({size}) is missing, with all data on it."
+letter.data.others_whole: Its other disks are not affected.
+letter.data.settings: "Its settings are those of the backup; later changes to them are undone."
 letter.data.unknown: Recent data may be missing.

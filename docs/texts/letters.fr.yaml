@@ -73,4 +73,7 @@ letter.outage.back: De nouveau en service.
 letter.outage.left: Toujours en panne. Veuillez nous contacter.
 letter.data.whole: Ses disques ne sont pas touchés.
 letter.data.as_of: "Les données écrites après {time} peuvent manquer."
+letter.data.disk_lost: "Son disque {disk} ({size}) manque, avec toutes ses données."
+letter.data.others_whole: Ses autres disques ne sont pas touchés.
+letter.data.settings: "Ses paramètres sont ceux de la sauvegarde ; les modifications ultérieures sont annulées."
 letter.data.unknown: Des données récentes peuvent manquer.

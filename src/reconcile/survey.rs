@@ -4,6 +4,7 @@
 //! read is tried again sooner, but not each turn: a backup server in trouble is not helped by more of us.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -13,12 +14,21 @@ use crate::model::observed::{Observed, Survey, Wish};
 use crate::model::seen::{Seen, Trouble};
 use crate::model::time::age;
 
-use super::World;
+use super::{Reconciler, World};
 
 /// A backup that ended a moment ago is seen after this time.
 const REREAD_AFTER: Duration = Duration::from_secs(300);
 /// The same where something could not be read.
 const REREAD_UNREAD_AFTER: Duration = Duration::from_secs(60);
+
+impl Reconciler {
+    /// For a process without turns, which has no wills: the next verdict on this node has its slow lists, too.
+    pub async fn survey_patiently(&self, node: &NodeName) {
+        let survey = self.inputs().world.pve.survey_patiently(node, &[node.clone()].into()).await;
+        self.shown
+            .send_modify(|shown| drop(Arc::make_mut(shown).observed.surveys.insert(node.clone(), survey)));
+    }
+}
 
 pub(super) async fn surveys(
     world: &World,

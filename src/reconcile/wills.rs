@@ -19,9 +19,16 @@ use crate::ports::Records;
 /// The wills are neither renewed nor read from the store more often: during a drain the list changes in every turn.
 const APART: Duration = Duration::from_secs(50);
 
+/// A guest that has run for a shorter time may be a new one with the same row. Longer than a quiet turn.
+const JUST_STARTED_SECS: u64 = 120;
+
 /// When the wills were last renewed, and from which list of guests.
 #[derive(Default)]
-pub(super) struct LastRenewal(Option<(Time, u64)>);
+pub(super) struct LastRenewal {
+    renewed: Option<(Time, u64)>,
+    /// The request of an outage for which the backups were last read.
+    request: Option<Time>,
+}
 
 impl Reconciler {
     /// Reads what is due, or has changed in the last turn's list of guests.
@@ -37,13 +44,20 @@ impl Reconciler {
             return Ok(());
         };
         let (mut last, listed) = (self.wills.lock().await, fingerprint(cluster, &shown.state));
-        let due = WillsDue::copies_due(shown.state.card_counts.read_at, now);
-        if last.0.is_some_and(|(at, before)| just(now, at, APART) || (before == listed && !due)) {
+        let due = WillsDue::copies_due(shown.state.card_counts.read_at, &shown.state, now);
+        let request = recovery::backups_requested_at(&shown.state);
+        let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
+        let can_wait = |(at, before): (Time, u64)| just(now, at, APART) || (before == listed && !due);
+        if !is_new(request, last.request) && last.renewed.is_some_and(can_wait) {
             return Ok(());
         }
-        last.0 = Some((now, listed));
+        *last = LastRenewal { renewed: Some((now, listed)), request };
         let wills = load(&*world.records).await?;
-        let readings = read(world, WillsDue::of(&wills, cluster, now), cluster, &shown.state).await;
+        let readings = {
+            let is_overtaken = || is_new(recovery::backups_requested_at(&self.shown.borrow().state), request);
+            let due = WillsDue::of(&wills, cluster, &shown.state, now);
+            read(world, due, cluster, &shown.state, is_overtaken).await
+        };
         // An outage may have begun meanwhile.
         let state = self.memory.state(world).await?;
         let rules = rules.clone();
@@ -53,6 +67,9 @@ impl Reconciler {
             world.store.commit(&decision, now).await.map_err(|why| Trouble::Refused(why.to_string()))?;
             super::log_unplaced(&decision, &[]);
             self.delivery.notify_one();
+            if request.is_some() {
+                self.wake.notify_one();
+            }
         }
         Ok(())
     }
@@ -103,6 +120,7 @@ fn fingerprint(cluster: &Opinion, state: &State) -> u64 {
             row.memory,
             row.ha,
             row.power == Power::Running,
+            row.uptime < JUST_STARTED_SECS,
             row.lock.as_ref().filter(|lock| *lock != "backup"),
         )
             .hash(&mut hasher);
@@ -111,12 +129,19 @@ fn fingerprint(cluster: &Opinion, state: &State) -> u64 {
     hasher.finish()
 }
 
-async fn read(world: &World, due: WillsDue, cluster: &Opinion, state: &State) -> Readings {
+/// `is_overtaken`: an outage asks for the backups, and must not wait for thousands of configurations.
+async fn read(
+    world: &World,
+    due: WillsDue,
+    cluster: &Opinion,
+    state: &State,
+    is_overtaken: impl Fn() -> bool,
+) -> Readings {
     let held = state.cases.iter().filter(|case| case.holds_the_node());
     let avoid = held.map(|case| case.node.clone()).filter(|node| *node != cluster.member).collect();
     let mut readings = Readings { all_setups: due.all_setups, ..Readings::default() };
     if due.copies {
-        let survey = world.pve.survey(&cluster.member, &avoid).await;
+        let survey = world.pve.survey_patiently(&cluster.member, &avoid).await;
         if survey.stores.any_age().is_none() {
             return readings;
         }
@@ -130,6 +155,9 @@ async fn read(world: &World, due: WillsDue, cluster: &Opinion, state: &State) ->
     for (node, guests) in due.nodes {
         let Ok(jobs) = world.pve.replication(&node, &avoid).await else { continue };
         for (id, row) in guests.iter().filter_map(|id| cluster.guests.get_key_value(id)) {
+            if is_overtaken() {
+                return Readings { all_setups: false, ..readings };
+            }
             match world.pve.guest_setup(*id, row, &avoid).await {
                 Ok(setup) => drop(readings.setups.insert(*id, setup)),
                 // Its other guests would wait as long.
@@ -150,16 +178,23 @@ pub async fn load(records: &dyn Records) -> Result<Wills, Trouble> {
     Ok(Wills { cluster, guests: guests.into_iter().map(|will| (will.guest, will)).collect() })
 }
 
-/// Adds what a turn needs for an outage. If that cannot be read, outages wait and the rest of the turn goes on.
+/// Adds what a turn needs for an outage or a verdict. If that cannot be read, outages wait and the rest of the turn goes on.
 pub(super) async fn add(world: &World, rules: &Rules, state: &State, before: &Observed, seen: &mut Observed) {
-    if !rules.recovery.enabled || !recovery::needs_wills(state, seen.pve.first.any_age()) {
+    let needed = !seen.surveys.is_empty() || recovery::needs_wills(state, seen.pve.first.any_age());
+    if !rules.recovery.enabled || !needed {
         return;
     }
     let read = async {
         let public =
             rules.public && state.outages.iter().any(|outage| !outage.posted.is_empty() && !outage.is_past());
         let posts: Vec<Post> = if public { world.records.read(Select::All).await? } else { Vec::new() };
-        match before.wills.at().filter(|at| just(seen.at, *at, APART) && state.requests.is_empty()) {
+        let has_last_reading =
+            before.wills.any_age().is_some_and(|wills| wills.cluster.read_at == state.card_counts.read_at);
+        match before
+            .wills
+            .at()
+            .filter(|at| just(seen.at, *at, APART) && state.requests.is_empty() && has_last_reading)
+        {
             Some(_) => Ok((before.wills.clone(), posts)),
             None => Ok((Seen::known(Arc::new(load(&*world.records).await?), seen.at), posts)),
         }

@@ -56,7 +56,16 @@ pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judge
             return Err(unseen(&why));
         }
     };
-    let looks: Vec<_> = nodes.iter().map(|node| looker.judge(node)).collect();
+    let (looker, is_seen) = (&looker, view.first.any_age().is_some());
+    let mut looks = Vec::new();
+    for node in &nodes {
+        looks.push(async move {
+            if is_seen {
+                looker.survey_patiently(node).await;
+            }
+            looker.judge(node).await
+        });
+    }
     let judged = stream::iter(looks).buffered(AT_ONCE).try_collect().await;
     judged.map_err(|why| unseen(&why))
 }

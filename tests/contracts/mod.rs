@@ -30,6 +30,7 @@ mod notify_webhook;
 mod postgres_keep;
 mod postgres_store;
 mod promtool;
+mod pve_backups;
 mod pve_discovery;
 mod pve_fleet;
 mod pve_loopback;

@@ -31,6 +31,8 @@ pub enum Reply {
     /// The connection ends before the answer.
     Closed,
     Silent,
+    /// The data comes after this time.
+    Slow(Duration, Value),
 }
 
 struct Rule {
@@ -111,6 +113,10 @@ impl HttpTransport for Script {
                 Err(TransportError { node, failure: Failure::NoConnection("refused".into()) })
             }
             Reply::Closed => Err(TransportError { node, failure: Failure::Closed("reset".into()) }),
+            Reply::Slow(takes, data) => {
+                tokio::time::sleep(takes).await;
+                Ok(response(200, "OK", &json!({ "data": data }).to_string()))
+            }
             Reply::Silent => std::future::pending().await,
         }
     }

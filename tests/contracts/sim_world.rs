@@ -58,7 +58,7 @@ fn directory_of_backups(world: &mut World) {
     let store = BackupStore { kind: "dir".to_owned(), shared: true, server: None, hangs: false };
     world.backups.stores.insert("shared".to_owned(), store);
     let at = world.now - jiff::SignedDuration::from_hours(31);
-    let kept = StoredBackup { store: "shared".to_owned(), at, verified: None, key: None };
+    let kept = StoredBackup { store: "shared".to_owned(), at, ..StoredBackup::default() };
     world.backups.odd.insert(GuestId(100), vec![kept]);
     world.backups.schedule[0].guests = JobGuests::Listed([GuestId(100), GuestId(101)].into());
     world.backups.jobs.push(Replica {

@@ -127,6 +127,10 @@ impl Pve for Deadly {
         Pve::survey(&self.ports, node, avoid).await
     }
 
+    async fn survey_patiently(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
+        self.ports.survey_patiently(node, avoid).await
+    }
+
     async fn guest_setup(
         &self,
         id: GuestId,

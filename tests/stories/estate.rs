@@ -102,6 +102,7 @@ pub fn in_world(world: &mut World, words: &[String]) -> Result<(), String> {
                 at: before(world, aged)?,
                 verified,
                 key: (rest == ["foreign"]).then(|| "5f:3a".to_owned()),
+                ..StoredBackup::default()
             };
             world.backups.odd.entry(id(guest)?).or_default().push(kept);
         }

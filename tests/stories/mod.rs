@@ -4,6 +4,8 @@
 //! histories anew; read the difference as you would read an incident report. `PITLANE_STORE=sqlite` and `PITLANE_STORE=postgres`
 //! tell them over the real stores, in the same words; `STORY=…` only those whose names have this in them.
 
+mod backup_block;
+mod backup_words;
 mod ceph_words;
 mod clock;
 mod cluster_needs_words;

@@ -3,7 +3,7 @@
 //! ```text
 //! recovery [first 105 | serves pbs 105 | promised acme 30m | rate pbs 100 | serial pve2 X]
 //! disk 101 gib 8 [unreplicated]         also: start-order 101 1, replica 101 on pve3, job off, job only pve1, job to nas
-//! at 1m recovery cards                  or: plan pve2, commands pve2, proof pve2, home pve2, notice, posts, report
+//! at 1m recovery cards                  or: plan pve2, commands pve2, proof pve2, home pve2, notice, posts, report, verdict pve2
 //! at 1m recovery begin pve2 [STORAGE]   or: off pve2 SERIAL, done 101, failed 101, skip 101, close pve2, tried 101 10m
 //! at 1m recovery copy 101               the commands of its line; `paste 101` runs what was copied, or else the present ones
 //! at 1m storage local-lvm dies on pve2  or: works
@@ -109,7 +109,7 @@ pub fn in_world(world: &mut World, words: &[&str]) -> Result<(), String> {
                 Part { serial: Some((*serial).into()), ..Part::default() },
             );
         }
-        _ => return Err("no such thing in a world".to_owned()),
+        _ => return crate::stories::backup_words::in_world(world, words),
     }
     Ok(())
 }
@@ -217,6 +217,11 @@ impl Teller {
                     )
                 });
                 cards.collect()
+            }
+            ["verdict", node] => {
+                let judged = self.reconciler.judge(&(*node).into()).await.map_err(|why| why.to_string())?;
+                let cards = judged.verdict.cards.iter();
+                cards.map(|card| format!("verdict on {}: backup {}\n", card.guest, card.backup)).collect()
             }
             ["notice"] => {
                 self.store.notices().into_iter().max_by_key(|notice| notice.at).ok_or("no notice")?.body

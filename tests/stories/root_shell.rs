@@ -94,6 +94,7 @@ fn run(line: &str, guest: GuestId, host: &mut NodeName, world: &mut World) -> Re
             world.guests.get_mut(&guest).expect("found").run = Run::Stopped
         }
         ["test" | "copied()" | "backup=$(pvesm" | "pvesh", ..] | [_, "set", _, "--delete", _] => {}
+        [first, ..] if first.starts_with("backup") || first == "echo" => {}
         ["pvesr", "disable", name] => {
             world.backups.jobs.iter_mut().filter(|job| job.job == name).for_each(|job| job.disabled = true)
         }

@@ -153,7 +153,7 @@ impl Client {
         call: &Call<T>,
         route: &Route,
     ) -> Result<(String, http::Response<Bytes>), PveError> {
-        let until = Instant::now() + self.limits.deadline;
+        let until = Instant::now() + call.deadline.unwrap_or(self.limits.deadline);
         let request = call.to_http(&self.token)?;
         let mut attempts = Vec::new();
         for endpoint in &self.in_order(route) {
@@ -185,7 +185,8 @@ impl Client {
         endpoint: &Endpoint,
         until: Instant,
     ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
-        let too_slow = || PveError::TooSlow { call: call.to_string(), deadline: self.limits.deadline };
+        let deadline = call.deadline.unwrap_or(self.limits.deadline);
+        let too_slow = || PveError::TooSlow { call: call.to_string(), deadline };
         let places = self.places_at(call.executes_on.as_ref().unwrap_or(&endpoint.node));
         // The place is waited for before anything is sent, so a full node is no unknown outcome.
         let Ok(place) = timeout_at(until, places.acquire()).await else {

@@ -122,6 +122,7 @@ pub fn guest(
         bridges: bound.bridges,
         machine: running.or(bound.machine),
         backup_bytes: setup.backup_bytes(),
+        identity: setup.identity,
         tags: setup.tags,
         customer: setup.customer,
         ..GuestDetail::default()

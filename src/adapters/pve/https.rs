@@ -14,8 +14,8 @@ use super::transport::{HttpTransport, TransportError};
 use crate::net::http::{self, Client, Failure};
 use crate::net::tls::Trust;
 
-/// Above the deadline of [`super::client`], which drops the call.
-const DEADLINE: Duration = Duration::from_secs(60);
+/// Above the longest deadline of [`super::client`], which drops the call.
+const DEADLINE: Duration = Duration::from_secs(130);
 /// The server closes an idle connection silently after 5 s; ours must be gone before.
 const IDLE_CONNECTION_MAX: Duration = Duration::from_secs(4);
 

@@ -20,6 +20,7 @@ mod discovery;
 pub mod endpoint;
 pub mod error;
 pub mod https;
+mod identity;
 mod inventory;
 mod layout;
 mod look;

@@ -142,7 +142,11 @@ impl Pve for Proxmox {
     }
 
     async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
-        super::survey::survey(self, node, avoid).await
+        super::survey::survey(self, node, avoid, None).await
+    }
+
+    async fn survey_patiently(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
+        super::survey::survey(self, node, avoid, Some(super::survey::LIST_MAX)).await
     }
 
     async fn guest_setup(

@@ -3,7 +3,7 @@
 //! A [`Call`] knows its path, its parameters and the type of its answer, and nothing about who is asked. So the contract test
 //! can hold every call of pitlane against Proxmox's published schema without a cluster.
 
-use std::{fmt, marker::PhantomData};
+use std::{fmt, marker::PhantomData, time::Duration};
 
 use bytes::Bytes;
 use http::{HeaderValue, Method, header};
@@ -23,6 +23,8 @@ pub struct Call<T> {
     pub parameters: Vec<Parameter>,
     /// The node that executes the call, when the member that is asked passes it on; `None` when it answers itself.
     pub executes_on: Option<String>,
+    /// In place of the client's usual one.
+    pub deadline: Option<Duration>,
     answer: PhantomData<fn() -> T>,
 }
 
@@ -30,7 +32,7 @@ impl<T> Call<T> {
     /// A call that the contacted member answers itself.
     pub fn new(method: Method, segments: &[&str]) -> Call<T> {
         let path = segments.iter().fold(String::new(), |path, segment| path + "/" + &encoded(segment));
-        Call { method, path, parameters: Vec::new(), executes_on: None, answer: PhantomData }
+        Call { method, path, parameters: Vec::new(), executes_on: None, deadline: None, answer: PhantomData }
     }
 
     pub fn get(segments: &[&str]) -> Call<T> {

@@ -13,6 +13,7 @@ pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
     let order = |part: &str| part.trim_start_matches("order=").parse().ok();
     let network = config.numbered("net").chain(config.numbered("ipconfig"));
     let mut setup = GuestSetup {
+        identity: super::identity::of(kind, config),
         devices: bindings::of(kind, config, &BTreeMap::new()).devices,
         hookscript: config.get("hookscript").map(str::to_owned),
         onboot: config.is_set("onboot"),

@@ -4,6 +4,7 @@
 //! known or unknown by itself: a backup server that hangs must not hide the processors. Never asked by a quiet turn.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use futures::{StreamExt, future::join_all, stream};
 use serde::de::DeserializeOwned;
@@ -12,23 +13,33 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{calls, client::Route, proxmox::Proxmox, request::Call, views::is, wire};
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Backup, Machine, Replica, Store, Survey};
+use crate::model::observed::{Backup, Machine, Replica, Store, Survey, storage_of};
+use crate::model::plain::plain;
 use crate::model::seen::{Seen, Trouble};
 use crate::model::time::Time;
 
 /// Members asked about their processors side by side.
 const MACHINES_AT_ONCE: usize = 16;
 
+/// Proxmox waits 120 s for a backup server's list, and its own error says more than ours.
+pub(super) const LIST_MAX: Duration = Duration::from_secs(125);
+
 /// Types whose storages all nodes see, whatever the configuration says.
 const SHARED: [&str; 9] = ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "glusterfs"];
 
-pub(super) async fn survey(pve: &Proxmox, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
+/// `each_list`: the time for each list of backups; without it they share the time of a look.
+pub(super) async fn survey(
+    pve: &Proxmox,
+    node: &NodeName,
+    avoid: &BTreeSet<NodeName>,
+    each_list: Option<Duration>,
+) -> Survey {
     let at = pve.clock.now();
     let until = Instant::now() + pve.look_within;
     let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
     // One second before the end of ten: what hangs is unknown by itself, and the rest is still put together.
     let listed_until = until - pve.look_within / 10;
-    let surveyor = Surveyor { pve, route, node, until, listed_until, online: OnceCell::new() };
+    let surveyor = Surveyor { pve, route, node, until, listed_until, each_list, online: OnceCell::new() };
     let (replicas, stores, machines) =
         tokio::join!(surveyor.replicas(), surveyor.stores(), surveyor.machines());
     Survey { asked_at: at, replicas: seen(replicas, at), stores: seen(stores, at), machines }
@@ -49,16 +60,19 @@ struct Surveyor<'a> {
     until: Instant,
     /// The end of what others wait for: who is online, and the lists of backups.
     listed_until: Instant,
+    each_list: Option<Duration>,
     online: OnceCell<Result<BTreeSet<NodeName>, Trouble>>,
 }
 
 impl Surveyor<'_> {
     async fn run<T: DeserializeOwned>(&self, call: &Call<T>, until: Instant) -> Result<T, Trouble> {
+        let limit = until.saturating_duration_since(Instant::now());
         match timeout_at(until, self.pve.client.run(call, &self.route)).await {
             Ok(answer) => Ok(answer?.value),
-            Err(_) => {
-                Err(Trouble::TooSlow(format!("{call}: no answer in time, of {:?}", self.pve.look_within)))
-            }
+            Err(_) => Err(Trouble::TooSlow(format!(
+                "{call}: too slow, no answer within {:.0} s",
+                limit.as_secs_f64()
+            ))),
         }
     }
 
@@ -92,6 +106,8 @@ impl Surveyor<'_> {
                 names.retain(|name| stores.get(name).is_some_and(|store| has_place(self.node, store)));
                 names.extend(others.iter().map(|(name, _)| name.clone()));
                 stores.extend(others);
+                // A backup server is the slowest, so it comes last and gets the time that the others leave.
+                names.sort_by_key(|name| stores.get(name).map(|store| (store.kind == "pbs", store.shared)));
                 self.backups(names, &stores, online).await
             }
         };
@@ -100,7 +116,25 @@ impl Surveyor<'_> {
                 store.backups = backups;
             }
         }
+        self.add_notes_templates(&mut stores).await;
         Ok(stores)
+    }
+
+    /// Without them, notes that name no guest look like another guest's name: a warning too many, never one too few.
+    async fn add_notes_templates(&self, stores: &mut BTreeMap<String, Store>) {
+        let has_notes =
+            |store: &Store| store.backups.any_age().into_iter().flatten().any(|one| one.notes.is_some());
+        if !stores.values().any(has_notes) {
+            return;
+        }
+        let until = self.each_list.map_or(self.until, |_| Instant::now() + self.pve.look_within);
+        let jobs = self.run(&calls::backup_jobs(), until).await.unwrap_or_default();
+        for (name, store) in stores.iter_mut().filter(|(_, store)| has_notes(store)) {
+            let writing =
+                jobs.iter().filter(|job| job.storage.as_deref().is_none_or(|to| to == storage_of(name)));
+            store.notes_templates =
+                writing.filter_map(|job| Some(job.notes_template.as_ref()?.0.clone())).collect();
+        }
     }
 
     async fn backups(
@@ -129,9 +163,12 @@ impl Surveyor<'_> {
         let mut lists = Vec::new();
         for (done, name) in names.iter().enumerate() {
             let at = self.pve.clock.now();
-            let until = share(Instant::now(), self.listed_until, names.len() - done);
-            let storage = name.split('@').next().unwrap_or(name);
-            let listed = self.run(&calls::backups(member.as_str(), storage), until).await;
+            let now = Instant::now();
+            let until =
+                self.each_list.map_or(share(now, self.listed_until, names.len() - done), |each| now + each);
+            let mut call = calls::backups(member.as_str(), storage_of(name));
+            call.deadline = self.each_list;
+            let listed = self.run(&call, until).await;
             let backups = listed.map(|rows| rows.iter().filter_map(backup).collect());
             lists.push(((*name).to_owned(), seen(backups, at)));
         }
@@ -277,6 +314,7 @@ pub(super) fn store(row: &wire::StorageConfig) -> Store {
         server,
         base,
         backups: Seen::NotAsked,
+        notes_templates: BTreeSet::new(),
         content,
         pool,
         key,
@@ -285,11 +323,15 @@ pub(super) fn store(row: &wire::StorageConfig) -> Store {
     }
 }
 
-/// `None` for a file of which nobody can tell whose it is, or when it was made.
+/// `None` for a file of which nobody can tell whose it is, or when it was made, and for an empty one.
 fn backup(row: &wire::BackupRow) -> Option<Backup> {
+    if row.size.is_some_and(|size| size.0 == 0) {
+        return None;
+    }
     let state = row.verification.as_ref().and_then(|v| v.state.as_deref());
     Some(Backup {
         volume: row.volid.0.clone(),
+        notes: row.notes.as_deref().and_then(|notes| notes.lines().next()).map(plain),
         key: row.encrypted.as_ref().map(|key| key.0.clone()),
         guest: GuestId(u32::try_from(row.vmid?.0).ok()?),
         at: Time::from_second(row.ctime?.0).ok()?,
@@ -316,8 +358,6 @@ fn machine(status: &wire::NodeStatus) -> Machine {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     fn stores(json: &str) -> Vec<Store> {

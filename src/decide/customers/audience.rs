@@ -49,7 +49,10 @@ impl<'a> Audience<'a> {
             };
             let mut guests = all.owners.remove(&customer.id).map(|owner| owner.guests).unwrap_or_default();
             let off_for = (harm == Harm::Restart).then(|| off_for(id, plan, view));
-            guests.insert(id, GuestEffect { name: affected.name, harm, off_for, data: None });
+            guests.insert(
+                id,
+                GuestEffect { name: affected.name, harm, off_for, data: None, losses: Default::default() },
+            );
             let rule = rule(worst(&guests), rules, case, view);
             all.owners.insert(&customer.id, Owner { customer, guests, rule });
         }

@@ -42,8 +42,9 @@ fn find(q: &Question, cards: &[Card]) -> CheckResult {
             LastBackup::Broken { .. } => Some(BackupLack::Broken),
             LastBackup::ForeignKey { .. } => Some(BackupLack::ForeignKey),
             LastBackup::Missing => Some(BackupLack::Missing),
-            LastBackup::Unseen { why } => {
-                unseen.get_or_insert(why);
+            LastBackup::Doubtful { .. } => Some(BackupLack::Doubtful),
+            LastBackup::Unseen { why, unanswered } => {
+                unseen.get_or_insert((why, *unanswered));
                 None
             }
         };
@@ -63,8 +64,8 @@ fn find(q: &Question, cards: &[Card]) -> CheckResult {
     }
     let required = q.view.rules.limits.recovery.required == Required::Yes;
     let mut report = |wait: Wait| if required { result.block(wait) } else { result.warn(wait) };
-    if let Some(why) = unseen {
-        report(Wait::BackupsUnseen { why: why.clone() });
+    if let Some((why, unanswered)) = unseen {
+        report(Wait::BackupsUnseen { why: why.clone(), unanswered });
     }
     for (lack, guests) in lacking {
         report(Wait::NoGoodBackup { guests, lack });

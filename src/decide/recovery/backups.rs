@@ -1,15 +1,16 @@
-//! Which backup of a guest counts: the newest that survives the fault, is not broken, and can be decrypted.
+//! Which backup of a guest counts: the newest that is its own, finished, survives the fault, is not broken, and can be decrypted.
 //!
 //! Never a guess: what the token may not list is "not observable", with the privilege that is missing.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::ownership::{BackupOwner, Ownership};
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{Privileges, Store, storage_of};
 use crate::model::recovery::{BackupCopy, FoundBackup, LastBackup};
 use crate::model::rules::RecoveryLimits;
-use crate::model::seen::Seen;
+use crate::model::seen::{Seen, Trouble};
 use crate::model::time::{Period, Time, age};
 
 /// A node with all its own storages, and these shared ones.
@@ -27,6 +28,8 @@ pub struct BackupStores<'a> {
 
 pub struct Choice<'c> {
     pub best: Option<&'c BackupCopy>,
+    /// Why the best one may be another guest's.
+    pub doubt: Option<String>,
     /// Newer than the best one; newest first.
     pub passed_over: Vec<(&'c BackupCopy, Flaw)>,
 }
@@ -41,31 +44,53 @@ pub enum Flaw {
     ForeignKey,
     #[error("it is not verified")]
     Unverified,
+    #[error("it is unfinished")]
+    Unfinished,
+    #[error("it is another guest's: {0}")]
+    Foreign(String),
+    #[error("it may be another guest's: {0}")]
+    Doubtful(String),
+}
+
+impl Choice<'_> {
+    /// For the guest's line in a plan.
+    pub fn notes(&self) -> Vec<String> {
+        let passed_over =
+            self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
+        let doubt = self.best.zip(self.doubt.as_ref());
+        let doubt = doubt.map(|(copy, why)| format!("{} may be another guest's: {why}", copy.backup.volume));
+        passed_over.chain(doubt).collect()
+    }
 }
 
 impl BackupStores<'_> {
     /// A verified backup that is young enough goes before a newer one that is not verified. `veto`: the caller's own reasons.
     pub fn choose<'c>(
         &self,
+        owner: &BackupOwner,
         copies: &'c [BackupCopy],
         loss: &Loss,
         now: Time,
         veto: impl Fn(&BackupCopy) -> Option<String>,
     ) -> Choice<'c> {
-        let mut all: Vec<_> = copies
-            .iter()
-            .map(|copy| (copy, self.flaw(copy, loss).or_else(|| veto(copy).map(Flaw::OutOfReach))))
-            .collect();
+        let mut all: Vec<_> =
+            copies.iter().map(|copy| (copy, self.flaw(owner, copy, loss, veto(copy)))).collect();
         all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some()));
         let proven = |copy: &BackupCopy| {
             copy.backup.verified == Some(true) && found(copy, now).age <= self.limits.backup_max_age
         };
         let verified = all.iter().position(|(copy, flaw)| flaw.is_none() && proven(copy));
         let at = verified.or_else(|| all.iter().position(|(_, flaw)| flaw.is_none()));
+        let at = at.or_else(|| all.iter().position(|(_, flaw)| matches!(flaw, Some(Flaw::Doubtful(_)))));
         let best = at.map(|at| all[at].0);
+        let doubt = at.and_then(|at| match all[at].1.take() {
+            Some(Flaw::Doubtful(why)) => Some(why),
+            _ => None,
+        });
         all.truncate(at.unwrap_or(all.len()));
         Choice {
             best,
+            doubt,
             passed_over: all
                 .into_iter()
                 .map(|(copy, flaw)| (copy, flaw.unwrap_or(Flaw::Unverified)))
@@ -77,31 +102,59 @@ impl BackupStores<'_> {
     pub fn last_backup(&self, guest: GuestId, choice: &Choice, loss: &Loss, now: Time) -> LastBackup {
         let unseen = |survives: bool| {
             let names = self.stores.keys().filter(|name| self.risk(name, loss).is_none() == survives);
-            names.into_iter().find_map(|name| self.unseen(name, guest))
+            names.into_iter().find_map(|name| {
+                let backups = &self.stores.get(name)?.backups;
+                let unanswered =
+                    matches!(backups, Seen::Unknown { why } if !matches!(why, Trouble::Refused(_)));
+                Some(LastBackup::Unseen { why: self.unseen(name, guest)?, unanswered })
+            })
         };
         let best = choice.best.map(|copy| found(copy, now));
         if let Some(found) = best.clone().filter(|found| found.age <= self.limits.backup_max_age) {
-            return LastBackup::Good { found };
+            return match choice.doubt.clone() {
+                None => LastBackup::Good { found },
+                Some(why) => LastBackup::Doubtful { found, why },
+            };
         }
-        let flawed = choice.passed_over.iter().min_by_key(|(_, flaw)| matches!(flaw, Flaw::OutOfReach(_)));
-        match (best, hidden_storages(self.privileges).or_else(|| unseen(true)), flawed) {
+        let flawed = choice
+            .passed_over
+            .iter()
+            .filter(|(_, flaw)| matches!(flaw, Flaw::OutOfReach(_) | Flaw::Broken | Flaw::ForeignKey))
+            .min_by_key(|(_, flaw)| matches!(flaw, Flaw::OutOfReach(_)));
+        let hidden =
+            hidden_storages(self.privileges).map(|why| LastBackup::Unseen { why, unanswered: false });
+        match (best, hidden.or_else(|| unseen(true)), flawed) {
             // A younger one may be where we cannot look.
-            (_, Some(why), _) => LastBackup::Unseen { why },
+            (_, Some(unseen), _) => unseen,
             (Some(found), ..) => LastBackup::Old { found },
             (.., Some((copy, Flaw::Broken))) => LastBackup::Broken { found: found(copy, now) },
             (.., Some((copy, Flaw::ForeignKey))) => LastBackup::ForeignKey { found: found(copy, now) },
             (.., Some((copy, flaw))) => LastBackup::AtRisk { found: found(copy, now), why: flaw.to_string() },
             // What is hidden on a storage at risk counts for nothing, but "none" would be a lie.
-            (.., None) => unseen(false).map_or(LastBackup::Missing, |why| LastBackup::Unseen { why }),
+            (.., None) => unseen(false).unwrap_or(LastBackup::Missing),
         }
     }
 
-    fn flaw(&self, copy: &BackupCopy, loss: &Loss) -> Option<Flaw> {
-        let key = self.stores.get(&copy.store).and_then(|store| store.key.as_deref());
+    fn flaw(
+        &self,
+        owner: &BackupOwner,
+        copy: &BackupCopy,
+        loss: &Loss,
+        veto: Option<String>,
+    ) -> Option<Flaw> {
+        let (store, backup) = (self.stores.get(&copy.store), &copy.backup);
+        let key = store.and_then(|store| store.key.as_deref());
+        let doubt = match owner.ownership(backup, store) {
+            Ownership::Foreign(why) => return Some(Flaw::Foreign(why)),
+            Ownership::Doubtful(why) => Some(Flaw::Doubtful(why)),
+            Ownership::Own => None,
+        };
         match self.risk(&copy.store, loss) {
+            _ if backup.is_unfinished() => Some(Flaw::Unfinished),
             Some(why) => Some(Flaw::OutOfReach(why)),
-            None if copy.backup.verified == Some(false) => Some(Flaw::Broken),
-            None => (!decrypts(key, copy.backup.key.as_deref())).then_some(Flaw::ForeignKey),
+            None if backup.verified == Some(false) => Some(Flaw::Broken),
+            None if !decrypts(key, backup.key.as_deref()) => Some(Flaw::ForeignKey),
+            None => veto.map(Flaw::OutOfReach).or(doubt),
         }
     }
 

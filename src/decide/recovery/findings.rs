@@ -25,9 +25,15 @@ impl Subject<'_> {
     /// The most harmful first.
     pub fn findings(&self) -> Vec<Finding> {
         let WayFinder { will, loss, facts, .. } = self.finder;
-        let job = jobs::finding(will, loss, matches!(self.backup, LastBackup::Good { .. }), facts);
+        let job = jobs::finding(
+            will,
+            loss,
+            matches!(self.backup, LastBackup::Good { .. } | LastBackup::Doubtful { .. }),
+            facts,
+        );
         let mut all = vec![
             self.backup(),
+            self.doubtful(),
             self.unreadable(),
             self.trial(),
             job,
@@ -63,7 +69,10 @@ impl Subject<'_> {
         let (kind, elsewhere) =
             (Kind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
         match self.backup {
-            LastBackup::Good { .. } | LastBackup::Broken { .. } | LastBackup::ForeignKey { .. } => None,
+            LastBackup::Good { .. }
+            | LastBackup::Doubtful { .. }
+            | LastBackup::Broken { .. }
+            | LastBackup::ForeignKey { .. } => None,
             LastBackup::Missing => finding(kind, "it has no backup".to_owned(), elsewhere),
             LastBackup::AtRisk { found, why } => {
                 finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
@@ -76,7 +85,12 @@ impl Subject<'_> {
                     "see why its backup job fails, or raise limits.backup_max_age",
                 )
             }
-            LastBackup::Unseen { why } => finding(
+            LastBackup::Unseen { why, unanswered: true } => finding(
+                Kind::BackupsUnseen,
+                format!("its backups are not observable: {why}"),
+                crate::model::wait::BackupLack::unseen_remedy(true),
+            ),
+            LastBackup::Unseen { why, .. } => finding(
                 Kind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 "look at them by hand; docs/ACCESS.md names the rights that let pitlane list them",
@@ -84,12 +98,33 @@ impl Subject<'_> {
         }
     }
 
+    fn doubtful(&self) -> Option<Finding> {
+        let newer = self.choice.passed_over.iter().find_map(|(copy, flaw)| match flaw {
+            Flaw::Doubtful(why) => {
+                Some(format!("a newer backup on {} may be another guest's: {why}", copy.store))
+            }
+            // With a good backup of its own before it, somebody else still writes under its ID.
+            Flaw::Foreign(why) if self.choice.best.is_some() => {
+                Some(format!("a newer backup on {} is another guest's: {why}", copy.store))
+            }
+            _ => None,
+        });
+        let own = self.choice.best.zip(self.choice.doubt.as_ref());
+        let own =
+            own.map(|(copy, why)| format!("its backup on {} may be another guest's: {why}", copy.store));
+        finding(
+            Kind::BackupDoubtful,
+            own.or(newer)?,
+            "back it up now; give each cluster its own namespace or directory",
+        )
+    }
+
     fn unreadable(&self) -> Option<Finding> {
         self.choice.passed_over.iter().find_map(|(copy, flaw)| {
             let remedy = match flaw {
                 Flaw::Broken => "back it up again, and look at the backup server's disks",
                 Flaw::ForeignKey => "give the storage that key, or back it up again; keep a copy of the key outside the cluster",
-                Flaw::OutOfReach(_) | Flaw::Unverified => return None,
+                _ => return None,
             };
             finding(Kind::BackupUnreadable, format!("a recent backup on {} cannot be restored: {flaw}", copy.store), remedy)
         })

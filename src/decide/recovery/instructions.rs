@@ -4,7 +4,7 @@ use super::facts::Facts;
 use super::forecast::{self, Forecast, HA_WITHIN};
 use super::lines::ha_state;
 use super::rooms::Rooms;
-use super::{commands, home, lost_quorum, news, node_loss_texts, plan, witnesses};
+use super::{backup_reading, commands, home, lost_quorum, news, node_loss_texts, plan, witnesses};
 use crate::model::ids::NodeName;
 use crate::model::observed::Guest;
 use crate::model::recovery::{
@@ -144,6 +144,9 @@ impl Reader<'_> {
     }
 
     fn line(&self, line: &PlanLine) -> LineView {
+        if let Some(waiting) = backup_reading::waiting_line(line, self.outage, self.facts) {
+            return waiting;
+        }
         let (will, way) = (&line.will, &line.way);
         let (state, todo) = match line.end {
             Some((LineEnd::Skipped, _)) => (LineState::Skipped, None),
@@ -170,6 +173,13 @@ impl Reader<'_> {
             notes.extend((!needed.is_empty()).then(|| format!("wait for {}", list(needed))));
             notes.extend(way.obstacle.iter().map(|why| format!("before it can start, mend this: {why}")));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
+            let added = will.setup.disks.iter().filter(|disk| line.is_newer_than_backup(disk));
+            notes.extend(
+                added.map(|disk| {
+                    format!("it comes back without {}, which is newer than the backup", disk.key)
+                }),
+            );
+            notes.extend(backup_reading::notes(line, self.outage, self.facts));
         }
         let stays = state.is_open() && !planned;
         LineView {

@@ -70,6 +70,7 @@ pub fn observe_cause(outage: &mut Outage, cluster: &Opinion, facts: &Facts) {
     outage.storages.extend(outage.declared.clone());
     if before != (outage.offline(), outage.storages.clone()) && outage.cause_lasts() {
         plan_anew(outage);
+        outage.backups_requested_at = Some(facts.view.now);
         if !before.0 && (outage.offline() || !outage.storages.is_subset(&before.1)) {
             outage.unpaged_since.get_or_insert(facts.view.now);
         }

@@ -1,6 +1,8 @@
 //! Plan B. `wills` keeps what a dead node no longer tells, `plan` makes a plan from it, and `outages` follows the plan on the day.
 //! A guest's card is its line in the plan for a death that has not happened. Nothing here makes a step: people run the commands.
 
+mod backup_notes;
+mod backup_reading;
 mod backups;
 mod cards;
 mod commands;
@@ -17,11 +19,13 @@ mod news;
 mod node_loss;
 mod node_loss_texts;
 mod outages;
+mod ownership;
 mod plan;
 mod rates;
 mod red_cards;
 mod requests;
 mod rooms;
+mod succession;
 mod trial;
 pub(super) mod vendor;
 pub(super) mod verdict;
@@ -39,6 +43,7 @@ use crate::model::rules::Rules;
 use crate::model::state::{Decision, State};
 use facts::Facts;
 
+pub use backup_reading::backups_requested_at;
 pub(super) use outages::Outages;
 pub use outages::needs_wills;
 pub(super) use requests::apply;

@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::facts::Facts;
 use super::forecast::{self, Forecast};
-use super::witnesses;
+use super::{backup_reading, witnesses};
 use crate::decide::preflight::channels_on;
 use crate::decide::view::View;
 use crate::model::customers::{
@@ -36,12 +36,15 @@ pub fn publish(outage: &mut Outage, earlier: &[Outage], facts: &Facts, out: &mut
         return;
     }
     let back = expected(outage, earlier, facts);
-    post(outage, &back, view, out);
+    if !outage.down().any(|line| backup_reading::is_awaited(line, outage, facts)) {
+        post(outage, &back, view, out);
+    }
     let Some(case) = outage.case.filter(|_| view.rules.customers.is_some()) else { return };
     let mut owners = BTreeMap::<_, Vec<_>>::new();
     for line in outage.lines.iter().filter(|line| line.will.runs) {
         line.will.owner.iter().for_each(|owner| owners.entry(owner).or_default().push(line));
     }
+    owners.retain(|_, lines| !lines.iter().any(|line| backup_reading::is_awaited(line, outage, facts)));
     let (threads, mut counts) = (Thread::all(case, &view.state.letters, &[]), BTreeMap::new());
     for (customer, lines) in owners {
         if let Some(letter) = letter((customer, case), threads.get(customer), outage, &lines, &back, view) {
@@ -151,19 +154,19 @@ fn letter(
         .flat_map(|thread| &thread.letters)
         .filter(|letter| letter.occasion.of_outage() && letter.update.begins == outage.since);
     let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
-    let (occasion, stage, (eta, ends)) = match lines
-        .iter()
-        .try_fold(Time::MIN, |last, line| Some(last.max(line.end?.1)))
-    {
-        Some(_) if of_outage.next_back().is_some_and(|last| last.occasion == Occasion::Recovered) => {
-            return None;
-        }
-        Some(ended) => (Occasion::Recovered, Stage::Done, (Eta::OnTime, ended)),
-        None => {
-            let occasion = if said.is_empty() { Occasion::Outage } else { Occasion::OutageUpdate };
-            (occasion, Stage::Working, next_word(&said, all_back_by(lines.iter().copied(), back), view.now)?)
-        }
-    };
+    let (occasion, stage, (eta, ends)) =
+        match lines.iter().try_fold(Time::MIN, |last, line| Some(last.max(line.end?.1))) {
+            Some(_) if of_outage.next_back().is_some_and(|last| last.occasion == Occasion::Recovered) => {
+                return None;
+            }
+            Some(ended) => (Occasion::Recovered, Stage::Done, (Eta::OnTime, ended)),
+            None => {
+                let occasion = if said.is_empty() { Occasion::Outage } else { Occasion::OutageUpdate };
+                let word = next_word(&said, all_back_by(lines.iter().copied(), back), view.now);
+                let unchanged = said.last().copied().filter(|_| loses_more(lines, of_outage.next_back()));
+                (occasion, Stage::Working, word.or(unchanged)?)
+            }
+        };
     let last = thread.map(|thread| thread.newest);
     Some(Letter {
         customer: customer.clone(),
@@ -192,10 +195,24 @@ fn letter(
     })
 }
 
+/// A guest will lack a disk that the last letter did not name.
+fn loses_more(lines: &[&PlanLine], last: Option<&&Letter>) -> bool {
+    lines.iter().any(|line| {
+        let told = last.and_then(|letter| letter.guests.get(&line.will.guest));
+        line.losses().disks.iter().any(|disk| told.is_none_or(|told| !told.losses.disks.contains(disk)))
+    })
+}
+
 fn effects(lines: &[&PlanLine]) -> GuestEffects {
     let effect = |line: &PlanLine| {
         let harm = if line.back_at().is_some() { Harm::Nothing } else { Harm::Off };
-        GuestEffect { name: line.will.name.clone(), harm, off_for: None, data: Some(line.data()) }
+        GuestEffect {
+            name: line.will.name.clone(),
+            harm,
+            off_for: None,
+            data: Some(line.data()),
+            losses: line.losses(),
+        }
     };
     lines.iter().map(|line| (line.will.guest, effect(line))).collect()
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::facts::Facts;
 use super::rooms::Rooms;
 use super::wills::inactive_storages;
-use super::{home, lines, news, plan, witnesses};
+use super::{backup_reading, home, lines, news, plan, witnesses};
 use crate::decide::notices;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
@@ -67,6 +67,7 @@ impl<'a> Outages<'a> {
             for outage in all.iter_mut().filter(|outage| !outage.is_past()) {
                 lines::observe(outage, cluster, facts, out);
             }
+            all.iter_mut().for_each(|outage| backup_reading::observe(outage, facts));
             all.retain(|outage| outage.announced || (outage.cause_lasts() && outage.down().next().is_some()));
         }
         super::lost_quorum::watch(&mut all, view);

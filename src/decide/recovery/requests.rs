@@ -51,6 +51,7 @@ pub fn apply<'a>(
             let outage = &mut request.all[outage];
             (outage.case, outage.announced, outage.begun_by) = (Some(turn.case.id), true, Some(by.clone()));
             outage.unpaged_since = None;
+            outage.backups_requested_at = Some(view.now);
             turn.note(Noted::RecoveryBegun {
                 node: node.clone(),
                 by: by.clone(),
@@ -225,6 +226,9 @@ impl Request<'_> {
             mark: mark.to_owned(),
             reason: reason.to_owned(),
         };
+        if end.is_none() {
+            outage.backups_requested_at = Some(view.now);
+        }
         lines::correct_times(outage, at, self.facts);
         note(outage, what, view, self.out);
         Ok(outage.case)

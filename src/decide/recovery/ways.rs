@@ -2,13 +2,13 @@
 
 use super::backups::{Choice, Loss, hidden_storages};
 use super::facts::Facts;
+use super::ownership::BackupOwner;
 use super::rates::restore_time;
 use super::rooms::Rooms;
 use super::{commands, jobs};
 use crate::model::ids::NodeName;
 use crate::model::observed::{Disk, GuestKind, storage_of};
 use crate::model::recovery::{DataState, RestoreTime, Way, WayBack, Will};
-use crate::model::seen::Seen;
 use crate::model::time::{Period, Time, age, to_the_second};
 use crate::model::words::{list, size};
 
@@ -129,9 +129,13 @@ impl WayFinder<'_> {
     }
 
     pub fn choice(&self) -> Choice<'_> {
-        self.facts.stores().choose(&self.will.backups, self.loss, self.at, |copy| {
-            self.veto(&copy.store, &copy.backup.volume)
-        })
+        self.facts.stores().choose(
+            &BackupOwner::of(self.will),
+            &self.will.backups,
+            self.loss,
+            self.at,
+            |copy| self.veto(&copy.store, &copy.backup.volume),
+        )
     }
 
     fn veto(&self, store: &str, copy: &String) -> Option<String> {
@@ -156,9 +160,7 @@ impl WayFinder<'_> {
             (None, Some(store)) => self.restore_from(store, None, DataState::Unknown),
             (None, None) => WayBack::none("no backup or replica is known that survives".to_owned()),
         };
-        let passed_over =
-            choice.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
-        way.notes.splice(..0, passed_over);
+        way.notes.splice(..0, choice.notes());
         way
     }
 
@@ -197,10 +199,6 @@ impl WayFinder<'_> {
             way.notes.push(format!(
                 "the backups on {from} cannot be listed, so the commands take the newest, unchecked"
             ));
-        } else if let Some(Seen::Unknown { why }) =
-            self.facts.cluster.stores.get(store).map(|store| &store.backups)
-        {
-            way.notes.push(format!("storage {from} did not answer the last time: {why}"));
         }
         let lost = self.facts.lost_disks(self.will, self.loss);
         way.notes.extend(setup.disks.iter().filter_map(|disk| {

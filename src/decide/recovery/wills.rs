@@ -1,10 +1,13 @@
 //! Renews the wills: what has to be read, and how readings replace what is stored. What cannot be read stays as it was.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::ownership::BackupOwner;
+use super::{backup_reading, succession};
 use crate::decide::view::View;
 use crate::model::customers::CustomerList;
 use crate::model::ids::{GuestId, NodeName};
@@ -12,9 +15,10 @@ use crate::model::observed::{
     Addresses, BackupJob, ClusterLayout, Guest, GuestSetup, Opinion, Power, Replica, Store, Survey,
     storage_of,
 };
-use crate::model::recovery::{BackupCopy, ClusterSetup, Will, Wills};
+use crate::model::recovery::{BackupCopy, ClusterSetup, KnownGuest, Will, Wills};
 use crate::model::seen::{Seen, Trouble};
-use crate::model::time::{Time, just};
+use crate::model::state::State;
+use crate::model::time::{Time, age, just};
 
 /// Proxmox's usual schedule of replication.
 const COPIES_EVERY: Duration = Duration::from_secs(15 * 60);
@@ -45,18 +49,28 @@ pub struct Readings {
 }
 
 impl WillsDue {
-    pub fn of(wills: &Wills, cluster: &Opinion, now: Time) -> Self {
-        let copies = Self::copies_due(wills.cluster.read_at, now);
+    pub fn of(wills: &Wills, cluster: &Opinion, state: &State, now: Time) -> Self {
+        // Such a guest has backups already, and its card would be red without them.
+        let is_back = |(id, row): (&GuestId, &Guest)| {
+            let setup = &wills.cluster;
+            (setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id))
+                && readable(row, cluster)
+        };
+        let copies =
+            Self::copies_due(wills.cluster.read_at, state, now) || cluster.guests.iter().any(is_back);
+        // People wait for the lists, so what is only routine is left for the next reading.
+        let routine = copies && backup_reading::backups_requested_at(state).is_none();
         let all_setups =
-            copies && !wills.cluster.setups_read_at.is_some_and(|at| just(now, at, SETUPS_EVERY));
+            routine && !wills.cluster.setups_read_at.is_some_and(|at| just(now, at, SETUPS_EVERY));
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
         for (id, row) in cluster.guests.iter().filter(|(_, row)| readable(row, cluster)) {
             // A red card is read more often, so that it turns green soon after it is mended.
             let due = all_setups
-                || wills
-                    .guests
-                    .get(id)
-                    .is_none_or(|will| differs(will, row) || (copies && will.red_since.is_some()));
+                || wills.guests.get(id).is_none_or(|will| {
+                    differs(will, row)
+                        || has_started_since(row, succession::setup_read_at(will, &wills.cluster), now)
+                        || (routine && will.red_since.is_some())
+                });
             if due || copies {
                 nodes.entry(row.node.clone()).or_default().extend(due.then_some(*id));
             }
@@ -64,8 +78,8 @@ impl WillsDue {
         Self { copies, all_setups, nodes }
     }
 
-    pub fn copies_due(read_at: Option<Time>, now: Time) -> bool {
-        !read_at.is_some_and(|at| just(now, at, COPIES_EVERY))
+    pub fn copies_due(read_at: Option<Time>, state: &State, now: Time) -> bool {
+        !read_at.is_some_and(|at| just(now, at, COPIES_EVERY)) || backup_reading::is_due(state, read_at, now)
     }
 }
 
@@ -74,6 +88,11 @@ fn readable(row: &Guest, cluster: &Opinion) -> bool {
     cluster.online(&row.node)
         && row.power != Power::Unknown
         && !matches!(row.lock.as_deref(), Some("create" | "clone" | "migrate"))
+}
+
+/// It may be another guest with the same ID, name and size.
+fn has_started_since(row: &Guest, read_at: Option<Time>, now: Time) -> bool {
+    row.power == Power::Running && read_at.is_some_and(|at| row.uptime < age(now, at).as_secs())
 }
 
 fn differs(will: &Will, row: &Guest) -> bool {
@@ -85,11 +104,9 @@ pub fn renewed(old: &Wills, mut readings: Readings, view: &View) -> Option<Wills
     let (cluster, mut new) = (view.sees_guests().and(view.cluster()).ok()?, old.clone());
     new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.in_outage(*id));
     for (id, row) in cluster.guests.iter().filter(|(_, row)| readable(row, cluster)) {
-        let created_at = old.cluster.read_at.map(|_| view.now);
-        new.guests.extend(
-            will(*id, row, old.guests.get(id), created_at, &mut readings, view).map(|will| (*id, will)),
-        );
+        new.guests.extend(will(*id, row, old, &mut readings, view).map(|will| (*id, will)));
     }
+    succession::record_missing_guests(old, &mut new, cluster, view.now);
     if let Some((node, Survey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey
     {
         let setup = &mut new.cluster;
@@ -102,6 +119,10 @@ pub fn renewed(old: &Wills, mut readings: Readings, view: &View) -> Option<Wills
             .filter_map(|(node, machine)| Some((node, machine.any_age()?.bridges.clone())));
         setup.bridges.extend(bridges.filter(|(_, bridges)| !bridges.is_empty()));
         setup.stores = by_place(stores, &node, setup);
+        setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
+        let listed =
+            setup.stores.iter().filter_map(|(name, store)| Some((name.clone(), store.backups.at()?)));
+        setup.listed_at.extend(listed);
         hand_out_backups(&mut new);
     }
     if let Some((layout, interfaces)) = readings.layout {
@@ -110,26 +131,23 @@ pub fn renewed(old: &Wills, mut readings: Readings, view: &View) -> Option<Wills
     new.cluster.read_at.is_some().then_some(new)
 }
 
-fn will(
-    id: GuestId,
-    row: &Guest,
-    old: Option<&Will>,
-    created_at: Option<Time>,
-    readings: &mut Readings,
-    view: &View,
-) -> Option<Will> {
-    let setup = readings
-        .setups
-        .remove(&id)
-        .or_else(|| old.filter(|old| !differs(old, row)).map(|old| old.setup.clone()))?;
-    let mut will = Will { setup, created_at, ..Will::listed(id, row) };
-    if let Some(old) = old.cloned() {
+fn will(id: GuestId, row: &Guest, wills: &Wills, readings: &mut Readings, view: &View) -> Option<Will> {
+    let (old, read) = (wills.guests.get(&id), readings.setups.remove(&id));
+    let is_read_alone = read.is_some() && !readings.all_setups;
+    let setup = read.or_else(|| old.filter(|old| !differs(old, row)).map(|old| old.setup.clone()))?;
+    let mut will = Will { setup, ..Will::listed(id, row) };
+    let mut known = KnownGuest::from(&will);
+    let is_same_guest = succession::trace(id, &mut known, wills, view.now);
+    (will.created_at, will.history) = (known.created_at, known.history);
+    will.history.setup_read_at = is_read_alone.then_some(view.now).or(will.history.setup_read_at);
+    if let Some(old) = old.filter(|_| is_same_guest).cloned() {
+        succession::record_added_disks(&mut will, &old, &wills.cluster);
         // A guest that stops because its storage is gone is meant to run.
         let runs =
             will.runs || (old.runs && old.lies_on(&inactive_storages(&row.node, view.cluster().ok()?)));
         let stopped_at = if old.runs { Some(view.now) } else { old.stopped_at }.filter(|_| !runs);
-        let Will { owner, replicas, backups, created_at, paged, red_since, .. } = old;
-        will = Will { runs, stopped_at, owner, replicas, backups, created_at, paged, red_since, ..will };
+        let Will { owner, replicas, backups, paged, red_since, .. } = old;
+        will = Will { runs, stopped_at, owner, replicas, backups, paged, red_since, ..will };
     }
     if let Some(jobs) = readings.replicas.get(&row.node) {
         will.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
@@ -190,21 +208,25 @@ fn hand_out_backups(Wills { cluster, guests }: &mut Wills) {
         cluster.stores.get(name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }))
     };
     guests.values_mut().for_each(|will| will.backups.retain(|copy| silent(&copy.store)));
+    let owners: BTreeMap<_, _> = guests.iter().map(|(id, will)| (*id, BackupOwner::of(will))).collect();
     for (name, store) in &mut cluster.stores {
         let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
+        let (mut listed, mut counts) = (std::mem::take(listed), HashMap::<_, usize>::new());
         listed.sort_by_key(|backup| Reverse(backup.at));
-        for backup in std::mem::take(listed) {
-            let Some(will) = guests
+        for backup in listed {
+            let will = guests
                 .get_mut(&backup.guest)
-                .filter(|will| backup.kind().is_none_or(|kind| kind == will.kind))
-            else {
+                .filter(|will| backup.kind().is_none_or(|kind| kind == will.kind));
+            let Some((will, owner)) = will.zip(owners.get(&backup.guest)) else {
                 continue;
             };
-            let alike = |copy: &&BackupCopy| {
-                &copy.store == name
-                    && (copy.backup.verified, &copy.backup.key) == (backup.verified, &backup.key)
-            };
-            if will.backups.iter().filter(alike).count() < BACKUPS_KEPT {
+            // Backups that do not count must not push out those that do.
+            let ownership = discriminant(&owner.ownership(&backup, Some(store)));
+            let alike =
+                (backup.guest, ownership, backup.is_unfinished(), backup.verified, backup.key.clone());
+            let count = counts.entry(alike).or_default();
+            *count += 1;
+            if *count <= BACKUPS_KEPT {
                 will.backups.push(BackupCopy { store: name.clone(), backup });
             }
         }

@@ -10,7 +10,7 @@ use super::rules::OnSilence;
 use crate::model::ids::{CaseId, GuestId};
 use crate::model::maintenance::{Harm, Update};
 use crate::model::record::Record;
-use crate::model::recovery::DataState;
+use crate::model::recovery::{DataState, RecoveryLosses};
 use crate::model::time::{Period, Time};
 
 /// `decide` writes it once. After that only its `delivery` changes.
@@ -61,6 +61,9 @@ pub struct GuestEffect {
     /// Of an outage: with which data it comes back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<DataState>,
+    /// Of an outage: what else it does not get back.
+    #[serde(default, skip_serializing_if = "RecoveryLosses::is_empty")]
+    pub losses: RecoveryLosses,
 }
 
 /// Whom the present plan of a case concerns. For showing; not stored.

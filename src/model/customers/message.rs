@@ -12,7 +12,7 @@ use crate::model::icalendar::{Event, calendar};
 use crate::model::maintenance::{Eta, Harm, Stage};
 use crate::model::plain::plain;
 use crate::model::public::Provider;
-use crate::model::recovery::DataState;
+use crate::model::recovery::{DataState, RecoveryLosses};
 use crate::model::texts::{Language, Texts};
 use crate::model::time::Time;
 
@@ -127,7 +127,7 @@ impl Wording<'_> {
     pub fn effect(&self, guest: &GuestEffect) -> Option<String> {
         let stage = self.letter.update.stage;
         if let Some(data) = guest.data.filter(|_| self.letter.occasion.of_outage()) {
-            return Some(self.in_outage(guest.harm, data));
+            return Some(self.in_outage(guest.harm, data, &guest.losses));
         }
         (stage == Stage::Announced || stage.under_way()).then(|| match guest.harm {
             Harm::Nothing => self.language.say("letter.effect.nothing", &[]),
@@ -139,20 +139,30 @@ impl Wording<'_> {
         })
     }
 
-    fn in_outage(&self, harm: Harm, data: DataState) -> String {
+    fn in_outage(&self, harm: Harm, data: DataState, losses: &RecoveryLosses) -> String {
         let state = match harm {
             Harm::Nothing => "letter.outage.back",
             _ if self.letter.update.stage.over() => return self.language.say("letter.outage.left", &[]),
             _ => "letter.outage.down",
         };
         let data = match data {
+            DataState::Whole if !losses.disks.is_empty() => {
+                self.language.say("letter.data.others_whole", &[])
+            }
             DataState::Whole => self.language.say("letter.data.whole", &[]),
             DataState::AsOf(at) => {
                 self.language.say("letter.data.as_of", &[("time", &self.language.moment(at, self.zone))])
             }
             DataState::Unknown => self.language.say("letter.data.unknown", &[]),
         };
-        format!("{} {data}", self.language.text(state))
+        let mut sentences = vec![self.language.text(state).to_owned()];
+        sentences.extend(losses.disks.iter().map(|disk| {
+            let size = crate::model::words::size(disk.bytes);
+            self.language.say("letter.data.disk_lost", &[("disk", &plain(&disk.key)), ("size", &size)])
+        }));
+        sentences.push(data);
+        sentences.extend(losses.settings_reverted.then(|| self.language.say("letter.data.settings", &[])));
+        sentences.join(" ")
     }
 
     /// What happens without an answer.

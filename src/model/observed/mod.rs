@@ -3,6 +3,7 @@
 pub mod alarms;
 pub mod ceph;
 pub mod ha;
+pub mod identity;
 pub mod inventory;
 pub mod layout;
 pub mod pve;
@@ -22,6 +23,7 @@ pub use ha::{
     Affinity, Datacenter, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,
     NodeAffinity, ResourceAffinity,
 };
+pub use identity::GuestIdentity;
 pub use inventory::{BmcView, Inventories, Inventory, LocateTarget, Part, PartKey, PartKind, PartSource};
 pub use layout::{Addresses, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
 pub use pve::{

@@ -4,11 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::GuestIdentity;
 use crate::model::ids::{GuestId, NodeName};
 
 /// Proxmox tells it only while the guest's node lives.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestSetup {
+    #[serde(default, skip_serializing_if = "GuestIdentity::is_empty")]
+    pub identity: GuestIdentity,
     pub disks: Vec<Disk>,
     /// CD drive → its image.
     pub discs: BTreeMap<String, String>,

@@ -63,6 +63,9 @@ pub struct Store {
     pub base: Option<String>,
     /// Of a storage that is not shared: what the judged node's own holds. Not asked: it is not for backups.
     pub backups: Seen<Vec<Backup>>,
+    /// From which this cluster's jobs make the notes of its backups. Read only where a backup has notes.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub notes_templates: BTreeSet<String>,
     /// What it may hold: `images`, `rootdir`, `backup`.
     #[serde(default)]
     pub content: BTreeSet<String>,
@@ -102,9 +105,17 @@ pub struct Backup {
     pub volume: String,
     /// The fingerprint of the key that encrypts it, or `1`.
     pub key: Option<String>,
+    /// Their first line: by default the guest's name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notes: Option<String>,
 }
 
 impl Backup {
+    /// A backup server lists a snapshot that is still written, or was cut off, without a size. Proxmox turns that into 1.
+    pub fn is_unfinished(&self) -> bool {
+        self.bytes == 1
+    }
+
     /// By its name. An earlier guest with the same ID may have been of the other kind.
     pub fn kind(&self) -> Option<GuestKind> {
         let names = [

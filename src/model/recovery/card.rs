@@ -35,10 +35,17 @@ pub enum LastBackup {
     Broken { found: FoundBackup },
     /// Its storage lacks the key that it was encrypted with.
     ForeignKey { found: FoundBackup },
-    /// Every storage for backups was seen, and none has one.
+    /// It may be another guest's, and none fits better.
+    Doubtful { found: FoundBackup, why: String },
+    /// Every storage for backups was seen, and none has a finished one of this guest.
     Missing,
     /// Not observable.
-    Unseen { why: String },
+    Unseen {
+        why: String,
+        /// A storage did not answer; no privilege is missing.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        unanswered: bool,
+    },
 }
 
 /// A backup and its storage.
@@ -99,8 +106,9 @@ impl fmt::Display for LastBackup {
             Self::ForeignKey { found } => {
                 write!(f, "none that counts: {found}, and encrypted with another key")
             }
+            Self::Doubtful { found, why } => write!(f, "perhaps another guest's: {found}, and {why}"),
             Self::Missing => f.write_str("none"),
-            Self::Unseen { why } => write!(f, "not observable: {why}"),
+            Self::Unseen { why, .. } => write!(f, "not observable: {why}"),
         }
     }
 }

@@ -31,6 +31,7 @@ pub enum FindingKind {
     CannotStart,
     TooSlow,
     BackupsUnseen,
+    BackupDoubtful,
     /// It also stops when another node or guest dies.
     NeedsAnotherMachine,
     CopiesUnknown,

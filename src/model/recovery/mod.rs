@@ -3,6 +3,8 @@
 mod ask;
 mod card;
 mod finding;
+mod history;
+mod losses;
 mod outage;
 mod rules;
 mod text;
@@ -14,6 +16,8 @@ mod will;
 pub use ask::RecoveryAsk;
 pub use card::{Card, FoundBackup, LastBackup, ReplicaShown, ReplicaState, RestoreTime};
 pub use finding::{CardCounts, Colour, Finding, FindingKind};
+pub use history::{GuestHistory, KnownGuest};
+pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, LineEnd, Outage, PlanLine};
 pub use rules::{DeclaredRate, RecoveryRules};
 pub use vendor::{VendorCase, VendorEntry};

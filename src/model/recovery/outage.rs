@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, Way, WayBack, Will};
+use super::{DataState, RecoveryLosses, Way, WayBack, Will};
 use crate::model::ids::{CaseId, GuestId, NodeName, Person};
 use crate::model::maintenance::Eta;
 use crate::model::record::Record;
@@ -37,6 +37,9 @@ pub struct Outage {
     /// What the journal last said. The proof itself is judged anew in each turn.
     pub proved: bool,
     pub lines: Vec<PlanLine>,
+    /// The lines that depend on backups wait for a reading that is not older than this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backups_requested_at: Option<Time>,
     /// What the status page said about the end, oldest first.
     pub posted: Vec<(Eta, Time)>,
     /// Since then no guest that ran is waited for.
@@ -89,6 +92,8 @@ pub struct GuestOutcome {
     pub forecast: Option<Period>,
     pub promised: Option<Period>,
     pub lost: String,
+    #[serde(default, skip_serializing_if = "RecoveryLosses::is_empty")]
+    pub losses: RecoveryLosses,
     pub red_since: Option<Time>,
 }
 
@@ -108,6 +113,7 @@ impl Outage {
             seen_off_by: None,
             proved: false,
             lines: Vec::new(),
+            backups_requested_at: None,
             posted: Vec::new(),
             over_at: None,
             returned_at: None,
@@ -191,7 +197,7 @@ impl PlanLine {
     }
 
     /// It came back, and not by the planned way.
-    fn by_hand(&self) -> bool {
+    pub(super) fn by_hand(&self) -> bool {
         self.end.is_some_and(|(end, _)| {
             !self.has_way() || (end == LineEnd::Marked && self.started_at.or(self.running_since).is_none())
         })
@@ -224,6 +230,7 @@ impl PlanLine {
             forecast: self.forecast,
             promised,
             lost: self.data().lost(since),
+            losses: self.losses(),
             red_since: self.will.red_since,
         }
     }
@@ -235,7 +242,7 @@ impl fmt::Display for GuestOutcome {
         if let Some(down) = self.down {
             let forecast =
                 self.forecast.map(|forecast| format!(" (forecast {forecast})")).unwrap_or_default();
-            write!(f, "; down for {down}{forecast}; lost: {}", self.lost)?;
+            write!(f, "; down for {down}{forecast}; lost: {}{}", self.lost, self.losses)?;
         }
         self.red_since.map_or(Ok(()), |since| write!(f, "; red card since {}", to_the_second(since)))
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::FindingKind;
+use super::{FindingKind, GuestHistory, KnownGuest};
 use crate::model::customers::CustomerId;
 use crate::model::ids::{GuestId, NodeName, Person};
 use crate::model::observed::{
@@ -43,6 +43,8 @@ pub struct Will {
     pub backups: Vec<BackupCopy>,
     /// When it appeared, if that was after the first reading.
     pub created_at: Option<Time>,
+    #[serde(default, skip_serializing_if = "GuestHistory::is_empty")]
+    pub history: GuestHistory,
     /// Red findings that people were told of → since when each is mended, if it is.
     pub paged: BTreeMap<FindingKind, Option<Time>>,
     pub red_since: Option<Time>,
@@ -67,6 +69,14 @@ pub struct ClusterSetup {
     pub bridges: BTreeMap<NodeName, BTreeSet<String>>,
     /// Their lists of backups are empty: the backups stand in the wills.
     pub stores: BTreeMap<String, Store>,
+    /// Storage → when it last listed its backups.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub listed_at: BTreeMap<String, Time>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub destroyed_guests: BTreeMap<GuestId, KnownGuest>,
+    /// They were listed at the first reading, and have no will yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unread_guests: BTreeSet<GuestId>,
     /// `None`: they could never be read.
     pub jobs: Option<Vec<BackupJob>>,
     pub privileges: Privileges,
@@ -116,6 +126,7 @@ impl Will {
             replicas: Vec::new(),
             backups: Vec::new(),
             created_at: None,
+            history: GuestHistory::default(),
             paged: BTreeMap::new(),
             red_since: None,
         }

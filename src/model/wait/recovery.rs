@@ -14,6 +14,8 @@ pub enum BackupLack {
     Old,
     Broken,
     ForeignKey,
+    /// Only one that may be another guest's.
+    Doubtful,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -28,9 +30,9 @@ pub enum ReplicationIllness {
 macro_rules! recovery {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*
 
-    BackupsUnseen { why: String }
+    BackupsUnseen { why: String, #[serde(default, skip_serializing_if = "std::ops::Not::not")] unanswered: bool }
         says("backups are not observable: {why}")
-        help("look at the backups by hand; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup storage lets pitlane list them, and whoever holds the token remove them");
+        help("{}", BackupLack::unseen_remedy(*unanswered));
     NoGoodBackup { guests: Vec<GuestId>, lack: BackupLack }
         about("{lack:?}/{guests:?}")
         says("{} {lack}", words::guests(guests))
@@ -47,11 +49,21 @@ macro_rules! recovery {
 }
 
 impl BackupLack {
+    /// For backups that are not observable. `unanswered`: because a storage did not answer.
+    pub fn unseen_remedy(unanswered: bool) -> &'static str {
+        if unanswered {
+            "see why the storage is too slow or does not answer: pvesm list STORAGE on a member"
+        } else {
+            "look at the backups by hand; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup storage lets pitlane list them, and whoever holds the token remove them"
+        }
+    }
+
     pub(super) fn remedy(self) -> &'static str {
         match self {
             Self::Missing | Self::Old => "back them up now (vzdump), or know the risk",
             Self::AtRisk => "back them up to a storage elsewhere (vzdump --storage), or know the risk",
             Self::ForeignKey => "give the storage that key, or back them up again",
+            Self::Doubtful => "back them up now (vzdump); give each cluster its own namespace or directory",
             Self::Broken => "back them up again, and look at the backup server's disks",
         }
     }
@@ -64,6 +76,7 @@ impl fmt::Display for BackupLack {
             Self::AtRisk => "with backups only on what would be lost with the guest",
             Self::Old => "with no backup that is young enough",
             Self::ForeignKey => "with backups that are encrypted with a key that the storage lacks",
+            Self::Doubtful => "with a backup that may be another guest's",
             Self::Broken => "with a newest backup that was verified and found broken",
         })
     }

@@ -15,7 +15,6 @@ use crate::model::observed::{
 use crate::model::plan::How;
 use crate::model::seen::{Seen, Trouble};
 use crate::ports::{Migration, Pve};
-use crate::sim::world::backups::mac;
 use crate::sim::world::build::{CD_DRIVE, USUAL_BRIDGE, USUAL_CPU};
 use crate::sim::world::migrate::NotAllowed;
 use crate::sim::world::{Actor, Call, MigrateCall, NodeState, Task, TaskState, World};
@@ -89,6 +88,15 @@ impl Pve for SimulatedPorts {
             stores: why.into(),
             machines: BTreeMap::new(),
         })
+    }
+
+    async fn survey_patiently(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
+        let survey = self.survey(node, avoid).await;
+        let world = self.world();
+        match survey.stores.any_age().filter(|_| !world.backups.slow.is_empty()) {
+            Some(_) => world.survey_patiently(node),
+            None => survey,
+        }
     }
 
     async fn guest_setup(
@@ -374,13 +382,14 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
         replicas: if guest.local_disks.is_empty() { Vec::new() } else { world.jobs_of(id) },
         unreplicated: guest.unreplicated.clone(),
         backup_bytes: world.setup_of(id, guest).backup_bytes(),
+        identity: world.identity_of(id, guest),
         hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
         bridges: [guest.bridge.clone().unwrap_or_else(|| USUAL_BRIDGE.to_owned())].into(),
         machine: guest.machine.clone(),
         storages: world.storages_under(guest).into_iter().collect(),
         cpu: is_qemu.then(|| guest.cpu.clone().unwrap_or_else(|| USUAL_CPU.to_owned())),
         addresses: world.setup_of(id, guest).addresses().map(str::to_owned).collect(),
-        macs: [mac(id, guest.kind)].into(),
+        macs: world.identity_of(id, guest).macs,
         tags: guest.tags.iter().cloned().collect(),
         customer: guest.notes.as_deref().and_then(customer_in_notes),
         refused: not_allowed

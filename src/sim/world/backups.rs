@@ -14,11 +14,13 @@ use crate::model::seen::{Seen, Trouble};
 use crate::model::time::Time;
 
 use super::build::{CD_DRIVE, GIB, USUAL_BRIDGE};
+use super::identity::GuestOrigin;
 use super::{Guest, World};
 
-/// The nightly job begins at one o'clock, and what it writes is that large.
+/// The nightly job begins at one o'clock.
 const NIGHTLY_AT_SECS: i64 = 3600;
 const DAY_SECS: i64 = 86_400;
+/// Of a disk on shared storage.
 const SIZE: u64 = 32 * GIB;
 /// Where the nightly job puts everything.
 pub const NIGHTLY: &str = "pbs";
@@ -39,6 +41,15 @@ pub struct Backups {
     /// Backup jobs, as they are listed.
     #[serde(default)]
     pub schedule: Vec<BackupJob>,
+    /// The `notes-template` of every job.
+    #[serde(default)]
+    pub notes_template: Option<String>,
+    /// Storages whose list takes longer than a look may, and not longer than Proxmox waits.
+    #[serde(default)]
+    pub slow: BTreeSet<String>,
+    /// Guests that are not as the world began with them.
+    #[serde(default)]
+    pub origins: BTreeMap<GuestId, GuestOrigin>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -50,8 +61,13 @@ pub struct BackupStore {
     pub hangs: bool,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StoredBackup {
+    #[serde(default)]
+    pub notes: Option<String>,
+    /// `None`: the size of the guest's disks. An unfinished backup has 1.
+    #[serde(default)]
+    pub bytes: Option<u64>,
     pub store: String,
     pub at: Time,
     pub verified: Option<bool>,
@@ -77,6 +93,9 @@ impl Default for Backups {
         Self {
             punctual: BTreeSet::new(),
             schedule: vec![job],
+            notes_template: None,
+            slow: BTreeSet::new(),
+            origins: BTreeMap::new(),
             stores: [(NIGHTLY.to_owned(), nightly)].into(),
             odd: BTreeMap::new(),
             jobs: Vec::new(),
@@ -85,8 +104,18 @@ impl Default for Backups {
 }
 
 impl World {
-    /// What a survey for `node` finds.
+    /// What a survey for `node` finds within the time of a look.
     pub fn survey(&self, node: &NodeName) -> Survey {
+        let mut survey = self.survey_patiently(node);
+        if let Seen::Known { value: stores, .. } = &mut survey.stores {
+            for (_, store) in stores.iter_mut().filter(|(name, _)| self.backups.slow.contains(*name)) {
+                store.backups = Trouble::TooSlow("its backups were not listed in time".to_owned()).into();
+            }
+        }
+        survey
+    }
+
+    pub fn survey_patiently(&self, node: &NodeName) -> Survey {
         let at = self.now;
         let machine = |name: &NodeName| match self.may(&format!("/nodes/{name}"), "Sys.Audit") {
             true => Seen::known(self.machine_of(name), at),
@@ -142,6 +171,13 @@ impl World {
                 );
             }
         }
+        for (name, store) in &mut found {
+            let has_job =
+                self.backups.schedule.iter().any(|job| job.storage.as_deref() == name.split('@').next());
+            if has_job && store.backups.any_age().into_iter().flatten().any(|backup| backup.notes.is_some()) {
+                store.notes_templates.extend(self.backups.notes_template.clone());
+            }
+        }
         found
     }
 
@@ -166,12 +202,7 @@ impl World {
         let shared = self.backups.stores.get(storage).is_some_and(|store| store.shared);
         let there = |guest: &Guest| shared || &guest.node == node;
         let mut found = Vec::new();
-        let nightly = vec![StoredBackup {
-            store: NIGHTLY.to_owned(),
-            at: self.last_night(),
-            verified: Some(true),
-            key: None,
-        }];
+        let nightly = vec![self.nightly_backup()];
         for (id, guest) in self
             .guests
             .iter()
@@ -183,13 +214,23 @@ impl World {
             found.extend(stored.map(|stored| Backup {
                 guest: *id,
                 at: stored.at,
-                bytes: SIZE,
+                bytes: stored.bytes.unwrap_or_else(|| self.setup_of(*id, guest).backup_bytes()),
+                notes: stored.notes.clone(),
                 verified: stored.verified,
                 volume: self.volume_of(*id, guest.kind, stored),
                 key: stored.key.clone(),
             }));
         }
         found
+    }
+
+    pub fn nightly_backup(&self) -> StoredBackup {
+        StoredBackup {
+            store: NIGHTLY.to_owned(),
+            at: self.last_night(),
+            verified: Some(true),
+            ..StoredBackup::default()
+        }
     }
 
     fn volume_of(
@@ -228,6 +269,7 @@ impl World {
                 }
             });
         let setup = GuestSetup {
+            identity: self.identity_of(id, guest),
             disks: disks.collect(),
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
             devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),

@@ -11,6 +11,7 @@ mod disk;
 pub mod effects;
 pub mod guest;
 pub mod hardware;
+pub mod identity;
 mod immovable;
 mod leave_checks;
 mod memory;

@@ -17,4 +17,6 @@ pub struct BackupJobRow {
     pub vmid: Option<Text>,
     pub all: Option<Flag>,
     pub exclude: Option<Text>,
+    #[serde(rename = "notes-template")]
+    pub notes_template: Option<Text>,
 }

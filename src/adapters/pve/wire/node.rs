@@ -98,6 +98,7 @@ pub struct BackupRow {
     /// Bytes.
     pub size: Option<Int>,
     pub verification: Option<Verification>,
+    pub notes: Option<Text>,
 }
 
 /// What a backup server says of one snapshot.

@@ -30,6 +30,9 @@ pub struct GuestDetail {
     /// The whole size of the disks that its backups hold.
     #[serde(default)]
     pub backup_bytes: u64,
+    /// Tells its backups from those of another guest with its ID.
+    #[serde(default)]
+    pub identity: crate::model::observed::GuestIdentity,
     /// The configured processor model: `host`, `x86-64-v2-AES`; `None` for Proxmox's default, and for containers.
     #[serde(default)]
     pub cpu: Option<String>,

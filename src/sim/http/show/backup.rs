@@ -58,6 +58,7 @@ impl Call<'_> {
         object([
             ("volid", Some(json!(backup.volume))),
             ("encrypted", backup.key.as_ref().map(|key| json!(key))),
+            ("notes", backup.notes.as_ref().map(|notes| json!(notes))),
             ("content", Some(json!("backup"))),
             ("format", Some(json!(format))),
             ("subtype", Some(json!(subtype))),
@@ -77,6 +78,7 @@ impl Call<'_> {
             object([
                 ("id", Some(json!(job.id))),
                 ("type", Some(json!("vzdump"))),
+                ("notes-template", self.world.backups.notes_template.as_ref().map(|text| json!(text))),
                 ("mode", Some(json!("snapshot"))),
                 ("schedule", Some(json!("01:00"))),
                 ("next-run", Some(json!(self.world.last_night().as_second() + 86_400))),

@@ -102,6 +102,14 @@ impl Call<'_> {
             GuestKind::Lxc => lxc_config(id, guest, self.volumes(id, guest)),
         };
         self.add_address_and_image(id, &mut config);
+        let identity = self.world.identity_of(id, guest);
+        if let Some((uuid, ctime)) = identity.uuid.zip(identity.ctime) {
+            config["smbios1"] = json!(format!("uuid={uuid}"));
+            config["meta"] = json!(format!("creation-qemu=10.1.2,ctime={}", ctime.as_second()));
+        }
+        if let Some((card, address)) = config["net0"].as_str().zip(identity.macs.first()) {
+            config["net0"] = json!(card.replace(&mac(id, kind).to_uppercase(), &address.to_uppercase()));
+        }
         if !guest.tags.is_empty() {
             config["tags"] = json!(guest.tags.join(";"));
         }
@@ -188,9 +196,7 @@ fn qemu_config(id: GuestId, guest: &Guest, volumes: Vec<String>) -> Value {
         "name": guest.name, "memory": (guest.memory >> 20).to_string(), "cores": guest.cpus,
         "cpu": guest.cpu.as_deref().unwrap_or(USUAL_CPU), "ostype": "l26", "scsihw": "virtio-scsi-pci", "boot": "order=scsi0",
         "net0": format!("virtio={},bridge={}", mac(id, guest.kind).to_uppercase(), bridge(guest)),
-        "smbios1": format!("uuid={}-{}-4000-8000-{}", &seed[..8], &seed[8..12], &seed[12..24]),
         "vmgenid": format!("{}-{}-4000-8000-{}", &seed[24..32], &seed[32..36], &seed[..12]),
-        "meta": "creation-qemu=10.1.2,ctime=1760000000",
     });
     for (number, volume) in volumes.into_iter().enumerate() {
         config[format!("scsi{number}")] = json!(volume);

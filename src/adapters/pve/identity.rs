@@ -1,0 +1,17 @@
+//! A guest's identity, from its configuration. Pure.
+
+use std::collections::BTreeMap;
+
+use super::bindings;
+use super::wire::GuestConfig;
+use crate::model::observed::{GuestIdentity, GuestKind};
+use crate::model::time::Time;
+
+pub fn of(kind: GuestKind, config: &GuestConfig) -> GuestIdentity {
+    let option = |key: &str, name: &str| config.get(key)?.split(',').find_map(|part| part.strip_prefix(name));
+    GuestIdentity {
+        ctime: option("meta", "ctime=").and_then(|secs| Time::from_second(secs.parse().ok()?).ok()),
+        uuid: option("smbios1", "uuid=").filter(|uuid| !uuid.is_empty()).map(str::to_ascii_lowercase),
+        macs: bindings::of(kind, config, &BTreeMap::new()).macs,
+    }
+}

@@ -1,0 +1,77 @@
+//! What a way back loses besides the newest data: whole disks, and changes to the guest's settings.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{DataState, LineEnd, PlanLine, Way};
+use crate::model::observed::Disk;
+use crate::model::words::{list, size};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RecoveryLosses {
+    /// The guest comes back without these.
+    pub disks: Vec<LostDisk>,
+    /// It comes back with the settings that it had at its backup.
+    pub settings_reverted: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LostDisk {
+    /// `scsi1`
+    pub key: String,
+    pub bytes: u64,
+}
+
+impl RecoveryLosses {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+impl PlanLine {
+    /// Empty where the guest did not come back by the planned way.
+    pub fn losses(&self) -> RecoveryLosses {
+        if self.by_hand() || matches!(self.end, Some((LineEnd::AtHome | LineEnd::Skipped, _))) {
+            return RecoveryLosses::default();
+        }
+        let is_lost = |disk: &&Disk| match &self.way.way {
+            Way::Restore { .. } => !disk.backed_up || self.is_newer_than_backup(disk),
+            Way::Replica { without, .. } => without.contains(&disk.key),
+            Way::Ha | Way::Move | Way::None { .. } => false,
+        };
+        let lost = self.will.setup.disks.iter().filter(is_lost);
+        RecoveryLosses {
+            disks: lost.map(|disk| LostDisk { key: disk.key.clone(), bytes: disk.bytes }).collect(),
+            settings_reverted: matches!(self.way.way, Way::Restore { .. }),
+        }
+    }
+
+    /// Backups take this disk, but not yet the one that the line restores.
+    pub fn is_newer_than_backup(&self, disk: &Disk) -> bool {
+        let (Way::Restore { .. }, DataState::AsOf(backup)) = (&self.way.way, self.way.data) else {
+            return false;
+        };
+        self.will.history.added_disks.get(&disk.key).is_some_and(|lacked_at| backup <= *lacked_at)
+    }
+}
+
+impl fmt::Display for LostDisk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.key, size(self.bytes))
+    }
+}
+
+/// Continues "lost: up to 9h".
+impl fmt::Display for RecoveryLosses {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.disks.is_empty() {
+            write!(f, "; came back without {}", list(&self.disks))?;
+        }
+        if self.settings_reverted {
+            f.write_str("; settings as in the backup")?;
+        }
+        Ok(())
+    }
+}
