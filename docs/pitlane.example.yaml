@@ -145,6 +145,8 @@ recovery:                           # see RED-CARDS.md
 
 packing:
   # cpu_overcommit: 4               # vCPUs for each core
+  # memory_overcommit: 1            # configured memory of guests for each byte of a node; real use always has to fit
+  # reclaimable_memory: 0           # of each node: listed as in use, but given up for guests (ZFS's cache)
   # node_reserve: 2GiB              # memory that each node keeps
   # guest_overhead: 256MiB          # for each virtual machine, in addition to its memory,
   # guest_overhead_percent: 2       # and this part of its memory

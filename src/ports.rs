@@ -23,7 +23,7 @@ use crate::model::notice::{ChannelName, Notice, NoticeId, Undelivered};
 use crate::model::observed::layout::{Addresses, ClusterLayout};
 use crate::model::observed::software::Software;
 use crate::model::observed::{
-    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, Inventory,
+    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HaRules, HelperView, Inventory,
     LocateTarget, OkToStop, PveView, Reading, Replica, Survey, Task, TaskLog, WorkOrderView,
 };
 use crate::model::plan::How;
@@ -88,6 +88,8 @@ pub trait Pve: Send + Sync {
     /// The jobs of this node's guests, in one call.
     async fn replication(&self, node: &NodeName, avoid: &BTreeSet<NodeName>)
     -> Result<Vec<Replica>, Trouble>;
+
+    async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, Trouble>;
 
     async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble>;
 

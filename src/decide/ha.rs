@@ -2,6 +2,7 @@
 //! and then nothing happens; so we find it before.
 
 mod forecast;
+mod scheduler;
 
 use std::collections::BTreeSet;
 
@@ -11,6 +12,7 @@ use crate::model::wait::Wait;
 use crate::model::words::list;
 
 pub use forecast::{Forecast, forecast};
+pub use scheduler::BasicScheduler;
 
 /// Does HA move this guest when its node goes into maintenance? Only what is requested to run, is not ignored, and is not in
 /// error: that one it leaves to people.
@@ -59,8 +61,8 @@ pub fn candidates(
     ha: &HaView,
     rules: &HaRules,
 ) -> Result<BTreeSet<NodeName>, Wait> {
-    let no = |why: String| Wait::HaNoCandidate { guest, why };
-    let mut open = allowed(guest, leaving, cluster, ha, rules).map_err(no)?;
+    let no = |why: String| Wait::HaNoCandidate { guest, why, help: None };
+    let mut open = allowed_among(guest, &usable(leaving, cluster, ha), rules).map_err(no)?;
     for rule in
         rules.guests.iter().filter(|rule| rule.kind == Affinity::Apart && rule.guests.contains(&guest))
     {
@@ -74,7 +76,7 @@ pub fn candidates(
             return Err(no(format!("rule {} keeps it apart from the guests on every node left", rule.rule)));
         }
     }
-    Ok(open)
+    Ok(open.into_iter().cloned().collect())
 }
 
 /// Would HA leave this guest on `node`? Where its rules want it elsewhere by now, it would take the guest away again.
@@ -90,32 +92,36 @@ fn places(guest: GuestId, ha: &HaView) -> impl Iterator<Item = &NodeName> {
     runs.into_iter().flat_map(|service| std::iter::once(&service.node).chain(&service.target))
 }
 
-/// Nodes that HA's rules about nodes leave open, whatever runs there.
+/// Nodes that are online for HA once `leaving` is in maintenance.
+fn usable<'a>(leaving: &NodeName, cluster: &'a Opinion, ha: &HaView) -> BTreeSet<&'a NodeName> {
+    let is_usable = |node: &&NodeName| {
+        *node != leaving
+            && cluster.online(node)
+            && !ha.maintenance_requested(node)
+            && ha.nodes.get(*node).is_none_or(|n| n.state == HaNodeState::Online)
+    };
+    cluster.nodes.keys().filter(is_usable).collect()
+}
+
+/// Those of the usable nodes that HA's rules about nodes leave open, whatever runs there.
 ///
 /// Only the best priority class of an affinity rule counts among its online nodes, and a rule that is not strict
 /// falls back to others only when none of its nodes is online: a free third node is never used otherwise.
-fn allowed(
+///
+/// # Errors
+/// There is none, with the reason.
+pub fn allowed_among<'a>(
     guest: GuestId,
-    leaving: &NodeName,
-    cluster: &Opinion,
-    ha: &HaView,
+    usable: &BTreeSet<&'a NodeName>,
     rules: &HaRules,
-) -> Result<BTreeSet<NodeName>, String> {
-    let usable = |node: &NodeName| {
-        node != leaving
-            && cluster.online(node)
-            && !ha.maintenance_requested(node)
-            && ha.nodes.get(node).is_none_or(|n| n.state == HaNodeState::Online)
-    };
-    let mut open: BTreeSet<NodeName> = cluster.nodes.keys().filter(|n| usable(n)).cloned().collect();
+) -> Result<BTreeSet<&'a NodeName>, String> {
+    let mut open = usable.clone();
     for rule in rules.nodes.iter().filter(|rule| rule.guests.contains(&guest)) {
         if rules.broken.contains_key(&rule.rule) {
             continue;
         }
-        let online = rule.nodes.iter().filter(|(node, _)| open.contains(*node));
-        let best = online.clone().map(|(_, priority)| *priority).max();
-        match best {
-            Some(best) => open = online.filter(|(_, p)| **p == best).map(|(n, _)| n.clone()).collect(),
+        match open.iter().filter_map(|node| rule.nodes.get(*node)).max() {
+            Some(best) => open.retain(|node| rule.nodes.get(*node) == Some(best)),
             None if rule.strict => {
                 return Err(format!("rule {} allows only {}", rule.rule, list(rule.nodes.keys())));
             }

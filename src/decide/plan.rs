@@ -18,7 +18,7 @@ use super::own_guest;
 use super::promised::promised;
 use super::residents;
 use super::view::View;
-use super::way::{Way, refused_to_ha, way};
+use super::way::{Obstacle, Targets, Way, way};
 
 /// A plan, and what keeps it from being whole.
 #[derive(Clone, Debug, PartialEq)]
@@ -154,9 +154,10 @@ fn make(
     let mut unplaced = Vec::new();
     for (guest, blockers) in placement.left {
         let overfilled = predicted.as_ref().and_then(|predicted| overfilled(guest, predicted, &blockers));
-        unplaced.push(overfilled.unwrap_or(Wait::NoTarget { guest, blockers }));
+        unplaced.push(overfilled.unwrap_or_else(|| no_target(guest, blockers)));
     }
     plan.moves = moves(&placement.hops, &request, cluster, view.rates());
+    warnings.extend(doubts(&placement.hops, node, policy, view)?);
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected(hop, view.rates()))).collect();
     plan.canary = placement.canary;
@@ -255,16 +256,18 @@ impl Departures<'_> {
             let Some(to) = predicted.to.get(&id) else {
                 let why = predicted.stalls.get(&id).cloned();
                 let why = why.unwrap_or_else(|| "its manager does not move it".to_owned());
-                return Ok(self.stuck(Wait::HaNoCandidate { guest: id, why }));
+                return Ok(self.stuck(Wait::HaNoCandidate { guest: id, why, help: None }));
             };
             nodes = [to.clone()].into();
         }
         // HA does not check whether the node takes the guest, and tries for ever.
         if let Ok(detail) = view.guest(id) {
-            let refused = refused_to_ha(guest, detail, &leaving, view);
-            if let Some((node, why)) = nodes.iter().find_map(|node| Some((node, refused.get(node)?))) {
-                let why = format!("it may choose {node}, and {why}");
-                return Ok(self.stuck(Wait::HaNoCandidate { guest: id, why }));
+            let targets = Targets::of_drain(id, guest, detail, &leaving, view)?.moved_by_ha();
+            if let Some((node, no)) = nodes.iter().find_map(|node| Some((node, targets.refusal(node)?))) {
+                let why = format!("it may choose {node}, which is unfit ({})", no.why);
+                let help =
+                    no.special_help().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
+                return Ok(self.stuck(Wait::HaNoCandidate { guest: id, why, help }));
             }
         }
         Ok(Departure::Ha(nodes))
@@ -277,10 +280,36 @@ impl Departures<'_> {
 }
 
 /// HA will put the guest on a node that has no room for it.
-fn overfilled(guest: GuestId, predicted: &ha::Forecast, blockers: &[(NodeName, String)]) -> Option<Wait> {
+fn overfilled(guest: GuestId, predicted: &ha::Forecast, blockers: &[(NodeName, Obstacle)]) -> Option<Wait> {
     let node = predicted.to.get(&guest)?;
-    let (_, why) = blockers.iter().find(|(name, _)| name == node)?;
-    Some(Wait::HaOverfills { guest, node: node.clone(), why: why.clone() })
+    let (_, no) = blockers.iter().find(|(name, _)| name == node)?;
+    Some(Wait::HaOverfills { guest, node: node.clone(), why: no.why.clone(), help: no.special_help() })
+}
+
+/// With the remedy for the first node that has one of its own: one open node is enough.
+fn no_target(guest: GuestId, blockers: Vec<(NodeName, Obstacle)>) -> Wait {
+    let help = blockers.iter().find_map(|(_, no)| no.special_help());
+    Wait::NoTarget { guest, blockers: blockers.into_iter().map(|(node, no)| (node, no.why)).collect(), help }
+}
+
+/// What the planned targets may lack, for all that can be seen.
+fn doubts(hops: &[Hop], leaving: &NodeName, policy: &Policy, view: &View) -> Result<Vec<Wait>, Wait> {
+    let mut all = Vec::new();
+    for Hop { guest, to, .. } in hops {
+        let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest(*guest)) else {
+            continue;
+        };
+        let targets = Targets::of_drain(*guest, row, detail, leaving, view)?;
+        for doubt in targets.doubts(to, policy.respond.hookscripts_everywhere) {
+            all.push(Wait::TargetInDoubt {
+                guest: *guest,
+                node: to.clone(),
+                why: doubt.reason,
+                help: doubt.remedy,
+            });
+        }
+    }
+    Ok(all)
 }
 
 /// Those that are ours to move; what HA moves, it moves in an order of its own.

@@ -29,7 +29,10 @@ pub struct Parts {
     /// OSDs anywhere in the cluster that were out already as the node began to leave, dead or emptied: no case waits for them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub osds_out: BTreeSet<OsdId>,
-    /// A person said that those which are missing will not come back.
+    /// Storages that were active on the node as it began to leave.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub storages: BTreeSet<String>,
+    /// A person said that the OSDs which are missing will not come back.
     #[serde(default)]
     pub osds_given_up: Option<Accepted>,
     /// The journal says what the baseline consists of.

@@ -341,6 +341,12 @@ pub struct Packing {
     /// vCPUs allowed per core.
     #[schemars(range(min = 0.1, max = 100))]
     pub cpu_overcommit: f64,
+    /// How many times a node's memory its guests' configured sizes may add up to. What is really in use always has to fit.
+    #[schemars(range(min = 1, max = 20))]
+    pub memory_overcommit: f64,
+    /// Memory of each node that is listed as in use and is given up when guests need it, such as a part of ZFS's cache.
+    #[schemars(with = "Size")]
+    pub reclaimable_memory: u64,
     /// Memory that each node keeps for itself.
     #[schemars(with = "Size")]
     pub node_reserve: u64,
@@ -406,6 +412,8 @@ impl Default for Packing {
     fn default() -> Self {
         Self {
             cpu_overcommit: 4.0,
+            memory_overcommit: 1.0,
+            reclaimable_memory: 0,
             node_reserve: 2 << 30,
             guest_overhead: 256 << 20,
             guest_overhead_percent: 2,

@@ -11,7 +11,7 @@ use crate::model::clock::STEP_MIN;
 use crate::model::customers::CustomerList;
 use crate::model::fault::FaultKey;
 use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{CephView, Observed, OkToStop, PveView, Wish};
+use crate::model::observed::{CephView, MemoryUse, Observed, OkToStop, PveView, Wish};
 use crate::model::rules::{CephSetup, HelperSetup, Rules};
 use crate::model::seen::{Seen, Trouble};
 use crate::model::state::State;
@@ -93,12 +93,14 @@ pub async fn look(
     clock_check::check_new_step(world).await;
     let (at, clock) =
         (world.clock.now(), world.clock.corrected().map(|clock| clock.status()).unwrap_or_default());
+    let memory_use = pve.first.any_age().map(|cluster| MemoryUse::of_nodes(cluster, &before.memory_use, at));
     let mut observed = Observed {
         at,
         episodes,
         alarms,
         silences,
         pve,
+        memory_use: memory_use.unwrap_or_default(),
         ceph,
         ok_to_stop,
         may_stop,

@@ -148,6 +148,7 @@ async fn read(
         readings.survey = Some((cluster.member.clone(), survey));
         readings.layout = super::storage_readings::for_recovery(world, cluster, &avoid).await;
         readings.jobs = world.pve.backup_jobs(&avoid).await.ok();
+        readings.ha_rules = world.pve.ha_rules(&avoid).await.ok();
     }
     if let Some(mailing) = &world.mailing {
         readings.customers = mailing.customers.list().await.ok();

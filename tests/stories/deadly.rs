@@ -148,6 +148,13 @@ impl Pve for Deadly {
         self.ports.replication(node, avoid).await
     }
 
+    async fn ha_rules(
+        &self,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<pitlane::model::observed::HaRules, Trouble> {
+        self.ports.ha_rules(avoid).await
+    }
+
     async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {
         self.ports.backup_jobs(avoid).await
     }

@@ -123,6 +123,14 @@ fn scene(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<Builder,
             crate::stories::rounds::allow(rules);
             builder
         }
+        ["memory-overcommit", times] => {
+            rules.packing.memory_overcommit = number(times)? as f64;
+            builder
+        }
+        ["reclaimable-memory", gib] => {
+            rules.packing.reclaimable_memory = number(gib)? * GIB;
+            builder
+        }
         ["no-hand"] => {
             rules.helper = HelperSetup::Absent;
             builder.no_helper()

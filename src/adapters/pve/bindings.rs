@@ -22,14 +22,10 @@ pub struct Bindings {
     pub cdrom_drive: Option<String>,
     /// Storages under its disks, local and shared.
     pub storages: BTreeSet<String>,
-    /// The processor that it is configured to see.
-    pub cpu: Option<String>,
     pub macs: BTreeSet<String>,
     pub bridges: BTreeSet<String>,
     /// On storage that is not shared.
     pub hookscript: Option<String>,
-    /// The machine type, where it names a revision.
-    pub machine: Option<String>,
     /// Local volumes that replication leaves out.
     pub unreplicated: BTreeSet<String>,
 }
@@ -69,15 +65,6 @@ fn qemu(bound: &mut Bindings, config: &GuestConfig, storages: &BTreeMap<String, 
         let tied = config.numbered(family).filter(|(_, value)| !harmless(family, value));
         bound.devices.extend(tied.map(|(key, _)| key.to_owned()));
     }
-    // `host,flags=+aes` or `cputype=host`.
-    let model = config
-        .get("cpu")
-        .and_then(|value| value.split(',').find(|part| !part.contains('=') || part.starts_with("cputype=")));
-    bound.cpu = model.map(|part| part.trim_start_matches("cputype=").to_owned());
-    // `pc-q35-11.0+pve1,viommu=virtio`; plain `q35` is whatever the node has.
-    let machine = config.get("machine").and_then(|value| value.split(',').next());
-    let machine = machine.map(|part| part.trim_start_matches("type="));
-    bound.machine = machine.filter(|machine| machine.contains('.')).map(str::to_owned);
     if config.get("ivshmem").is_some() {
         bound.devices.insert("ivshmem".to_owned());
     }
@@ -245,10 +232,7 @@ mod tests {
         let bound = of(GuestKind::Qemu, &config(json), &storages());
         assert!(bound.devices.is_empty() && bound.local_disks.is_empty() && bound.local_cdrom.is_none());
         assert_eq!(bound.storages, ["ceph".to_owned()].into());
-        assert_eq!(
-            (bound.cpu.as_deref(), bound.macs),
-            (Some("host"), ["bc:24:11:00:00:01".to_owned()].into())
-        );
+        assert_eq!(bound.macs, ["bc:24:11:00:00:01".to_owned()].into());
     }
 
     #[test]

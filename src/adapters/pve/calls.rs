@@ -123,6 +123,12 @@ pub fn node_network(node: &str) -> Call<Vec<NetworkRow>> {
 pub fn node_bridges(node: &str) -> Call<Vec<NetworkRow>> {
     node_network(node).with("type", "any_bridge")
 }
+/// The storages that guests can need, each tried by the node at this moment.
+pub fn node_storages(node: &str) -> Call<Vec<super::wire::StorageStatus>> {
+    Call::on(Method::GET, node, &["storage"])
+        .with("enabled", "1")
+        .with("content", "images,rootdir,iso,snippets")
+}
 /// Machine revisions that the node's packages can run.
 pub fn node_machines(node: &str) -> Call<Vec<MachineRow>> {
     Call::on(Method::GET, node, &["capabilities", "qemu", "machines"])

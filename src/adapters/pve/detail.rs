@@ -113,20 +113,20 @@ pub fn guest(
         local_disks: bound.local_disks,
         local_cdrom: bound.local_cdrom,
         storages: bound.storages,
-        cpu: bound.cpu,
         macs: bound.macs,
         addresses: setup.addresses().map(str::to_owned).collect(),
         cdrom_drive: bound.cdrom_drive,
         unreplicated: bound.unreplicated,
         hookscript: bound.hookscript,
         bridges: bound.bridges,
-        machine: running.or(bound.machine),
         backup_bytes: setup.backup_bytes(),
         identity: setup.identity,
+        requirements: setup.requirements,
         tags: setup.tags,
         customer: setup.customer,
         ..GuestDetail::default()
     };
+    detail.requirements.machine = running.or(detail.requirements.machine.take());
     let mut devices: BTreeSet<String> = bound.devices;
     if let Some(preconditions) = preconditions {
         add_preconditions(&mut detail, &mut devices, preconditions);
@@ -145,6 +145,7 @@ fn add_preconditions(
     devices: &mut BTreeSet<String>,
     preconditions: &wire::Preconditions,
 ) {
+    super::requirements::add_nodes_of_mappings(&mut detail.requirements, preconditions);
     devices.extend(preconditions.local_resources.iter().map(|device| device.0.clone()));
     // A mapped device that can move live is no binding; whether a target has it is told per node.
     for (key, mapped) in preconditions.mapped_resource_info.iter() {

@@ -48,6 +48,18 @@ pub(super) async fn look(
     view
 }
 
+/// HA's rules alone, for the recovery cards: a quiet look does not read them.
+pub(super) async fn read_ha_rules(pve: &Proxmox, avoid: &BTreeSet<NodeName>) -> Result<HaRules, Trouble> {
+    let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+    let round = Round { pve, route, until: Instant::now() + pve.look_within };
+    let (mut rules, _) = round.ha_rules(&round.route).await?;
+    if !rules.resources.is_empty() {
+        let release = round.ask(calls::version(), &round.route).await?.value;
+        rules.datacenter.counts_managed_only = views::counts_managed_only(&release.version);
+    }
+    Ok(rules)
+}
+
 pub(super) struct Round<'a> {
     pub(super) pve: &'a Proxmox,
     pub(super) route: Route,

@@ -29,6 +29,7 @@ pub mod manager;
 pub mod opinion;
 mod proxmox;
 pub mod request;
+mod requirements;
 mod setup;
 mod start;
 pub mod statement;

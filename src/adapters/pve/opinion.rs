@@ -92,7 +92,7 @@ fn guest(row: &Resource) -> Option<(GuestId, Guest)> {
         power: power(row.status.as_deref()),
         template: is(row.template),
         memory,
-        memory_used: whole(row.mem).min(memory),
+        memory_used: whole(row.mem).max(whole(row.memhost)).min(memory),
         cpus: small(row.maxcpu),
         lock: row.lock.as_ref().map(|lock| lock.0.clone()),
         // pitlane moves and starts a guest that HA ignores.

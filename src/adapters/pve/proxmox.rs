@@ -156,9 +156,16 @@ impl Pve for Proxmox {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<GuestSetup, Trouble> {
         let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-        let call =
-            calls::guest_config(calls::GuestAt { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 });
-        Ok(super::setup::guest(guest.kind, &self.client.run(&call, &route).await?.value))
+        let at = calls::GuestAt { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
+        let mut setup =
+            super::setup::guest(guest.kind, &self.client.run(&calls::guest_config(at), &route).await?.value);
+        // A locked guest has no preconditions. Its card then says that the nodes of its mappings are not known.
+        if !setup.requirements.mappings.is_empty()
+            && let Ok(preconditions) = self.client.run(&calls::preconditions(at), &route).await
+        {
+            super::requirements::add_nodes_of_mappings(&mut setup.requirements, &preconditions.value);
+        }
+        Ok(setup)
     }
 
     async fn replication(
@@ -169,6 +176,10 @@ impl Pve for Proxmox {
         let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
         let rows = self.client.run(&calls::replication_jobs(node.as_str()), &route).await?.value;
         Ok(rows.iter().filter_map(super::survey::replica).collect())
+    }
+
+    async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<crate::model::observed::HaRules, Trouble> {
+        super::look::read_ha_rules(self, avoid).await
     }
 
     async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {

@@ -16,6 +16,7 @@ pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
         identity: super::identity::of(kind, config),
         devices: bindings::of(kind, config, &BTreeMap::new()).devices,
         hookscript: config.get("hookscript").map(str::to_owned),
+        requirements: super::requirements::read(kind, config),
         onboot: config.is_set("onboot"),
         start_order: config.get("startup").and_then(|startup| startup.split(',').find_map(order)),
         network: network.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),

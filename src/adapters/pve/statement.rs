@@ -78,6 +78,7 @@ pub fn all(newest: Newest) -> Vec<Plain> {
         node_network(NODE),
         node_bridges(NODE),
         node_machines(NODE),
+        node_storages(NODE),
         tasks(NODE, &filter),
         tasks(NODE, &active),
         task_log(&upid, 0, 50),
@@ -112,7 +113,7 @@ pub fn needs(name: &str) -> &'static str {
         "cluster_resources" => {
             "anybody; VM.Audit on /vms/VMID, Sys.Audit on /nodes/NODE, or the row is missing"
         }
-        "storages" => "anybody; Datastore.Audit on /storage/STORAGE, or the row is missing",
+        "storages" | "node_storages" => "anybody; Datastore.Audit on /storage/STORAGE, or the row is missing",
         "backups" => {
             "Datastore.Audit on /storage/STORAGE; each backup also Datastore.AllocateSpace there and VM.Backup on /vms/VMID, or it is missing"
         }

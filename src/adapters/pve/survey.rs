@@ -189,15 +189,19 @@ impl Surveyor<'_> {
         let node = name.as_str();
         let (status, machines, bridges) =
             (calls::node_status(node), calls::node_machines(node), calls::node_bridges(node));
-        let (status, machines, bridges) = tokio::join!(
+        let storages = calls::node_storages(node);
+        let (status, machines, bridges, storages) = tokio::join!(
             self.run(&status, self.until),
             self.run(&machines, self.listed_until),
             self.run(&bridges, self.listed_until),
+            self.run(&storages, self.listed_until),
         );
+        let inactive = storages.into_iter().flatten().filter(|row| row.active == Some(wire::Flag(false)));
         // What a version or a token does not show is empty, and judged by nobody.
         let machine = status.map(|status| Machine {
             revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
             bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
+            storages_down: inactive.map(|row| row.storage.0).collect(),
             ..machine(&status)
         });
         (name.clone(), seen(machine, at))

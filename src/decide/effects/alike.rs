@@ -6,7 +6,8 @@
 
 use super::guest::HOME_LOST;
 use crate::decide::ha::keeps_away;
-use crate::decide::processors::{Likeness, compare, native};
+use crate::decide::placement::host_processor::{missing_features, name_features, sees_host_processor};
+use crate::decide::placement::proxmox_version;
 use crate::decide::turn::Turn;
 use crate::model::ids::GuestId;
 use crate::model::observed::{Guest, GuestKind, Power};
@@ -27,7 +28,7 @@ pub fn remember(turn: &mut Turn, id: GuestId) {
             debt.no_failback = debt.ha && keeps_away(id, rules);
         }
     }
-    if turn.view.guest(id).is_ok_and(native)
+    if turn.view.guest(id).is_ok_and(|detail| sees_host_processor(&detail.requirements))
         && let Some(debt) = turn.case.owed.guests.get_mut(&id)
     {
         debt.native = true;
@@ -65,16 +66,21 @@ fn unlike_if_it_runs(
         return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
     }
     // As it was at its start: who changes the configuration changes no guest that runs.
-    let native = debt.native || view.guest(id).is_ok_and(native);
-    let why = match compare(native, &turn.case.node, &guest.node, home, view) {
-        Likeness::Alike => return Ok(None),
-        // QEMU itself refuses any other guest, which then stays where it was.
-        Likeness::Unseen if !native => return Ok(None),
-        Likeness::PartsMismatch(why) => why,
-        Likeness::Unseen if age(view.now, turn.case.phase.since()) < HOME_LOST => {
-            return Err(unseen(turn, debt));
+    let native = debt.native || view.guest(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
+    let processor = |node| view.survey(&turn.case.node).ok()?.processor(node);
+    let why = match processor(&guest.node).zip(processor(home)) {
+        Some((source, target)) => {
+            let missing = if native { missing_features(source, target) } else { Vec::new() };
+            let lacks = || (!missing.is_empty()).then(|| format!("lacks {}", name_features(&missing)));
+            let Some(reason) = proxmox_version::reason_against(source, target).or_else(lacks) else {
+                return Ok(None);
+            };
+            format!("it {reason}")
         }
-        Likeness::Unseen => "its processor cannot be seen".to_owned(),
+        // QEMU itself refuses any other guest, which then stays where it was.
+        None if !native => return Ok(None),
+        None if age(view.now, turn.case.phase.since()) < HOME_LOST => return Err(unseen(turn, debt)),
+        None => "its processor cannot be seen".to_owned(),
     };
     Ok(Some(format!("{home} is unlike the node where it runs: {why}")))
 }

@@ -14,7 +14,7 @@ use crate::decide::emptiness;
 use crate::decide::live::need;
 use crate::decide::plan::{PriorPlan, Within, again};
 use crate::decide::turn::Turn;
-use crate::decide::way::{Way, way};
+use crate::decide::way::{Targets, Way, way};
 use crate::model::case::Phase;
 use crate::model::ids::GuestId;
 use crate::model::note::Noted;
@@ -75,7 +75,7 @@ pub fn ahead(turn: &mut Turn) -> Result<(), Wait> {
     let lost = course.lost.clone().into_iter().next();
     if let Some((guest, why)) = lost {
         let blockers = course.planned(guest).map(|m| (m.to.clone(), why)).into_iter().collect();
-        waits.push(Wait::NoTarget { guest, blockers });
+        waits.push(Wait::NoTarget { guest, blockers, help: None });
     }
     match worst(waits) {
         Err(Wait::GuestsAboard { guests }) => Err(Wait::FirstMoves { guests }),
@@ -269,8 +269,12 @@ fn begin(turn: &mut Turn, course: &mut Course, id: GuestId, guest: &Guest, how: 
         course.seek_other_target.insert(id);
         return Ok(());
     }
-    let need = need(guest, turn.view.guest(id)?, how, &turn.view.rules.packing);
-    let (from, to) = (course.home(id).clone(), planned.to);
+    let (detail, from, to) = (turn.view.guest(id)?, course.home(id).clone(), planned.to);
+    if let Some(no) = Targets::of_drain(id, guest, detail, &turn.case.node, turn.view)?.refusal(&to) {
+        course.lost.insert(id, no.why);
+        return Ok(());
+    }
+    let need = need(guest, detail, how, &turn.view.rules.packing);
     match course.refuses(&to, &need) {
         None => {}
         Some(Refusal::MayPass) => return Ok(()),

@@ -100,7 +100,7 @@ impl Course {
     /// Why its target does not take a guest now, and whether that may pass by itself.
     pub fn refuses(&self, to: &NodeName, need: &Need) -> Option<Refusal> {
         let why = match self.rooms.get(to) {
-            Some(room) => room.refuses(to, need)?,
+            Some(room) => room.refuses(need)?,
             None => self.closed.get(to).cloned().unwrap_or_else(|| "no member".to_owned()),
         };
         let busy = self.coming.values().any(|target| target == to) || self.slots.begun_to(to);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::decide::faults::whole_seconds;
-use crate::decide::processors;
+use crate::decide::placement::host_processor::sees_host_processor;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
 use crate::model::ids::{GuestId, NodeName};
@@ -129,7 +129,7 @@ pub(super) fn owe(turn: &mut Turn, id: GuestId, guest: &Guest, home: &NodeName) 
     let live =
         turn.view.guest(id).ok().and_then(|detail| detail.live.as_ref()).map_or(guest.power, |l| l.power);
     let was = if live == Power::Stopped { Power::Stopped } else { Power::Running };
-    let native = turn.view.guest(id).is_ok_and(processors::native);
+    let native = turn.view.guest(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
     turn.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
         name: guest.name.clone(),
         kind: guest.kind,

@@ -7,13 +7,14 @@ use super::cycle;
 use super::guest::{
     HOME_LOST, MOVE_SETTLES, cancel_if_overdue, known_to_be_there, left_there, locked, moving, set, stays,
 };
+use super::home_storages::wait_for_storages;
 use super::ill::{awake, needs_no_start};
 use super::stopped;
 use super::tries::{self, MoveResult};
 use super::way_home::{KEPT_OUT, WayHome, in_the_way, send_home};
 use super::{alike, first_home, home_by_ha, missing};
 use crate::decide::faults::whole_seconds;
-use crate::decide::live::need;
+use crate::decide::live::need_at_home;
 use crate::decide::turn::Turn;
 use crate::decide::way;
 use crate::model::ids::{GuestId, NodeName};
@@ -268,6 +269,7 @@ fn our_home(
         return Ok(());
     }
     let detail = turn.view.guest(id)?;
+    wait_for_storages(turn, id, guest, debt)?;
     if let Some(why) = alike::unlike(turn, id, guest, debt)? {
         stays(turn, id, debt, &guest.node, &why);
         return Ok(());
@@ -279,9 +281,9 @@ fn our_home(
             return Ok(());
         }
     };
-    let need = need(guest, detail, how, &turn.view.rules.packing);
+    let need = need_at_home(guest, detail, how, &turn.view.rules.packing);
     let refusal = match way.rooms.get(&node) {
-        Some(Ok(room)) => room.refuses(&node, &need),
+        Some(Ok(room)) => room.refuses(&need),
         // Another case has it, and gives it back.
         _ if turn.view.held_by_others(&turn.case.node).contains(&node) => return Ok(()),
         // A person keeps the node in maintenance: it is not ours to fill.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::alike;
 use super::guest::{left_there, set, settled, stays};
+use super::home_storages::wait_for_storages;
 use super::ill::awake;
 use super::way_home::{KEPT_OUT, send_home};
 use crate::decide::ha::{given_up, keeps_away, leaves_on};
@@ -79,6 +80,7 @@ pub(super) fn home(turn: &mut Turn, id: GuestId, guest: &Guest, debt: &GuestDebt
         stays(turn, id, debt, &guest.node, "HA does not bring it home");
         return Ok(());
     }
+    wait_for_storages(turn, id, guest, debt)?;
     let how = match way::home(id, guest, turn.view.guest(id)?, &debt.home, &turn.case.node, turn.view)? {
         Ok(how) => how,
         Err(no) => {

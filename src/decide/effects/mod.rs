@@ -15,6 +15,7 @@ mod flags;
 mod guest;
 mod home;
 mod home_by_ha;
+mod home_storages;
 mod ill;
 mod locate;
 mod missing;
@@ -36,6 +37,7 @@ pub(super) use flags::{
     give_maintenance_back, give_noout_back, hold, hold_maintenance, hold_noout, move_mgr,
 };
 pub(super) use home::home;
+pub(super) use home_storages::wait_for_storages_of_ha;
 pub(super) use ill::{observe as observe_guests, wish as wish_guests};
 pub(super) use locate::{leave_lit, light, put_out};
 pub(super) use rise::{all_at_home, elsewhere as start_elsewhere, none_down_unreported};

@@ -37,7 +37,7 @@ pub fn replan(turn: &mut Turn, course: &mut Course) -> Result<(BTreeSet<GuestId>
             waits.push(match (to(&anywhere.plan.moves, id), anywhere.unplaced.iter().find(left)) {
                 (Some(_), _) => Wait::OutsideApproval { guest: id },
                 (None, Some(why)) => why.clone(),
-                (None, None) => Wait::NoTarget { guest: id, blockers: Vec::new() },
+                (None, None) => Wait::NoTarget { guest: id, blockers: Vec::new(), help: None },
             });
         }
     }

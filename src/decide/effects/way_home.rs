@@ -8,7 +8,7 @@ use super::alike;
 use super::cycle::Blocked;
 use super::guest::{known_to_be_there, set, stays};
 use super::slots::Slots;
-use crate::decide::live::{self, Departure, Need, PlacementRequest, Room, room};
+use crate::decide::live::{self, Departure, Need, PlacementRequest, Room, room_at_home};
 use crate::decide::turn::Turn;
 use crate::decide::way;
 use crate::model::case::Phase;
@@ -42,8 +42,11 @@ impl WayHome {
         let (view, mut rooms) = (turn.with_moves(), BTreeMap::new());
         for home in homes {
             let in_maintenance = turn.view.held_by_others(&turn.case.node).contains(&home);
-            let left =
-                if in_maintenance { Err("it is in maintenance".to_owned()) } else { room(&home, &view)? };
+            let left = if in_maintenance {
+                Err("it is in maintenance".to_owned())
+            } else {
+                room_at_home(&home, &view)?
+            };
             rooms.insert(home, left);
         }
         let moves = plan(turn, &rooms)?;
@@ -127,7 +130,8 @@ fn plan(turn: &mut Turn, rooms: &BTreeMap<NodeName, Result<Room, String>>) -> Re
         let (Some(debt), Some(guest)) = (debts.get(id), cluster.guests.get(id)) else { continue };
         let at_once = guest.lock.is_none() && in_the_way(turn, &debt.home).is_empty();
         if matches!(debt.at, Whereabouts::Away { .. }) && at_once {
-            let why = blockers.iter().find(|(node, _)| *node == debt.home).map_or("no room", |(_, why)| why);
+            let why =
+                blockers.iter().find(|(node, _)| *node == debt.home).map_or("no room", |(_, no)| &no.why);
             stays(turn, *id, debt, &guest.node, why);
         }
     }

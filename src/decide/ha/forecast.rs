@@ -1,16 +1,15 @@
 //! Where HA will put its guests, guest by guest, before it is asked to.
 //!
-//! HA's `basic` scheduler counts guests and never asks for memory: it fills a node that has no room, and says nothing.
-//! What it counts can be counted here. The other schedulers weigh use that changes by the second; of them only the
-//! candidates are known. Nothing here decides: a guest without a place is a finding, not an order.
+//! Only the `basic` scheduler can be predicted; of the others only the candidates are known. Nothing here decides: a guest without
+//! a place is a finding, not an order.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::{allowed, moves, places, sid};
+use super::{BasicScheduler, moves, places, usable};
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, HaRules, HaScheduler, HaView, Opinion, Power, ResourceAffinity};
+use crate::model::observed::{HaRules, HaView, Opinion, Power};
 
-/// What HA will do with the guests of one node that goes into maintenance.
+/// What HA will do with the guests of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Forecast {
     pub to: BTreeMap<GuestId, NodeName>,
@@ -20,105 +19,25 @@ pub struct Forecast {
 
 /// One round of HA's manager over the guests that it moves off `leaving`. `None`: this scheduler cannot be predicted.
 pub fn forecast(leaving: &NodeName, cluster: &Opinion, ha: &HaView, rules: &HaRules) -> Option<Forecast> {
-    if rules.datacenter.scheduler != HaScheduler::Basic {
-        return None;
-    }
-    let places = ha.services.keys().map(|id| (*id, places(*id, ha).cloned().collect())).collect();
-    let mut round = Round { places, others: others(cluster, ha, rules), rules };
+    let places = ha.services.keys().map(|id| (*id, places(*id, ha).collect())).collect();
+    let unmanaged = cluster
+        .guests
+        .iter()
+        .filter(|(id, guest)| guest.power == Power::Running && !ha.services.contains_key(id));
+    let scheduler = BasicScheduler::new(rules, places, unmanaged.map(|(_, guest)| &guest.node))?;
     let here = cluster.guests_on(leaving).filter(|(id, _)| moves(**id, ha, rules));
-    // By their names, not by their numbers: `ct:9` before `vm:10`, and `vm:10` before `vm:9`.
-    let mut order: Vec<(String, GuestId)> = here.map(|(id, row)| (sid(*id, row.kind), *id)).collect();
-    order.sort();
-    let mut forecast = Forecast::default();
-    for (_, guest) in order {
-        let chosen = allowed(guest, leaving, cluster, ha, rules).and_then(|open| round.choose(guest, open));
-        match chosen {
-            Ok(node) => {
-                round.places.insert(guest, vec![node.clone()]);
-                forecast.to.insert(guest, node);
-            }
-            Err(why) => {
-                forecast.stalls.insert(guest, why);
-            }
-        }
-    }
-    Some(forecast)
-}
-
-/// Running guests of each node that HA does not manage.
-fn others(cluster: &Opinion, ha: &HaView, rules: &HaRules) -> BTreeMap<NodeName, usize> {
-    let mut count = BTreeMap::new();
-    if rules.datacenter.counts_managed_only {
-        return count;
-    }
-    let running = cluster.guests.iter().filter(|(_, guest)| guest.power == Power::Running);
-    for (_, guest) in running.filter(|(id, _)| !ha.services.contains_key(id)) {
-        *count.entry(guest.node.clone()).or_default() += 1;
-    }
-    count
-}
-
-struct Round<'a> {
-    places: BTreeMap<GuestId, Vec<NodeName>>,
-    others: BTreeMap<NodeName, usize>,
-    rules: &'a HaRules,
-}
-
-impl Round<'_> {
-    /// `left`: the nodes that are open to the guest, one at least.
-    fn choose(&self, guest: GuestId, mut left: BTreeSet<NodeName>) -> Result<NodeName, String> {
-        for (rule, others) in self.neighbours(guest, Affinity::Apart) {
-            left.retain(|node| !others.iter().any(|places| places.contains(node)));
-            if left.is_empty() {
-                return Err(format!(
-                    "rule {} keeps it apart from the guests on every node that HA would use",
-                    rule.rule
-                ));
-            }
-        }
-        // Then to most of those that it belongs to, as far as they are where it may go.
-        let mut fellows: BTreeMap<&NodeName, usize> = BTreeMap::new();
-        let together = self.neighbours(guest, Affinity::Together).flat_map(|(_, others)| others);
-        for node in together.filter_map(|places| places.last()).filter(|node| left.contains(*node)) {
-            *fellows.entry(node).or_default() += 1;
-        }
-        let most = fellows.into_iter().min_by_key(|(node, count)| (std::cmp::Reverse(*count), *node));
-        if let Some((node, _)) = most {
-            left = [node.clone()].into();
-        }
-        left.into_iter()
-            .min_by_key(|node| (self.weight(guest, node), node.clone()))
-            .ok_or_else(|| "no other node is online for HA".to_owned())
-    }
-
-    fn weight(&self, guest: GuestId, node: &NodeName) -> usize {
-        let managed = self.places.iter().filter(|(other, places)| **other != guest && places.contains(node));
-        managed.count() + self.others.get(node).copied().unwrap_or(0)
-    }
-
-    /// Each sound rule of this kind, with the places of the guest's fellows in it.
-    fn neighbours(
-        &self,
-        guest: GuestId,
-        kind: Affinity,
-    ) -> impl Iterator<Item = (&ResourceAffinity, Vec<&Vec<NodeName>>)> {
-        let sound = move |rule: &&ResourceAffinity| {
-            rule.kind == kind && rule.guests.contains(&guest) && !self.rules.broken.contains_key(&rule.rule)
-        };
-        self.rules.guests.iter().filter(sound).map(move |rule| {
-            let others = rule.guests.iter().filter(|other| **other != guest);
-            (rule, others.filter_map(|other| self.places.get(other)).collect())
-        })
-    }
+    Some(scheduler.distribute(here.map(|(id, row)| (*id, row.kind)), &usable(leaving, cluster, ha)))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use rand::rngs::StdRng;
     use rand::{RngExt, SeedableRng};
 
     use super::*;
-    use crate::model::observed::{NodeAffinity, ResourceAffinity};
+    use crate::model::observed::{Affinity, HaScheduler, NodeAffinity, ResourceAffinity};
     use crate::model::step::Switch;
     use crate::sim::World;
     use crate::sim::world::Actor;

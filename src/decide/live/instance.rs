@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::decide::placement::{self, memory};
 use crate::decide::planner::instance::{
     Guest as GuestIn, GuestAt, Instance, Kind, NPlusOne as Spare, Node, NodeAt, Params, Role, Rule, RuleKind,
     Storage, StorageAt, Way,
 };
 use crate::decide::planner::{Effort, Foreign, Wishes};
 use crate::decide::view::View;
-use crate::decide::way;
+use crate::decide::way::{Obstacle, Targets};
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{Affinity, Guest, GuestKind, HaRules, Power};
 use crate::model::plan::How;
@@ -16,8 +17,8 @@ use crate::model::rates::{STREAM_DEFAULT, WIRE_DEFAULT};
 use crate::model::rules::NPlusOne;
 use crate::model::wait::Wait;
 
-use super::room::{cost, disks};
-use super::{Closed, Departure, Live, PlacementRequest, Room, Rooms, kind, room, rooms, under_way};
+use super::room::{demand, disks};
+use super::{Closed, Departure, Live, PlacementRequest, Room, Rooms, kind, room_at_home, rooms, under_way};
 
 const MIB: u64 = 1 << 20;
 /// Mbit/s in one byte per second.
@@ -55,6 +56,7 @@ impl Live {
             nodes,
             guests,
             closed: Closed::new(),
+            rooms: Rooms::new(),
             refused: BTreeMap::new(),
         };
         let (open, closed) = open(request, view)?;
@@ -62,6 +64,8 @@ impl Live {
         for name in live.nodes.clone() {
             live.node(&name, request, open.get(&name), view)?;
         }
+        let request = &PlacementRequest { residents: worth_moving(request, &open, view)?, ..request.clone() };
+        live.rooms = open;
         for id in live.guests.clone() {
             live.guest(id, &cluster.guests[&id], request, moving.contains_key(&id), view)?;
         }
@@ -100,7 +104,13 @@ impl Live {
             None => Role::Closed,
         };
         // Of a node that takes no guests only its own guests count, and they count wherever they are.
-        let memory = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
+        let of_closed = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
+        // The planner knows one limit. On the way back real use is checked before each move instead: it changes as guests leave.
+        let short_by_use =
+            |room: &Room| if request.leaving.is_some() { room.memory.unused().min(0) } else { 0 };
+        let memory = room.map_or(i128::from(of_closed), |room| room.memory.limit() + short_by_use(room));
+        let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
+        let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.cpu_overcommit);
         let coming = request.promised.iter().filter(|(_, to)| *to == name);
         let coming: Vec<_> = coming.filter_map(|(id, _)| Some(disks(view.guest(*id).ok()?))).collect();
         let promised = |on: &String| coming.iter().filter_map(|disks| disks.get(on)).sum::<u64>();
@@ -116,8 +126,8 @@ impl Live {
         let storages = storages.into_iter().map(|(name, free)| (self.storage(&name), Some(free))).collect();
         self.placing.nodes.push(Node {
             id: name.to_string(),
-            cores: row.capacity.map_or(0.0, |c| f64::from(c.cores)),
-            memory: (memory / MIB) as i64,
+            cores: cores.max(cores_at_home),
+            memory: (memory.max(0) / i128::from(MIB)) as i64,
             nic: packing.nic(name).unwrap_or(WIRE_DEFAULT) as f64 * MBIT,
             role,
             storages,
@@ -150,13 +160,23 @@ impl Live {
             Some(_) => true,
             None => row.power != Power::Stopped,
         };
+        // The use of a guest that stays is in its node's figure; counted here, each reading would change the plan.
+        let is_owed = view
+            .state
+            .cases
+            .iter()
+            .any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != row.node));
+        let memory = match going.is_some() || moving || is_owed || request.promised.contains_key(&id) {
+            true => demand(row, &view.rules.packing).by_size,
+            false => memory::share(row.kind, row.memory, &view.rules.packing),
+        };
         let mut guest = GuestIn {
             // Names sort as numbers do.
             id: format!("{:010}", id.0),
             node: self.node_at(request.promised.get(&id).unwrap_or(&row.node)).unwrap_or_default(),
             running,
             cpus: row.cpus,
-            memory: cost(row, &view.rules.packing).div_ceil(MIB) as i64,
+            memory: memory.div_ceil(MIB) as i64,
             used: 0.0,
             dirty: 0.0,
             way: moved(going.as_ref(), row, moving),
@@ -177,8 +197,12 @@ impl Live {
             for (storage, bytes) in disks(detail) {
                 guest.disks.push((self.storage(&storage), bytes.div_ceil(MIB) as i64));
             }
-            let mut refused = way::refused(row, detail, request.leaving.as_ref(), view);
-            refused.extend(request.lost.get(&id).cloned().unwrap_or_default());
+            let mut refused = match &request.leaving {
+                Some(leaving) => Targets::of_drain(id, row, detail, leaving, view)?.refused(),
+                None => Targets::of_return(id, row, detail, None, view)?.refused(),
+            };
+            let lost = request.lost.get(&id).into_iter().flatten();
+            refused.extend(lost.map(|(node, why)| (node.clone(), Obstacle::new(why, ""))));
             let within =
                 |node: &&NodeName| request.targets.as_ref().is_none_or(|targets| targets.contains(*node));
             if !refused.is_empty() || request.targets.is_some() {
@@ -189,6 +213,10 @@ impl Live {
         }
         if let Some(Departure::Ha(nodes)) = &going {
             guest.allowed = Some(self.nodes_at(nodes.iter()));
+            if let Ok(detail) = view.guest(id) {
+                let targets = Targets::of_drain(id, row, detail, &row.node, view)?.restarted_by_ha();
+                self.restrict_restarts(&mut guest, &targets);
+            }
         }
         self.placing.guests.push(guest);
         Ok(())
@@ -201,6 +229,20 @@ impl Live {
         };
         let rule = rules.nodes.iter().find(strict).filter(|_| row.ha)?;
         Some(self.nodes_at(rule.nodes.keys()))
+    }
+
+    /// A node that cannot run the guest is no spare for it.
+    fn restrict_restarts(&self, guest: &mut GuestIn, targets: &Targets) {
+        let can_run = |at: &NodeAt| {
+            targets
+                .offer(&self.nodes[*at])
+                .is_none_or(|node| placement::obstacle(targets.needs(), &node).is_none())
+        };
+        let mut able: Vec<NodeAt> = (0..self.nodes.len()).filter(can_run).collect();
+        if able.len() < self.nodes.len() {
+            able.retain(|at| guest.restarts.as_ref().is_none_or(|allowed| allowed.contains(at)));
+            guest.restarts = Some(able);
+        }
     }
 
     fn rules(&mut self, rules: &HaRules) {
@@ -280,6 +322,32 @@ fn moved(going: Option<&Departure>, row: &Guest, moving: bool) -> Way {
     }
 }
 
+/// Residents whose leaving frees as much as the planner counts on. On a node whose real use is the lower limit, a guest frees only
+/// what it uses.
+fn worth_moving(
+    request: &PlacementRequest,
+    open: &Rooms,
+    view: &View,
+) -> Result<BTreeMap<GuestId, How>, Wait> {
+    let (guests, packing) = (&view.cluster()?.guests, &view.rules.packing);
+    let mut slack: BTreeMap<&NodeName, i128> =
+        open.iter().map(|(node, room)| (node, room.memory.unused().max(0))).collect();
+    let mut residents = request.residents.clone();
+    residents.retain(|id, _| {
+        let Some(guest) = guests.get(id) else { return false };
+        // One that an earlier plan has chosen keeps its part in it.
+        let Some(slack) = slack.get_mut(&guest.node).filter(|_| !request.keep.contains_key(id)) else {
+            return true;
+        };
+        let idle = i128::from(demand(guest, packing).by_size)
+            - i128::from(packing.cost(guest.kind, guest.memory_used));
+        let frees_enough = idle <= *slack;
+        *slack -= if frees_enough { idle } else { 0 };
+        frees_enough
+    });
+    Ok(residents)
+}
+
 /// Nodes that can take guests, and the others with the reason.
 fn open(request: &PlacementRequest, view: &View) -> Result<(Rooms, Closed), Wait> {
     if let Some(leaving) = &request.leaving {
@@ -288,7 +356,11 @@ fn open(request: &PlacementRequest, view: &View) -> Result<(Rooms, Closed), Wait
     let homes: BTreeSet<&NodeName> = request.homes.values().collect();
     let (mut open, mut closed) = (Rooms::new(), Closed::new());
     for name in view.cluster()?.nodes.keys() {
-        match if homes.contains(name) { room(name, view)? } else { Err("nobody goes there".to_owned()) } {
+        match if homes.contains(name) {
+            room_at_home(name, view)?
+        } else {
+            Err("nobody goes there".to_owned())
+        } {
             Ok(room) => drop(open.insert(name.clone(), room)),
             Err(why) => drop(closed.insert(name.clone(), why)),
         }

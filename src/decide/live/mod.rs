@@ -17,8 +17,9 @@ use crate::model::wait::Wait;
 use super::planner::instance::{Instance, Kind};
 use super::planner::{Effort, Planned, Reason, Wishes, plan_steadily};
 use super::view::View;
+use super::way::Obstacle;
 
-pub use room::{Closed, Need, Room, Rooms, need, room, rooms, under_way};
+pub use room::{Closed, Need, Room, Rooms, need, need_at_home, room_at_home, rooms, under_way};
 
 /// Which guests move, and where they may go.
 #[derive(Clone, Debug, Default)]
@@ -67,8 +68,10 @@ pub struct Live {
     nodes: Vec<NodeName>,
     guests: Vec<GuestId>,
     closed: Closed,
-    /// Guest → node → Proxmox's own words.
-    refused: BTreeMap<GuestId, BTreeMap<NodeName, String>>,
+    /// Of the nodes that take guests.
+    rooms: Rooms,
+    /// Guest → node → why it does not take the guest.
+    refused: BTreeMap<GuestId, BTreeMap<NodeName, Obstacle>>,
 }
 
 /// The planner's answer, with names.
@@ -77,7 +80,7 @@ pub struct Placement {
     /// In the order in which they may start; HA's guests are among them, those under way are not.
     pub hops: Vec<Hop>,
     /// Left behind, with every node and why it cannot take the guest.
-    pub left: BTreeMap<GuestId, Vec<(NodeName, String)>>,
+    pub left: BTreeMap<GuestId, Vec<(NodeName, Obstacle)>>,
     /// Nodes whose loss could not be absorbed afterwards, and the guests that would find no place.
     pub fragile: Vec<(NodeName, Vec<GuestId>)>,
     pub canary: Option<GuestId>,

@@ -1,17 +1,18 @@
-//! What nodes have left at this moment, and whether one takes a guest: asked again before every single start, because no
-//! plan is as fresh as that. Every hard rule: memory, vCPUs, local storage, refusals, kept apart, closed nodes.
+//! What nodes have left at this moment, and whether a guest fits: asked again before every single start, because no plan is as
+//! fresh as that. Memory, vCPUs, local storage, closed nodes.
 //!
 //! Where guests go is not decided here: that is the planner's.
 
 use std::collections::BTreeMap;
 
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, HaNodeState, Power, Storage};
+use crate::model::observed::{Guest, GuestDetail, HaNodeState, Power, Storage, storage_of};
 use crate::model::owed::Whereabouts;
 use crate::model::plan::How;
 use crate::model::rules::Packing;
 use crate::model::wait::Wait;
 
+use crate::decide::placement::memory::{self, MemoryDemand, MemoryRoom};
 use crate::decide::view::View;
 
 /// Guests on their way to another node, moved by us or others: they count on both sides until they have arrived.
@@ -38,31 +39,32 @@ pub fn under_way(view: &View) -> BTreeMap<GuestId, NodeName> {
 /// What one of our guests needs of a node.
 #[derive(Clone, Debug)]
 pub struct Need {
-    /// Bytes, overhead included.
-    pub memory: u64,
+    pub memory: MemoryDemand,
     pub cpus: u32,
     /// Local storage → bytes.
     pub disks: BTreeMap<String, u64>,
-    /// Node → why not.
-    pub refused: BTreeMap<NodeName, String>,
 }
 
-/// What `guest` needs when it moves this way.
+/// What `guest` needs when it leaves its node this way.
 pub fn need(guest: &Guest, detail: &GuestDetail, how: How, packing: &Packing) -> Need {
-    let runs = how != How::Offline;
-    Need {
-        memory: if runs { cost(guest, packing) } else { 0 },
-        cpus: if runs { guest.cpus } else { 0 },
-        disks: disks(detail),
-        refused: detail.refused.clone(),
-    }
+    need_with(demand(guest, packing), guest, detail, how)
+}
+
+/// The same when it goes back.
+pub fn need_at_home(guest: &Guest, detail: &GuestDetail, how: How, packing: &Packing) -> Need {
+    need_with(MemoryDemand::of_return(guest, packing), guest, detail, how)
+}
+
+fn need_with(memory: MemoryDemand, guest: &Guest, detail: &GuestDetail, how: How) -> Need {
+    let (memory, cpus) = if how == How::Offline { Default::default() } else { (memory, guest.cpus) };
+    Need { memory, cpus, disks: disks(detail) }
 }
 
 /// Local storage → bytes that a move copies to one of that name. Where a replica lies its room is taken already.
 pub fn disks(detail: &GuestDetail) -> BTreeMap<String, u64> {
     let mut disks = BTreeMap::new();
     for (volume, bytes) in detail.to_copy() {
-        let storage = volume.split(':').next().unwrap_or(volume).to_owned();
+        let storage = storage_of(volume).to_owned();
         *disks.entry(storage).or_insert(0) += bytes;
     }
     disks
@@ -71,9 +73,9 @@ pub fn disks(detail: &GuestDetail) -> BTreeMap<String, u64> {
 /// What a node has left.
 #[derive(Clone, Debug)]
 pub struct Room {
-    /// Bytes not yet promised. Negative: already too full.
-    pub memory: i128,
-    /// Hundredths of a vCPU.
+    pub memory: MemoryRoom,
+    /// Hundredths of a vCPU that its guests may have in all, and that are left of them.
+    pub cpus_max: i128,
     pub cpus: i128,
     pub storages: BTreeMap<String, Storage>,
 }
@@ -83,9 +85,9 @@ pub type Rooms = BTreeMap<NodeName, Room>;
 /// Nodes that cannot, with the reason.
 pub type Closed = BTreeMap<NodeName, String>;
 
-/// Memory that a running guest costs its node, bytes.
-pub fn cost(guest: &Guest, packing: &Packing) -> u64 {
-    packing.cost(guest.kind, guest.memory)
+/// Memory that a running guest takes of a node to which it moves.
+pub fn demand(guest: &Guest, packing: &Packing) -> MemoryDemand {
+    MemoryDemand::of_arrival(guest.kind, guest.memory, guest.memory_used, packing)
 }
 
 /// Nodes that can take guests from `leaving`, with what they have left now; and those that cannot, with the reason.
@@ -112,9 +114,27 @@ pub fn rooms(leaving: &NodeName, view: &View) -> Result<(Rooms, Closed), Wait> {
     Ok((rooms, closed))
 }
 
-/// What one node has left, or why it takes no guests.
-pub fn room(node: &NodeName, view: &View) -> Result<Result<Room, String>, Wait> {
-    left(node, residents(view)?.get(node), view)
+/// What a node has left for guests that come home, or why it takes none. It takes back what it ran before, even if it was
+/// overbooked then; only memory that is really in use can keep a guest out.
+pub fn room_at_home(node: &NodeName, view: &View) -> Result<Result<Room, String>, Wait> {
+    let mut room = match left(node, residents(view)?.get(node), view)? {
+        Ok(room) => room,
+        closed => return Ok(closed),
+    };
+    let guests = &view.cluster()?.guests;
+    let debts =
+        view.state.cases.iter().flat_map(|case| &case.owed.guests).filter(|(_, debt)| &debt.home == node);
+    let own = debts.filter_map(|(id, _)| guests.get(id)).filter(|guest| guest.power != Power::Stopped);
+    let (mut memory, mut cpus) = (0_u64, 0);
+    for guest in own {
+        // The planner rounds each guest up to whole MiB.
+        memory = memory.saturating_add(demand(guest, &view.rules.packing).by_size.next_multiple_of(1 << 20));
+        cpus += i128::from(guest.cpus) * 100;
+    }
+    room.memory.allow_at_least(memory);
+    let more_cpus = (cpus - room.cpus_max).max(0);
+    (room.cpus_max, room.cpus) = (room.cpus_max + more_cpus, room.cpus + more_cpus);
+    Ok(Ok(room))
 }
 
 fn left(node: &NodeName, residents: Option<&Residents>, view: &View) -> Result<Result<Room, String>, Wait> {
@@ -131,14 +151,17 @@ fn left(node: &NodeName, residents: Option<&Residents>, view: &View) -> Result<R
         return Ok(Err("not online for HA".to_owned()));
     }
     let Some(capacity) = row.capacity else { return Ok(Err("its size is not known".to_owned())) };
-    let total = capacity.memory.saturating_sub(packing.node_reserve);
-    let cpus = f64::from(capacity.cores) * packing.cpu_overcommit * 100.0;
-    let mut room = Room { memory: i128::from(total), cpus: cpus as i128, storages: row.storages.clone() };
+    let cpus = (f64::from(capacity.cores) * packing.cpu_overcommit * 100.0) as i128;
+    let memory = MemoryRoom::new(capacity, view.seen.memory_use.get(node), packing);
+    let mut room = Room { memory, cpus_max: cpus, cpus, storages: row.storages.clone() };
     for (id, guest) in residents.into_iter().flatten().copied() {
         if guest.memory == 0 && guest.power != Power::Stopped && !guest.template {
             return Ok(Err(format!("the size of guest {id} there is not known")));
         }
-        room.take(guest, packing);
+        if guest.power != Power::Stopped {
+            room.cpus -= i128::from(guest.cpus) * 100;
+            count_memory(&mut room.memory, node, id, guest, view);
+        }
         if &guest.node != node
             && let Ok(detail) = view.guest(id)
         {
@@ -146,6 +169,22 @@ fn left(node: &NodeName, residents: Option<&Residents>, view: &View) -> Result<R
         }
     }
     Ok(Ok(room))
+}
+
+/// A guest that a drain brings here may still grow to what its plan allowed for, as a restarted container does.
+fn count_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, guest: &Guest, view: &View) {
+    let packing = &view.rules.packing;
+    let debt = view.state.cases.iter().find_map(|case| case.owed.guests.get(&id));
+    let (is_here, is_visitor) = (&guest.node == node, debt.map(|debt| &debt.home != node));
+    match (is_here, is_visitor) {
+        (true, Some(true)) => {
+            let planned = demand(guest, packing);
+            room.take(MemoryDemand { by_use: planned.by_use.saturating_sub(guest.memory_used), ..planned });
+        }
+        (true, _) => room.count_resident(memory::share(guest.kind, guest.memory, packing)),
+        (false, Some(false)) => room.take(MemoryDemand::of_return(guest, packing)),
+        (false, _) => room.take(demand(guest, packing)),
+    }
 }
 
 type Residents<'a> = Vec<(GuestId, &'a Guest)>;
@@ -170,22 +209,14 @@ fn residents<'a>(view: &View<'a>) -> Result<BTreeMap<NodeName, Residents<'a>>, W
 }
 
 impl Room {
-    fn take(&mut self, guest: &Guest, packing: &Packing) {
-        if guest.power != Power::Stopped {
-            self.memory -= i128::from(cost(guest, packing));
-            self.cpus -= i128::from(guest.cpus) * 100;
+    /// Why it has no room for `need`, if so.
+    pub fn refuses(&self, need: &Need) -> Option<String> {
+        // A stopped guest needs no memory and no vCPUs, however full the node is.
+        let runs = need.memory.by_size > 0;
+        if let Some(short) = self.memory.shortfall(need.memory).filter(|_| runs) {
+            return Some(self.memory.describe_shortfall(short.div_ceil(1 << 20).into()));
         }
-    }
-
-    /// Why it cannot take `need`, if so.
-    pub fn refuses(&self, node: &NodeName, need: &Need) -> Option<String> {
-        if let Some(why) = need.refused.get(node) {
-            return Some(why.clone());
-        }
-        if i128::from(need.memory) > self.memory {
-            return Some(format!("memory: {} MiB short", (i128::from(need.memory) - self.memory) >> 20));
-        }
-        if i128::from(need.cpus) * 100 > self.cpus {
+        if runs && i128::from(need.cpus) * 100 > self.cpus {
             return Some("vCPUs".to_owned());
         }
         for (storage, bytes) in &need.disks {
@@ -200,7 +231,7 @@ impl Room {
 
     /// Counts `need` in.
     pub fn promise(&mut self, need: &Need) {
-        self.memory -= i128::from(need.memory);
+        self.memory.take(need.memory);
         self.cpus -= i128::from(need.cpus) * 100;
         self.promise_disks(&need.disks);
     }

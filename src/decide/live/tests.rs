@@ -45,7 +45,7 @@ fn of_storages_it_is_said_which_one_is_missing_or_too_full() {
             .insert("local-lvm".into(), Storage { shared: false, free: Some(1 << 30), inactive: false });
     });
     let left = placement(&request, &seen).left.remove(&C).expect("it stays");
-    let reasons: Vec<(&str, &str)> = left.iter().map(|(node, why)| (node.as_str(), why.as_str())).collect();
+    let reasons: Vec<(&str, &str)> = left.iter().map(|(node, no)| (node.as_str(), no.why.as_str())).collect();
     let full = "storage local-lvm is too full";
     assert_eq!(reasons, [("pve1", "it does not have storage local-lvm"), ("pve3", full), ("pve4", full)]);
 }

@@ -5,7 +5,7 @@ use super::presence;
 use super::proving::back_to_the_technician;
 use crate::decide::effects::{
     close_work_order, give_maintenance_back, give_noout_back, give_silence_back, ha_may_bring_home, home,
-    leave_lit, put_out,
+    leave_lit, put_out, wait_for_storages_of_ha,
 };
 use crate::decide::emptiness;
 use crate::decide::turn::Turn;
@@ -44,6 +44,7 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
         }
         presence::back(turn)?;
         ha_may_bring_home(turn)?;
+        wait_for_storages_of_ha(turn)?;
     }
     give_maintenance_back(turn)?;
     home(turn)?;

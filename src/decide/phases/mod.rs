@@ -9,6 +9,7 @@ mod preparing;
 mod presence;
 mod proving;
 mod second_failure;
+mod storages_back;
 mod stranded;
 mod working;
 

@@ -238,6 +238,7 @@ fn begin(turn: &mut Turn, verdict: &Verdict, plan: Plan, approval: Option<Approv
     inventory::read_once(turn)?;
     inventory::note_baseline(turn);
     keep_osds(turn)?;
+    super::storages_back::record_active_storages(turn)?;
     let hash = plan.hash();
     let needs = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();

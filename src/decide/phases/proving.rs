@@ -268,6 +268,10 @@ fn passes(check: ProofCheck, turn: &Turn) -> Result<(), Unproved> {
             if !down.is_empty() {
                 return Err(Unproved::NotYet(format!("{} not running on {}", list(down), case.node)));
             }
+            let lost = super::storages_back::lost_storages(turn)?;
+            if !lost.is_empty() {
+                return Err(Unproved::NotYet(format!("storage {} not active on {}", list(lost), case.node)));
+            }
         }
         ProofCheck::TimeSync => {
             let ahead = view.node(&case.node)?.clock_ahead;

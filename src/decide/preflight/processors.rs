@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 
 use super::question::{CheckResult, Question};
-use crate::decide::processors::{lacks, machine, native, unfit};
+use crate::decide::placement::host_processor::{self, missing_features, sees_host_processor};
+use crate::decide::way::Targets;
 use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::Machine;
 use crate::model::plan::{How, Plan};
 use crate::model::verdict::{Check, CheckName};
 use crate::model::wait::Wait;
@@ -22,9 +24,14 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     let mut result = CheckResult::new(format!("{} compared", count(compared, "processor")));
     for (guest, nodes) in &plan.ha {
         let Some(row) = cluster.guests.get(guest) else { continue };
-        let unfit = unfit(row, q.view.guest(*guest)?, Some(q.node), q.view);
-        for (node, why) in nodes.iter().filter_map(|node| Some((node, unfit.get(node)?))) {
-            result.block(Wait::UnlikeProcessor { guest: *guest, node: node.clone(), why: why.clone() });
+        let targets = Targets::of_drain(*guest, row, q.view.guest(*guest)?, q.node, q.view)?;
+        for node in nodes.iter().filter_map(|node| targets.offer(node)) {
+            if let Some(unmet) =
+                host_processor::check(targets.needs(), &node).filter(|unmet| unmet.is_certain)
+            {
+                let why = format!("it {}", unmet.reason);
+                result.block(Wait::UnlikeProcessor { guest: *guest, node: node.name.clone(), why });
+            }
         }
     }
     // All features are there, and still: the guest was started with another model.
@@ -33,8 +40,8 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
         let (Some(row), Ok(detail)) = (cluster.guests.get(&step.guest), q.view.guest(step.guest)) else {
             continue;
         };
-        let model = |node| machine(q.node, node, q.view).map(|machine| &machine.model);
-        if native(detail) && model(&row.node) != model(&step.to) {
+        let model = |node| processor(q, node).map(|machine| &machine.model);
+        if sees_host_processor(&detail.requirements) && model(&row.node) != model(&step.to) {
             others.push(step.guest);
         }
     }
@@ -56,9 +63,13 @@ fn no_way_home(q: &Question, plan: &Plan) -> BTreeSet<GuestId> {
     let ours = plan.moves.iter().filter(|step| step.from.is_none() && step.how != How::Offline);
     let ours = ours.map(|step| (step.guest, &step.to));
     let more = |(guest, node): &(GuestId, &NodeName)| {
-        let (home, there) = (machine(q.node, q.node, q.view), machine(q.node, node, q.view));
-        q.view.guest(*guest).is_ok_and(native)
-            && home.zip(there).is_some_and(|(home, there)| !lacks(home, there).is_empty())
+        let (home, there) = (processor(q, q.node), processor(q, node));
+        q.view.guest(*guest).is_ok_and(|detail| sees_host_processor(&detail.requirements))
+            && home.zip(there).is_some_and(|(home, there)| !missing_features(there, home).is_empty())
     };
     ha.chain(ours).filter(more).map(|(guest, _)| guest).collect()
+}
+
+fn processor<'a>(q: &Question<'a>, node: &NodeName) -> Option<&'a Machine> {
+    q.view.survey(q.node).ok()?.processor(node)
 }

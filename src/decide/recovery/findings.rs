@@ -44,6 +44,13 @@ impl Subject<'_> {
         // Without the storages it is not known which disks are local.
         if hidden_storages(&facts.cluster.privileges).is_none() {
             all.extend([self.way(), self.not_replicated(), self.ha(), self.time()]);
+            all.extend(self.way.doubts.iter().map(|doubt| {
+                finding(
+                    Kind::MayNotStart,
+                    format!("it may not start elsewhere: {}", doubt.reason),
+                    &doubt.remedy,
+                )
+            }));
         }
         let mut all: Vec<Finding> = all.into_iter().flatten().collect();
         all.sort_by_key(|finding| finding.kind);
@@ -60,7 +67,10 @@ impl Subject<'_> {
             _ => finding(
                 Kind::CannotStart,
                 format!("it cannot start elsewhere: {}", self.way.obstacle.as_ref()?),
-                "provide that on another node, or list the guest in recovery.accept",
+                self.way
+                    .remedy
+                    .as_deref()
+                    .unwrap_or("provide that on another node, or list the guest in recovery.accept"),
             ),
         }
     }

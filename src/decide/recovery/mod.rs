@@ -10,6 +10,7 @@ mod facts;
 mod find_backup;
 mod findings;
 mod forecast;
+mod ha_restarts;
 mod home;
 mod instructions;
 mod jobs;

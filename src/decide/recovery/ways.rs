@@ -5,10 +5,11 @@ use super::facts::Facts;
 use super::ownership::BackupOwner;
 use super::rates::restore_time;
 use super::rooms::Rooms;
-use super::{commands, jobs};
+use super::{commands, ha_restarts, jobs};
+use crate::decide::placement::{Arrival, GuestNeeds, Unmet};
 use crate::model::ids::NodeName;
 use crate::model::observed::{Disk, GuestKind, storage_of};
-use crate::model::recovery::{DataState, RestoreTime, Way, WayBack, Will};
+use crate::model::recovery::{DataState, Doubt, RestoreTime, Way, WayBack, Will};
 use crate::model::time::{Period, Time, age, to_the_second};
 use crate::model::words::{list, size};
 
@@ -41,18 +42,19 @@ impl WayFinder<'_> {
             Some(_) if by_ha => of_ha(DataState::Unknown),
             Some(why) => WayBack::none(why),
             None if lost.is_empty() && by_ha => {
-                WayBack { obstacle: self.moved().obstacle, ..of_ha(DataState::Whole) }
+                with_obstacles(of_ha(DataState::Whole), ha_restarts::find_obstacles(will, None, self.rooms))
             }
             None if lost.is_empty() => self.moved(),
             None => match self.replica(&lost) {
-                Some(WayBack { way: Way::Replica { without, .. }, data, target, .. })
+                Some(WayBack { way: Way::Replica { without, .. }, data, .. })
                     if by_ha && without.is_empty() =>
                 {
-                    let note = format!(
-                        "HA does not know that the replica is on {}; only a rule keeps it to that node",
-                        list(target)
-                    );
-                    WayBack { notes: vec![note], ..of_ha(data) }
+                    let synced = will.replicas.iter().filter(|job| job.synced.is_some());
+                    let replicas = synced.filter_map(|job| job.target.as_ref()).collect();
+                    with_obstacles(
+                        of_ha(data),
+                        ha_restarts::find_obstacles(will, Some(&replicas), self.rooms),
+                    )
                 }
                 Some(replica) => self.replica_or_restore(replica, &lost),
                 None => self.restore(),
@@ -64,22 +66,29 @@ impl WayFinder<'_> {
         let storages = self.will.setup.storages();
         let mut able = self.rooms.beside(&self.loss.node);
         able.retain(|node| self.rooms.reaches_disks(self.will, node));
-        match able.iter().find(|node| self.rooms.obstacle(self.will, node).is_none()).or(able.first()) {
-            Some(node) => self.on(node, WayBack::new(Way::Move, Some(BY_HAND), DataState::Whole)),
+        let needs = self.rooms.needs(self.will, Arrival::StartByHand);
+        let can_start = |node: &&&NodeName| self.rooms.obstacle_to(self.will, &needs, node).is_none();
+        let is_sure = |node: &&&NodeName| self.rooms.doubts(&needs, node).is_empty();
+        // Where only memory is missing, a person can make room.
+        let is_fit = |node: &&&NodeName| self.rooms.unmet_on(&needs, node).is_none();
+        let best = able.iter().filter(can_start).find(is_sure).or_else(|| able.iter().find(can_start));
+        match best.or_else(|| able.iter().find(is_fit)).or(able.first()) {
+            Some(node) => {
+                self.start_on(node, &needs, WayBack::new(Way::Move, Some(BY_HAND), DataState::Whole))
+            }
             None => WayBack::none(format!("no other node in service has storage {}", list(&storages))),
         }
     }
 
-    fn on(&self, node: &NodeName, mut way: WayBack) -> WayBack {
-        let script = self
-            .will
-            .setup
-            .hookscript
-            .as_ref()
-            .filter(|script| !self.facts.cluster.is_shared(storage_of(script)));
-        way.notes
-            .extend(script.map(|script| format!("it starts only if {node} has its hook script {script}")));
-        WayBack { target: Some(node.clone()), obstacle: self.rooms.obstacle(self.will, node), ..way }
+    /// For a replica or a restore.
+    fn on(&self, node: &NodeName, way: WayBack) -> WayBack {
+        self.start_on(node, &self.rooms.needs_of_copy(self.will), way)
+    }
+
+    fn start_on(&self, node: &NodeName, needs: &GuestNeeds, way: WayBack) -> WayBack {
+        let obstacle = self.rooms.obstacle_to(self.will, needs, node);
+        let found = obstacle.into_iter().chain(self.rooms.doubts(needs, node)).collect();
+        with_obstacles(WayBack { target: Some(node.clone()), ..way }, found)
     }
 
     /// The newest one, however old. Jobs leave out shared disks, too.
@@ -241,6 +250,18 @@ impl WayFinder<'_> {
             (self.rooms.obstacle(self.will, node).is_some(), !before.contains(*name))
         })
     }
+}
+
+fn with_obstacles(mut way: WayBack, found: Vec<Unmet>) -> WayBack {
+    for Unmet { reason, remedy, is_certain } in found {
+        if is_certain {
+            (way.obstacle, way.remedy) = (Some(reason), Some(remedy).filter(|remedy| !remedy.is_empty()));
+        } else {
+            way.notes.push(reason.clone());
+            way.doubts.push(Doubt { reason, remedy });
+        }
+    }
+    way
 }
 
 pub fn set_time(way: &mut WayBack, restore: RestoreTime) {

@@ -12,7 +12,7 @@ use crate::decide::view::View;
 use crate::model::customers::CustomerList;
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{
-    Addresses, BackupJob, ClusterLayout, Guest, GuestSetup, Opinion, Power, Replica, Store, Survey,
+    Addresses, BackupJob, ClusterLayout, Guest, GuestSetup, HaRules, Opinion, Power, Replica, Store, Survey,
     storage_of,
 };
 use crate::model::recovery::{BackupCopy, ClusterSetup, KnownGuest, Will, Wills};
@@ -42,6 +42,7 @@ pub struct Readings {
     /// With the addresses of the members that answered.
     pub layout: Option<(ClusterLayout, BTreeMap<NodeName, Addresses>)>,
     pub jobs: Option<Vec<BackupJob>>,
+    pub ha_rules: Option<HaRules>,
     pub replicas: BTreeMap<NodeName, Vec<Replica>>,
     pub setups: BTreeMap<GuestId, GuestSetup>,
     pub all_setups: bool,
@@ -114,10 +115,10 @@ pub fn renewed(old: &Wills, mut readings: Readings, view: &View) -> Option<Wills
         setup.setups_read_at = readings.all_setups.then_some(view.now).or(setup.setups_read_at);
         setup.privileges = view.seen.pve.privileges.any_age()?.clone();
         setup.jobs = readings.jobs.or(setup.jobs.take());
-        let bridges = machines
-            .into_iter()
-            .filter_map(|(node, machine)| Some((node, machine.any_age()?.bridges.clone())));
-        setup.bridges.extend(bridges.filter(|(_, bridges)| !bridges.is_empty()));
+        setup.ha_rules = readings.ha_rules.or(setup.ha_rules.take());
+        for (node, machine) in machines.iter().filter_map(|(node, seen)| Some((node, seen.any_age()?))) {
+            setup.remember_machine(node.clone(), machine);
+        }
         setup.stores = by_place(stores, &node, setup);
         setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
         let listed =

@@ -6,8 +6,8 @@ use super::round_turn::RoundTurn;
 use super::{fitness, versions};
 use crate::decide::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::decide::own_guest::{moves_itself, own_guest};
+use crate::decide::placement::proxmox_version::is_older;
 use crate::decide::preflight::judge;
-use crate::decide::processors::older;
 use crate::decide::requests::MANUAL;
 use crate::decide::view::View;
 use crate::model::ids::{GuestId, NodeName, Person};
@@ -216,7 +216,7 @@ fn of_all_nodes(file: &RoundFile, all: &[(NodeName, &Software)], view: &View) ->
         plan.refusals.push(format!("{}; {}", Wait::HaDisarmed, Wait::HaDisarmed.remedy()));
     }
     let mut now = all.iter().filter_map(|(_, software)| software.packages.get(PROXMOX));
-    if let Some(new) = plan.packages.get(PROXMOX).filter(|new| now.any(|old| older(old, new))) {
+    if let Some(new) = plan.packages.get(PROXMOX).filter(|new| now.any(|old| is_older(old, new))) {
         plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
     }
     Ok(plan)

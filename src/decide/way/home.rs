@@ -7,7 +7,7 @@ use crate::model::observed::{Guest, GuestDetail, GuestKind, Power};
 use crate::model::plan::How;
 use crate::model::wait::Wait;
 
-use super::{Obstacle, how, targets, ties};
+use super::{Obstacle, Targets, how, ties};
 
 /// How this guest may go from where it is to `home`, or why it may not. `of`: the node of the case, whose survey is read.
 /// Processors are not compared here: what the guest saw at its start is remembered with the debt.
@@ -23,15 +23,16 @@ pub fn home(
     view: &View,
 ) -> Result<Result<How, Obstacle>, Wait> {
     let stopped = detail.power(guest.power) == Power::Stopped;
+    let targets = Targets::of_return(id, guest, detail, Some(of), view)?;
     let tie = match stopped {
-        true => ties::always(id, guest.kind, detail),
-        false => ties::running(id, guest.kind, detail, of, view)?,
+        true => ties::always(targets.needs(), detail),
+        false => ties::running(targets.needs(), detail, of, view)?,
     };
     if let Some(no) = tie {
         return Ok(Err(no));
     }
-    if let Some(why) = targets::closed(guest, detail, home, of, view) {
-        return Ok(Err(Obstacle::new(format!("{home} cannot take it: {why}"), "")));
+    if let Some(no) = targets.refusal(home) {
+        return Ok(Err(Obstacle::new(format!("{home} cannot take it: {}", no.why), no.help)));
     }
     if !stopped
         && guest.kind == GuestKind::Lxc

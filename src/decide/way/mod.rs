@@ -6,23 +6,22 @@
 mod home;
 mod obstacle;
 mod replicas;
-mod revisions;
 mod targets;
 mod ties;
 
 use crate::model::ids::GuestId;
-use crate::model::observed::{Guest, GuestDetail, GuestKind, Power};
+use crate::model::observed::{Guest, GuestDetail, GuestKind, Opinion, Power};
 use crate::model::plan::How;
 use crate::model::rules::{ContainerPolicy, ImmovablePolicy, Policy};
 use crate::model::wait::Wait;
 use crate::model::words::list;
 
-use super::ha;
 use super::view::View;
+use super::{ha, placement};
 
 pub use home::home;
 pub use obstacle::Obstacle;
-pub use targets::{refused, refused_to_ha};
+pub use targets::Targets;
 
 /// The lock of a guest whose memory was saved to disk. It is off, and stays as it is.
 pub const HIBERNATED: &str = "suspended";
@@ -65,10 +64,11 @@ pub fn way(id: GuestId, guest: &Guest, policy: &Policy, agreed: bool, view: &Vie
         return Ok(Way::Ha);
     }
     let detail = view.guest(id)?;
+    let targets = Targets::of_drain(id, guest, detail, &guest.node, view)?;
     if !by_ha && detail.power(guest.power) == Power::Stopped {
-        return Ok(stopped(guest, detail));
+        return Ok(stopped(guest, detail, &targets, view.cluster()?));
     }
-    if let Some(no) = ties::running(id, guest.kind, detail, &guest.node, view)? {
+    if let Some(no) = ties::running(targets.needs(), detail, &guest.node, view)? {
         return Ok(match policy.respond.immovable {
             // HA would take a shutdown for its owner's wish, and remember it.
             ImmovablePolicy::ShutDown if agreed && !by_ha => Way::ShutDown(no.why),
@@ -108,7 +108,7 @@ fn how(kind: GuestKind, detail: &GuestDetail) -> How {
 }
 
 /// What is off and needs something of this node stays with it: elsewhere it would arrive, and never start.
-fn stopped(guest: &Guest, detail: &GuestDetail) -> Way {
+fn stopped(guest: &Guest, detail: &GuestDetail, targets: &Targets, cluster: &Opinion) -> Way {
     let lock = detail.live.as_ref().map_or(&guest.lock, |live| &live.lock);
     if lock.as_deref() == Some(HIBERNATED) {
         return Way::Stays("hibernated".to_owned());
@@ -125,7 +125,18 @@ fn stopped(guest: &Guest, detail: &GuestDetail) -> Way {
     if let Some(script) = &detail.hookscript {
         return Way::Stays(format!("stopped, and its hook script {script} is on this node"));
     }
-    Way::Move(How::Offline)
+    if let Some((_, file)) = targets.needs().local_snippets.first() {
+        return Way::Stays(format!("stopped, and its cloud-init file {file} is on this node"));
+    }
+    let others = cluster.nodes.keys().filter(|node| **node != guest.node && cluster.online(node));
+    let unmet =
+        others.map(|node| Some(placement::obstacle(targets.needs(), &targets.offer(node)?)?.of_node(node)));
+    match unmet.collect::<Option<Vec<_>>>().as_deref() {
+        Some([first, ..]) => {
+            Way::Stays(format!("stopped, and no other node could start it: {}", first.reason))
+        }
+        _ => Way::Move(How::Offline),
+    }
 }
 
 #[cfg(test)]

@@ -17,6 +17,11 @@ impl Obstacle {
     }
 
     pub fn wait(self, guest: GuestId) -> Wait {
-        Wait::Unmovable { guest, why: self.why, help: Some(self.help).filter(|help| !help.is_empty()) }
+        Wait::Unmovable { guest, help: self.special_help(), why: self.why }
+    }
+
+    /// `None`: the usual advice.
+    pub fn special_help(&self) -> Option<String> {
+        (!self.help.is_empty()).then(|| self.help.clone())
     }
 }

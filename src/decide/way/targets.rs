@@ -1,110 +1,145 @@
-//! Nodes that a guest must not go to. Proxmox names some of them; of others it says "allowed", and then the migration fails, or the
-//! guest arrives and does not start.
-//!
-//! What cannot be seen of a node closes it to no guest here: bridges need a right (SDN.Audit) that many tokens lack, so one
-//! counts as missing only where the same token sees it on the guest's own node.
+//! Nodes that a guest must not migrate to: those that Proxmox names, those that cannot run it (`decide::placement`), and those that
+//! its replication or a rolling update rules out.
 
 use std::collections::BTreeMap;
 
-use crate::decide::processors;
+use crate::decide::placement::{self, Arrival, GuestNeeds, NodeOffer, Unmet};
 use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Guest, GuestDetail, Machine, Power};
+use crate::model::ids::{GuestId, NodeName};
+use crate::model::observed::{Guest, GuestDetail, NodeRow, Opinion, Power, Survey};
+use crate::model::round::NodeWork;
+use crate::model::wait::Wait;
 
-use super::{replicas, revisions};
+use super::{Obstacle, replicas};
 
-/// Nodes that do not take this guest when we send it, with the reason. `of`: the node whose survey is read.
-pub fn refused(
-    row: &Guest,
-    detail: &GuestDetail,
-    of: Option<&NodeName>,
-    view: &View,
-) -> BTreeMap<NodeName, String> {
-    let mut all = by(row, detail, of, view, |node| sent(node, row, detail));
-    for (node, why) in processors::unfit(row, detail, of, view) {
-        all.entry(node).or_insert(why);
+/// One guest's question to the other nodes.
+pub struct Targets<'a> {
+    needs: GuestNeeds<'a>,
+    row: &'a Guest,
+    detail: &'a GuestDetail,
+    cluster: &'a Opinion,
+    survey: Option<&'a Survey>,
+    /// The rolling update for which a node is drained, and that node.
+    round: Option<(&'a NodeWork, &'a NodeName)>,
+    moved_by_ha: bool,
+}
+
+impl<'a> Targets<'a> {
+    /// For a migration that pitlane starts while it drains `leaving`.
+    ///
+    /// # Errors
+    /// The cluster cannot be seen.
+    pub fn of_drain(
+        id: GuestId,
+        row: &'a Guest,
+        detail: &'a GuestDetail,
+        leaving: &NodeName,
+        view: &View<'a>,
+    ) -> Result<Self, Wait> {
+        let case = view.state.cases.iter().find(|case| &case.node == leaving);
+        let round = case.and_then(|case| Some((case.work.as_deref()?, &case.node)));
+        Ok(Self { round, ..Self::new(id, row, detail, view.survey(leaving).ok(), view)? })
     }
-    all
-}
 
-/// The same where HA sends it. HA forces a replicated guest to any node, but not one with snapshots; processors have a check of
-/// their own.
-pub fn refused_to_ha(
-    row: &Guest,
-    detail: &GuestDetail,
-    of: &NodeName,
-    view: &View,
-) -> BTreeMap<NodeName, String> {
-    let target = |node: &NodeName| detail.replicas.iter().any(|job| job.target.as_ref() == Some(node));
-    let bound = detail.local_disks.keys().any(|volume| detail.snapshots.contains_key(volume));
-    by(row, detail, Some(of), view, |node| {
-        let lost = bound && !detail.replicas.is_empty() && !target(node);
-        failing(node, detail).or_else(|| lost.then(|| "its snapshots are not replicated there".to_owned()))
-    })
-}
-
-/// Why `node` does not take the guest, whatever its processor.
-pub fn closed(
-    row: &Guest,
-    detail: &GuestDetail,
-    node: &NodeName,
-    of: &NodeName,
-    view: &View,
-) -> Option<String> {
-    by(row, detail, Some(of), view, |node| sent(node, row, detail)).remove(node)
-}
-
-fn sent(node: &NodeName, row: &Guest, detail: &GuestDetail) -> Option<String> {
-    match detail.power(row.power) {
-        Power::Stopped => failing(node, detail),
-        _ => replicas::refuses(node, row.kind, detail),
+    /// For the migration back to its home. `case_node`: the node whose survey is read, if there is one. The host processor is
+    /// compared by the caller, which remembers what the guest was started with.
+    ///
+    /// # Errors
+    /// The cluster cannot be seen.
+    pub fn of_return(
+        id: GuestId,
+        row: &'a Guest,
+        detail: &'a GuestDetail,
+        case_node: Option<&NodeName>,
+        view: &View<'a>,
+    ) -> Result<Self, Wait> {
+        let mut targets =
+            Self::new(id, row, detail, case_node.and_then(|node| view.survey(node).ok()), view)?;
+        targets.needs.compares_host_processor = false;
+        Ok(targets)
     }
-}
 
-fn failing(node: &NodeName, detail: &GuestDetail) -> Option<String> {
-    replicas::fails(node, detail).then(|| "its replication there fails".to_owned())
-}
+    fn new(
+        id: GuestId,
+        row: &'a Guest,
+        detail: &'a GuestDetail,
+        survey: Option<&'a Survey>,
+        view: &View<'a>,
+    ) -> Result<Self, Wait> {
+        static NO_MEMBER: NodeRow =
+            NodeRow { online: false, address: None, capacity: None, storages: BTreeMap::new() };
+        let cluster = view.cluster()?;
+        let source =
+            NodeOffer::surveyed(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
+        let needs = GuestNeeds::for_migration(id, row, detail, source);
+        Ok(Self { needs, row, detail, cluster, survey, round: None, moved_by_ha: false })
+    }
 
-fn by(
-    row: &Guest,
-    detail: &GuestDetail,
-    of: Option<&NodeName>,
-    view: &View,
-    replicated: impl Fn(&NodeName) -> Option<String>,
-) -> BTreeMap<NodeName, String> {
-    let mut all = detail.refused.clone();
-    let Ok(cluster) = view.cluster() else { return all };
-    let machine = |node: &NodeName| of.and_then(|of| processors::seen(of, node, view));
-    let from = machine(&row.node);
-    for node in cluster.nodes.keys().filter(|node| **node != row.node) {
-        // Of a node that is off no storage is shown.
-        let missing = || {
-            cluster.online(node).then_some(())?;
-            let has = |node: &NodeName, storage: &String| {
-                cluster.nodes.get(node).is_some_and(|row| row.storages.contains_key(storage))
-            };
-            let storage = detail.storages.iter().find(|one| has(&row.node, one) && !has(node, one))?;
-            Some(format!("it has no storage {storage}"))
-        };
-        let why = replicated(node)
-            .or_else(missing)
-            .or_else(|| machine(node).and_then(|to| lacks(detail, from, to)));
-        if let Some(why) = why {
-            all.entry(node.clone()).or_insert(why);
+    /// HA forces a replicated guest to any node, unless it has snapshots. The host processor has a check of its own in the verdict.
+    pub fn moved_by_ha(mut self) -> Self {
+        (self.moved_by_ha, self.needs.compares_host_processor) = (true, false);
+        self
+    }
+
+    /// Where HA could start the guest if its next node failed.
+    pub fn restarted_by_ha(mut self) -> Self {
+        self.needs.arrival = Arrival::StartByHa;
+        self.moved_by_ha()
+    }
+
+    pub fn needs(&self) -> &GuestNeeds<'a> {
+        &self.needs
+    }
+
+    pub fn offer(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
+        let (name, row) = self.cluster.nodes.get_key_value(node)?;
+        Some(NodeOffer::surveyed(name, row, self.survey))
+    }
+
+    /// Every other node that does not take the guest, with the reason.
+    pub fn refused(&self) -> BTreeMap<NodeName, Obstacle> {
+        let others = self.cluster.nodes.keys().filter(|node| **node != self.row.node);
+        others.filter_map(|node| self.refusal(node).map(|why| (node.clone(), why))).collect()
+    }
+
+    pub fn refusal(&self, node: &NodeName) -> Option<Obstacle> {
+        if let Some(why) =
+            self.detail.refused.get(node).cloned().or_else(|| self.refused_by_replication(node))
+        {
+            return Some(Obstacle::new(why, ""));
+        }
+        match placement::obstacle(&self.needs, &self.offer(node)?) {
+            Some(unmet) => Some(Obstacle::new(format!("it {}", unmet.reason), unmet.remedy)),
+            None => self.refused_by_round(node),
         }
     }
-    all
-}
 
-/// What the guest needs to start there.
-fn lacks(detail: &GuestDetail, from: Option<&Machine>, to: &Machine) -> Option<String> {
-    if let Some(machine) =
-        detail.machine.as_ref().filter(|machine| revisions::too_new(machine, &to.revisions))
-    {
-        return Some(format!("its packages are too old for the guest's machine, {machine}"));
+    /// What the node may lack, unseen. `snippets_everywhere`: the policy says that every node has the local snippets.
+    pub fn doubts(&self, node: &NodeName, snippets_everywhere: bool) -> Vec<Unmet> {
+        let mut needs = self.needs.clone();
+        needs.local_snippets.retain(|_| !snippets_everywhere);
+        self.offer(node).map_or_else(Vec::new, |offer| placement::doubts(&needs, &offer))
     }
-    let from = from?;
-    let missing =
-        detail.bridges.iter().find(|bridge| from.bridges.contains(*bridge) && !to.bridges.contains(*bridge));
-    missing.filter(|_| !to.bridges.is_empty()).map(|bridge| format!("it has no bridge {bridge}"))
+
+    fn refused_by_replication(&self, node: &NodeName) -> Option<String> {
+        let detail = self.detail;
+        if !self.moved_by_ha && detail.power(self.row.power) != Power::Stopped {
+            return replicas::refuses(node, self.row.kind, detail);
+        }
+        if replicas::fails(node, detail) {
+            return Some("its replication there fails".to_owned());
+        }
+        let has_snapshots = detail.local_disks.keys().any(|volume| detail.snapshots.contains_key(volume));
+        let has_replica = detail.replicas.iter().any(|job| job.target.as_ref() == Some(node));
+        (self.moved_by_ha && has_snapshots && !detail.replicas.is_empty() && !has_replica)
+            .then(|| "its snapshots are not replicated there".to_owned())
+    }
+
+    fn refused_by_round(&self, node: &NodeName) -> Option<Obstacle> {
+        let (work, leaving) = self.round.filter(|_| self.needs.arrival == Arrival::LiveMigration)?;
+        let source = &self.row.node;
+        // A guest that only makes room has to come home, too.
+        let is_one_way = work.is_older(node, source) || (source != leaving && work.is_older(source, node));
+        is_one_way.then(|| Obstacle::new("it has other packages during the round", ""))
+    }
 }

@@ -167,7 +167,8 @@ fn nodes_without_what_a_guest_needs_take_it_not() {
             }
         });
         let view = View::new(&state, &seen, &rules);
-        refused(&row, &detail, Some(&"pve2".into()), &view).into_keys().collect()
+        let targets = Targets::of_drain(C, &row, &detail, &"pve2".into(), &view).expect("all is seen");
+        targets.refused().into_keys().collect()
     };
     let nodes = |names: &[&str]| names.iter().map(|name| NodeName::from(*name)).collect::<Vec<_>>();
     assert_eq!(closed(GuestDetail::default()), nodes(&[]));
@@ -177,7 +178,8 @@ fn nodes_without_what_a_guest_needs_take_it_not() {
     assert_eq!(closed(lun), nodes(&["pve3"]), "Proxmox says so of machines alone");
     let unseen = GuestDetail { bridges: ["vnet1".to_owned()].into(), ..GuestDetail::default() };
     assert_eq!(closed(unseen), nodes(&[]));
-    let machine = GuestDetail { machine: Some("pc-q35-11.0+pve1".into()), ..GuestDetail::default() };
+    let mut machine = GuestDetail::default();
+    machine.requirements.machine = Some("pc-q35-11.0+pve1".into());
     assert_eq!(closed(machine), nodes(&["pve1"]));
     assert_eq!(closed(local(|d| d.replicas = vec![job("pve3", 0)])), nodes(&["pve1", "pve4"]));
 }

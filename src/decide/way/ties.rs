@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::decide::placement::{self, GuestNeeds};
 use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
+use crate::model::ids::NodeName;
 use crate::model::observed::{GuestDetail, GuestKind};
 use crate::model::seen::{Blind, Seen};
 use crate::model::wait::{Source, Wait};
@@ -16,13 +17,11 @@ use super::replicas;
 const KEEPS_SNAPSHOTS: [&str; 2] = ["zfspool", "btrfs"];
 
 /// What holds a guest whether it runs or not.
-pub fn always(id: GuestId, kind: GuestKind, detail: &GuestDetail) -> Option<Obstacle> {
-    if !detail.devices.is_empty() {
-        return Some(Obstacle::new(format!("it uses {}", list(&detail.devices)), ""));
+pub fn always(needs: &GuestNeeds, detail: &GuestDetail) -> Option<Obstacle> {
+    if let Some(unmet) = placement::binding(needs) {
+        return Some(Obstacle::new(unmet.reason, unmet.remedy));
     }
-    if let Some(image) = &detail.local_cdrom {
-        return Some(cdrom(id, image, detail));
-    }
+    let (id, kind) = (needs.id, needs.kind);
     let (volume, base) = detail.local_disks.keys().find_map(|volume| Some((volume, base_of(volume)?)))?;
     let move_disk = if kind == GuestKind::Lxc { "pct move-volume" } else { "qm disk move" };
     Some(Obstacle::new(
@@ -36,13 +35,13 @@ pub fn always(id: GuestId, kind: GuestKind, detail: &GuestDetail) -> Option<Obst
 /// # Errors
 /// That cannot be seen, and matters.
 pub fn running(
-    id: GuestId,
-    kind: GuestKind,
+    needs: &GuestNeeds,
     detail: &GuestDetail,
     of: &NodeName,
     view: &View,
 ) -> Result<Option<Obstacle>, Wait> {
-    if let Some(no) = always(id, kind, detail) {
+    let (id, kind) = (needs.id, needs.kind);
+    if let Some(no) = always(needs, detail) {
         return Ok(Some(no));
     }
     if let Some((volume, names)) = snapshot(kind, detail, of, view)? {
@@ -55,21 +54,6 @@ pub fn running(
         )));
     }
     Ok(replicas::broken(kind, detail))
-}
-
-fn cdrom(id: GuestId, image: &str, detail: &GuestDetail) -> Obstacle {
-    match (&detail.cdrom_drive, detail.snapshots.get(image)) {
-        (None, Some(names)) => Obstacle::new(
-            format!("its snapshots ({}) hold the CD image {image}, which only this node has", list(names)),
-            format!("delete them (qm delsnapshot {id} NAME), or shut the guest down"),
-        ),
-        (drive, _) => Obstacle::new(
-            format!("its CD drive holds {image}, which only this node has"),
-            drive.as_ref().map_or_else(String::new, |drive| {
-                format!("take the image out: qm set {id} --{drive} none,media=cdrom")
-            }),
-        ),
-    }
 }
 
 /// A hook script that other nodes may lack cannot be seen with our rights. Without it the guest does not start there.

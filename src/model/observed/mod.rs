@@ -6,7 +6,9 @@ pub mod ha;
 pub mod identity;
 pub mod inventory;
 pub mod layout;
+pub mod memory_use;
 pub mod pve;
+pub mod requirements;
 pub mod setup;
 pub mod software;
 pub mod survey;
@@ -26,10 +28,12 @@ pub use ha::{
 pub use identity::GuestIdentity;
 pub use inventory::{BmcView, Inventories, Inventory, LocateTarget, Part, PartKey, PartKind, PartSource};
 pub use layout::{Addresses, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
+pub use memory_use::MemoryUse;
 pub use pve::{
     Capacity, Guest, GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, NodeRow, Opinion, Power,
     Privileges, PveView, Storage, Task, TaskEnd, TaskLog, dated_since,
 };
+pub use requirements::{FileRole, Requirements, ResourceMapping};
 pub use setup::{BackupJob, Disk, GuestSetup, JobGuests, storage_of};
 pub use survey::{Backup, Machine, Replica, Store, Survey};
 pub use votes::Votes;
@@ -60,6 +64,9 @@ pub struct Observed {
     #[serde(default)]
     pub silences: Seen<SilencesView>,
     pub pve: PveView,
+    /// Of the nodes that report it.
+    #[serde(default)]
+    pub memory_use: BTreeMap<NodeName, MemoryUse>,
     pub ceph: Seen<CephView>,
     /// Joint answers of `osd ok-to-stop` for every OSD of a host, for the hosts in question.
     pub ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
@@ -148,6 +155,7 @@ impl Observed {
             alarms: Seen::NotAsked,
             silences: Seen::NotAsked,
             pve: PveView::default(),
+            memory_use: BTreeMap::new(),
             ceph: Seen::NotAsked,
             ok_to_stop: BTreeMap::new(),
             may_stop: BTreeMap::new(),

@@ -100,7 +100,7 @@ pub struct Capacity {
     pub cores: u32,
     /// Bytes.
     pub memory: u64,
-    /// Bytes in use now, caches included: for showing, not for planning.
+    /// Bytes in use at its last report, ZFS's cache included. Plans read [`super::MemoryUse`], which corrects its lag.
     pub memory_used: u64,
     /// Seconds since boot.
     pub uptime: u64,
@@ -131,7 +131,7 @@ pub struct Guest {
     pub node: NodeName,
     pub power: Power,
     pub template: bool,
-    /// Configured maximum, bytes. Planning counts this, not what is used.
+    /// Configured maximum, bytes.
     pub memory: u64,
     /// Bytes in use, at most `memory`: what a live migration has to send at least.
     pub memory_used: u64,

@@ -18,6 +18,8 @@ pub struct GuestSetup {
     /// Devices and paths of its node: `hostpci0`, a bind mount.
     pub devices: BTreeSet<String>,
     pub hookscript: Option<String>,
+    #[serde(default)]
+    pub requirements: super::Requirements,
     pub onboot: bool,
     pub start_order: Option<u32>,
     /// `net0`, `ipconfig0` → as the configuration has it.

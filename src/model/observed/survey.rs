@@ -25,6 +25,13 @@ pub struct Survey {
     pub machines: BTreeMap<NodeName, Seen<Machine>>,
 }
 
+impl Survey {
+    /// `None`: the features of that node's processor cannot be seen.
+    pub fn processor(&self, node: &NodeName) -> Option<&Machine> {
+        self.machines.get(node)?.any_age().filter(|machine| !machine.flags.is_empty())
+    }
+}
+
 /// A replication job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Replica {
@@ -142,4 +149,7 @@ pub struct Machine {
     /// Bridges and virtual networks, as far as the token may see them.
     #[serde(default)]
     pub bridges: BTreeSet<String>,
+    /// Storages that the node itself called inactive.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub storages_down: BTreeSet<String>,
 }

@@ -35,6 +35,7 @@ pub enum FindingKind {
     /// It also stops when another node or guest dies.
     NeedsAnotherMachine,
     CopiesUnknown,
+    MayNotStart,
     DiskNotBackedUp,
     JobBoundToNode,
     RateUnknown,

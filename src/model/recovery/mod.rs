@@ -24,5 +24,5 @@ pub use vendor::{VendorCase, VendorEntry};
 pub use view::{
     Advice, GuestCard, LineState, LineView, RecoveryPlan, RecoveryQuery, RecoveryView, TrialPlan, Witness,
 };
-pub use way::{DataState, Way, WayBack};
+pub use way::{DataState, Doubt, Way, WayBack};
 pub use will::{BackupCopy, ClusterSetup, Trial, Will, Wills};

@@ -22,6 +22,18 @@ pub struct WayBack {
     pub obstacle: Option<String>,
     /// Copies that were passed over, and disks that do not come back.
     pub notes: Vec<String>,
+    /// What removes the obstacle, where that is not the usual advice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub doubts: Vec<Doubt>,
+}
+
+/// Something that the start needs and that pitlane cannot see or cannot predict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Doubt {
+    pub reason: String,
+    pub remedy: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,7 +70,17 @@ pub enum DataState {
 
 impl WayBack {
     pub fn new(way: Way, takes: Option<Period>, data: DataState) -> Self {
-        Self { way, target: None, takes, basis: None, data, obstacle: None, notes: Vec::new() }
+        Self {
+            way,
+            target: None,
+            takes,
+            basis: None,
+            data,
+            obstacle: None,
+            notes: Vec::new(),
+            remedy: None,
+            doubts: Vec::new(),
+        }
     }
 
     pub fn none(why: String) -> Self {

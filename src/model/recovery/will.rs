@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{FindingKind, GuestHistory, KnownGuest};
 use crate::model::customers::CustomerId;
 use crate::model::ids::{GuestId, NodeName, Person};
 use crate::model::observed::{
-    Addresses, Backup, BackupJob, CephView, Guest, GuestKind, GuestSetup, NodeRow, Power, Privileges,
-    Replica, Store, Votes,
+    Addresses, Backup, BackupJob, CephView, Guest, GuestKind, GuestSetup, HaRules, Machine, NodeRow, Power,
+    Privileges, Replica, Store, Votes,
 };
 use crate::model::plain::plain;
 use crate::model::record::Record;
@@ -65,8 +65,12 @@ pub struct ClusterSetup {
     /// The same for the configurations of all guests.
     pub setups_read_at: Option<Time>,
     pub nodes: BTreeMap<NodeName, NodeRow>,
-    /// Without the nodes whose bridges cannot be seen.
-    pub bridges: BTreeMap<NodeName, BTreeSet<String>>,
+    /// Processor, packages and bridges of each node, as they were last seen.
+    #[serde(alias = "bridges", deserialize_with = "machines_or_bridges")]
+    pub machines: BTreeMap<NodeName, Machine>,
+    /// `None`: they could never be read.
+    #[serde(default)]
+    pub ha_rules: Option<HaRules>,
     /// Their lists of backups are empty: the backups stand in the wills.
     pub stores: BTreeMap<String, Store>,
     /// Storage → when it last listed its backups.
@@ -142,7 +146,37 @@ impl Will {
     }
 }
 
+/// Records of store format 7 have only the bridges of each node.
+fn machines_or_bridges<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<NodeName, Machine>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Stored {
+        Bridges(BTreeSet<String>),
+        Machine(Machine),
+    }
+    let stored = BTreeMap::<NodeName, Stored>::deserialize(from)?.into_iter();
+    let convert = |stored| match stored {
+        Stored::Bridges(bridges) => Machine { bridges, ..Machine::default() },
+        Stored::Machine(machine) => machine,
+    };
+    Ok(stored.map(|(node, stored)| (node, convert(stored))).collect())
+}
+
 impl ClusterSetup {
+    /// A list that could not be read this time stays as it was. Which storages are down is not kept: it would be old when it is used.
+    pub fn remember_machine(&mut self, node: NodeName, seen: &Machine) {
+        let known = self.machines.entry(node).or_default();
+        let newest = |seen: &BTreeSet<String>, known: &BTreeSet<String>| {
+            if seen.is_empty() { known } else { seen }.clone()
+        };
+        *known = Machine {
+            bridges: newest(&seen.bridges, &known.bridges),
+            revisions: newest(&seen.revisions, &known.revisions),
+            storages_down: BTreeSet::new(),
+            ..seen.clone()
+        };
+    }
+
     /// A storage that the token cannot see counts as local.
     pub fn is_shared(&self, storage: &str) -> bool {
         self.stores.get(storage).is_some_and(|store| store.shared)

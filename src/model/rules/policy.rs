@@ -286,7 +286,7 @@ pub enum ProofCheck {
     Inventory,
     /// The policy's sensor reads good for every fault of the case.
     SensorsOk,
-    /// Proxmox's services run on the node.
+    /// Proxmox's services run on the node, and every storage is active that was so before.
     NodeServices,
     /// The node's clock agrees with ours.
     TimeSync,

@@ -6,10 +6,20 @@ use crate::model::observed::GuestKind;
 macro_rules! guests {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*
 
-    NoTarget { guest: GuestId, blockers: Vec<(NodeName, String)> }
+    /// `help`: what would open a node to it, where that is not the usual advice.
+    NoTarget { guest: GuestId, blockers: Vec<(NodeName, String)>, #[serde(default, skip_serializing_if = "Option::is_none")] help: Option<String> }
         about("{guest}")
         says("no node can take guest {guest} ({})", guests::each_node(blockers))
-        help("free memory or vCPUs elsewhere, or shut the guest down");
+        help("{}", help.as_deref().unwrap_or("free memory or vCPUs elsewhere, or shut the guest down"));
+    /// Something that the guest needs cannot be seen on its target.
+    TargetInDoubt { guest: GuestId, node: NodeName, why: String, help: String }
+        about("{guest}/{node}")
+        says("guest {guest} may go to {node}, which {why}")
+        help("{help}");
+    StorageNotBack { node: NodeName, storage: String }
+        about("{node}/{storage}")
+        says("storage {storage} is not active on {node}, and guests need it to return")
+        help("bring it back; pvesm status on {node} shows it");
     /// `help`: what would let it move, where that is not the usual advice.
     Unmovable { guest: GuestId, why: String, help: Option<String> }
         about("{guest}")

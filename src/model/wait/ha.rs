@@ -10,15 +10,16 @@ macro_rules! ha {
         about("{who}")
         says("{who} has not reported for more than 30 s")
         help("systemctl status pve-ha-crm pve-ha-lrm on that node");
-    HaNoCandidate { guest: GuestId, why: String }
+    /// `help`: what helps, where that is not the usual advice.
+    HaNoCandidate { guest: GuestId, why: String, #[serde(default, skip_serializing_if = "Option::is_none")] help: Option<String> }
         about("{guest}")
         says("HA has no place for guest {guest}: {why}")
-        help("change the HA rule, or make room on an allowed node");
+        help("{}", help.as_deref().unwrap_or("change the HA rule, or make room on an allowed node"));
     /// It chooses by the number of guests, and this node lacks what the guest needs.
-    HaOverfills { guest: GuestId, node: NodeName, why: String }
+    HaOverfills { guest: GuestId, node: NodeName, why: String, #[serde(default, skip_serializing_if = "Option::is_none")] help: Option<String> }
         about("{guest}")
         says("HA counts guests, not memory: it will put guest {guest} on {node}, which has no room ({why})")
-        help("make room on {node}, or give guest {guest} an HA rule with a node that has room, or set the datacenter's crs: ha=static");
+        help("make room on {node}, or give guest {guest} an HA rule with a node that has room, or set the datacenter's crs: ha=static{}", help.as_ref().map_or_else(String::new, |help| format!("; or {help}")));
     HaGuestInError { guest: GuestId, state: String }
         about("{guest}")
         says("HA shows guest {guest} in state {state}")

@@ -22,7 +22,7 @@ impl Wait {
                 "HA would not have moved its guests, and they would have been switched off with the node"
             }
             HaOverfills { .. } | NoTarget { .. } => {
-                "a node would have got more guests than it has memory for, and its kernel would have killed some"
+                "a guest would have been sent to a node that cannot run it, or that runs out of memory and kills guests"
             }
             Unmovable { .. } | ContainerRestarts { .. } | ShutsDown { .. } => {
                 "a guest would have been stopped, and nobody had agreed to that"

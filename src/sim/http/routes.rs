@@ -141,6 +141,9 @@ pub(super) static ROUTES: &[Route] = &[
         Anybody,
         |call| call.node_machines(),
     ),
+    get("/nodes/{node}/storage", &[may("content", Text), may("enabled", Bool)], Anybody, |call| {
+        call.node_storages()
+    }),
     get(
         "/nodes/{node}/storage/{storage}/content",
         &[may("content", Text), may("vmid", Vmid)],

@@ -15,7 +15,7 @@ use crate::model::observed::{
 use crate::model::plan::How;
 use crate::model::seen::{Seen, Trouble};
 use crate::ports::{Migration, Pve};
-use crate::sim::world::build::{CD_DRIVE, USUAL_BRIDGE, USUAL_CPU};
+use crate::sim::world::build::{CD_DRIVE, USUAL_BRIDGE};
 use crate::sim::world::migrate::NotAllowed;
 use crate::sim::world::{Actor, Call, MigrateCall, NodeState, Task, TaskState, World};
 
@@ -119,6 +119,13 @@ impl Pve for SimulatedPorts {
         self.ask(Call::PveSurvey, |world| {
             world.proxy(way_in(world, |name| avoid.contains(name))?, node)?;
             Ok(world.replicas_on(node))
+        })
+    }
+
+    async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<observed::HaRules, Trouble> {
+        self.ask(Call::PveSurvey, |world| {
+            way_in(world, |name| avoid.contains(name))?;
+            world.audit("/").map(|()| world.ha_rules())
         })
     }
 
@@ -385,11 +392,10 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
         identity: world.identity_of(id, guest),
         hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
         bridges: [guest.bridge.clone().unwrap_or_else(|| USUAL_BRIDGE.to_owned())].into(),
-        machine: guest.machine.clone(),
         storages: world.storages_under(guest).into_iter().collect(),
-        cpu: is_qemu.then(|| guest.cpu.clone().unwrap_or_else(|| USUAL_CPU.to_owned())),
         addresses: world.setup_of(id, guest).addresses().map(str::to_owned).collect(),
         macs: world.identity_of(id, guest).macs,
+        requirements: world.requirements_of(guest),
         tags: guest.tags.iter().cloned().collect(),
         customer: guest.notes.as_deref().and_then(customer_in_notes),
         refused: not_allowed

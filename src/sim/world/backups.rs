@@ -134,7 +134,9 @@ impl World {
         let Some(node) = self.nodes.get(name) else { return Machine::default() };
         let seen = |bridge: &&String| self.may(&format!("/sdn/zones/localnetwork/{bridge}"), "SDN.Audit");
         let bridges = node.machine.bridges.iter().filter(seen).cloned().collect();
-        Machine { version: node.version.clone(), bridges, ..node.machine.clone() }
+        let down = node.storages.iter().filter(|(_, storage)| storage.inactive);
+        let storages_down = down.map(|(storage, _)| storage.clone()).collect();
+        Machine { version: node.version.clone(), bridges, storages_down, ..node.machine.clone() }
     }
 
     pub(crate) fn replicas_on(&self, node: &NodeName) -> Vec<Replica> {
@@ -274,6 +276,7 @@ impl World {
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
             devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),
             hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
+            requirements: self.requirements_of(guest),
             onboot: guest.onboot,
             start_order: guest.start_order,
             network: [(

@@ -55,6 +55,7 @@ fn usual_machine() -> Machine {
             .map(str::to_owned)
             .into(),
         bridges: [USUAL_BRIDGE.to_owned()].into(),
+        ..Machine::default()
     }
 }
 

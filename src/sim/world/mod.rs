@@ -21,6 +21,7 @@ mod move_log;
 pub mod moving;
 pub mod node;
 pub mod refusal;
+mod requirements;
 pub mod rights;
 mod start_checks;
 pub mod task;

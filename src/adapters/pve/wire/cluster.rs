@@ -64,6 +64,8 @@ pub struct Resource {
     /// Bytes.
     pub maxmem: Option<Stat>,
     pub mem: Option<Stat>,
+    /// 9.x: what a virtual machine takes of its node. `mem` is its own view where it has a balloon driver.
+    pub memhost: Option<Stat>,
     pub disk: Option<Stat>,
     pub maxdisk: Option<Stat>,
     /// Seconds.

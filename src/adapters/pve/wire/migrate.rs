@@ -10,6 +10,8 @@ use super::{Flag, Int, Items, Table, Text};
 /// `GET /nodes/N/{qemu,lxc}/ID/migrate`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Preconditions {
+    #[serde(alias = "allowed-nodes")]
+    pub allowed_nodes: Option<Vec<Text>>,
     /// Has an entry without members for a node that *is* allowed.
     #[serde(default, alias = "not-allowed-nodes")]
     pub not_allowed_nodes: Table<Obstacles>,

@@ -26,7 +26,7 @@ pub use ha::{HaGroup, HaResource, HaRule, ManagerStatus, ServiceStatus};
 pub use hardware::{DiskRow, MachineRow, NetworkRow};
 pub use lenient::{Flag, Int, Items, Stat, Table, Text};
 pub use migrate::{Obstacles, Preconditions};
-pub use node::{BackupRow, NodeStatus, NodeTime, ReplicationJob, ServiceRow, StorageConfig};
+pub use node::{BackupRow, NodeStatus, NodeTime, ReplicationJob, ServiceRow, StorageConfig, StorageStatus};
 pub use task::{LogLine, TaskRow};
 
 use serde::Deserialize;

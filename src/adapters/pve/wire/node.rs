@@ -53,6 +53,13 @@ pub struct ServiceRow {
     pub unit_state: Option<Text>,
 }
 
+/// A row of `/nodes/N/storage`.
+#[derive(Debug, Clone, Deserialize)]
+pub struct StorageStatus {
+    pub storage: Text,
+    pub active: Option<Flag>,
+}
+
 /// A row of `/storage`: the configuration of a storage, the same on all nodes.
 #[derive(Debug, Clone, Deserialize)]
 pub struct StorageConfig {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{LiveState, Power};
 use crate::model::ids::NodeName;
-use crate::model::observed::Replica;
+use crate::model::observed::{Replica, Requirements};
 
 /// What its node and its configuration say. A disk that is made anew at the target (cloud-init) is none of these.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -33,9 +33,8 @@ pub struct GuestDetail {
     /// Tells its backups from those of another guest with its ID.
     #[serde(default)]
     pub identity: crate::model::observed::GuestIdentity,
-    /// The configured processor model: `host`, `x86-64-v2-AES`; `None` for Proxmox's default, and for containers.
-    #[serde(default)]
-    pub cpu: Option<String>,
+    #[serde(flatten)]
+    pub requirements: Requirements,
     /// Addresses of its network cards, lower case.
     #[serde(default)]
     pub macs: BTreeSet<String>,
@@ -57,9 +56,6 @@ pub struct GuestDetail {
     /// Bridges under its network cards.
     #[serde(default)]
     pub bridges: BTreeSet<String>,
-    /// The machine revision that it runs on, or that its configuration names: `pc-q35-11.0+pve1`.
-    #[serde(default)]
-    pub machine: Option<String>,
     /// In small letters. They may name a customer, so a bug report does not contain them.
     #[serde(skip)]
     pub tags: BTreeSet<String>,

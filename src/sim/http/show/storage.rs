@@ -41,6 +41,20 @@ impl Call<'_> {
         rows
     }
 
+    /// `/nodes/N/storage`: the node tries each of its storages now.
+    pub fn node_storages(&self) -> CallResult {
+        let seen =
+            storages_of(self.world, self.at).into_iter().filter(|(storage, _)| self.sees_storage(storage));
+        let rows = seen.map(|(storage, has)| {
+            let free = has.free.filter(|_| !has.inactive).unwrap_or(0);
+            json!({
+                "storage": storage, "type": plugin(has.shared), "content": CONTENT, "shared": u8::from(has.shared),
+                "enabled": 1, "active": u8::from(!has.inactive), "total": free * 2, "used": free, "avail": free,
+            })
+        });
+        Ok(Answer::data(rows.collect::<Vec<_>>()))
+    }
+
     /// `/storage`: the configuration.
     pub fn storages(&self) -> CallResult {
         let wanted = self.params.text("type");

@@ -3,6 +3,21 @@
 
 use std::collections::BTreeSet;
 
+use super::{GuestNeeds, NodeOffer, Unmet};
+
+pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+    let (machine, offered) = (guest.requirements.machine.as_ref()?, node.machine?);
+    // Reading a hundred revisions for each pair of guest and node would be most of a verdict's time.
+    let is_listed = offered.revisions.contains(machine.trim_end_matches("+pve0"));
+    (!is_listed && is_too_new(machine, &offered.revisions)).then(|| {
+        let remedy = format!(
+            "upgrade {} first, or restart guest {} with an older machine version",
+            node.name, guest.id
+        );
+        Unmet::certain(format!("has packages that are too old for the guest's machine, {machine}"), remedy)
+    })
+}
+
 /// QEMU's two numbers, and Proxmox's own.
 type Revision = (u32, u32, u32);
 
@@ -15,7 +30,7 @@ fn read(machine: &str) -> Option<Revision> {
 }
 
 /// Is `machine` newer than all that a node knows? One that shows nothing is not judged.
-pub fn too_new(machine: &str, known: &BTreeSet<String>) -> bool {
+fn is_too_new(machine: &str, known: &BTreeSet<String>) -> bool {
     let Some(wanted @ (major, minor, pve)) = read(machine) else { return false };
     let known: Vec<Revision> = known.iter().filter_map(|machine| read(machine)).collect();
     let Some(newest) = known.iter().max() else { return false };
@@ -44,8 +59,8 @@ mod tests {
             ("pc-q35-11.2", true, true),
             ("q35", false, false),
         ] {
-            assert_eq!((too_new(machine, &old), too_new(machine, &new)), (on_old, on_new), "{machine}");
-            assert!(!too_new(machine, &BTreeSet::new()), "nothing is seen of that node");
+            assert_eq!((is_too_new(machine, &old), is_too_new(machine, &new)), (on_old, on_new), "{machine}");
+            assert!(!is_too_new(machine, &BTreeSet::new()), "nothing is seen of that node");
         }
     }
 }

@@ -86,6 +86,34 @@ const HOUSEKEEPING: [&str; 34] = [
     "tm2",
 ];
 
-pub fn visible(flag: &str) -> bool {
+/// The beginnings of flags for instructions that programs use without asking again once they have seen them.
+const INSTRUCTION_SETS: [&str; 20] = [
+    "adx",
+    "aes",
+    "amx",
+    "avx",
+    "bmi",
+    "f16c",
+    "fma",
+    "gfni",
+    "hle",
+    "movbe",
+    "pclmulqdq",
+    "rdrand",
+    "rdseed",
+    "rtm",
+    "sha_ni",
+    "sse",
+    "ssse3",
+    "vaes",
+    "vpclmulqdq",
+    "xsave",
+];
+
+pub fn is_visible(flag: &str) -> bool {
     !KERNEL.contains(&flag) && !HOUSEKEEPING.contains(&flag)
+}
+
+pub fn is_instruction_set(flag: &str) -> bool {
+    INSTRUCTION_SETS.iter().any(|set| flag.starts_with(set))
 }

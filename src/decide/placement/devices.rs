@@ -1,0 +1,62 @@
+//! Devices, paths and settings that keep a guest on its node, each with what helps.
+
+use super::{GuestNeeds, Unmet};
+use crate::model::words::list;
+
+/// Proxmox lists it beside `virtiofs0`, for the same share.
+const ANY_VIRTIOFS: &str = "virtiofs";
+const VNC_CLIPBOARD: &str = "clipboard=vnc";
+
+pub(super) fn check(guest: &GuestNeeds) -> Option<Unmet> {
+    let has_share = guest.devices.iter().any(|key| family(key) == ANY_VIRTIOFS && *key != ANY_VIRTIOFS);
+    let devices: Vec<&str> =
+        guest.devices.iter().copied().filter(|key| !has_share || *key != ANY_VIRTIOFS).collect();
+    let first = *devices.first()?;
+    if guest.is_after_failure() {
+        let reason = format!("it uses {} of {}", list(&devices), guest.source);
+        return Some(Unmet::certain(reason, remedy_for_recovery(first)));
+    }
+    let named = |key: &&str| match *key {
+        VNC_CLIPBOARD => "the VNC clipboard (vga: clipboard=vnc)".to_owned(),
+        key => key.to_owned(),
+    };
+    let reason = format!("it uses {}", list(devices.iter().map(named)));
+    Some(Unmet::certain(reason, remedy_for_migration(guest, first)))
+}
+
+fn remedy_for_migration(guest: &GuestNeeds, key: &str) -> String {
+    let id = guest.id;
+    match family(key) {
+        VNC_CLIPBOARD => format!(
+            "set the clipboard of its display back to the default, or use machine version 10.1 or newer, and restart guest {id}; or shut it down"
+        ),
+        ANY_VIRTIOFS => {
+            "a virtiofs share cannot migrate live: remove it and restart the guest, or shut the guest down"
+                .to_owned()
+        }
+        "amd-sev" | "intel-tdx" => "encrypted memory cannot migrate live: shut the guest down".to_owned(),
+        "mp" | "rootfs" => {
+            format!("if every node has that path, add shared=1 to {key} of container {id}; or shut it down")
+        }
+        _ if guest.requirements.mappings.contains_key(key) => {
+            format!(
+                "this mapped device cannot migrate live: detach it (qm set {id} --delete {key}), or shut the guest down"
+            )
+        }
+        _ => String::new(),
+    }
+}
+
+fn remedy_for_recovery(key: &str) -> &'static str {
+    match family(key) {
+        "hostpci" | "usb" => {
+            "use a resource mapping that another node has too, or list the guest in recovery.accept"
+        }
+        _ => "",
+    }
+}
+
+/// `usb` of `usb0`.
+fn family(key: &str) -> &str {
+    key.trim_end_matches(|c: char| c.is_ascii_digit())
+}

@@ -1,0 +1,38 @@
+//! Files on storage that the nodes do not share: CD images, hook scripts and the cloud-init files of `cicustom`.
+
+use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
+use crate::model::observed::FileRole;
+use crate::model::words::list;
+
+/// Proxmox migrates no guest with a local CD image, even to a node that has the same file, and a start without the image fails.
+pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<Unmet> {
+    let (cd, id) = (guest.local_cd.filter(|_| guest.arrival != Arrival::StartByHand)?, guest.id);
+    let image = cd.image;
+    let node = if guest.is_after_failure() { guest.source.as_str() } else { "this node" };
+    Some(match (cd.drive, cd.snapshots) {
+        (None, Some(names)) => Unmet::certain(
+            format!("its snapshots ({}) hold the CD image {image}, which only {node} has", list(names)),
+            format!("delete them (qm delsnapshot {id} NAME), or shut the guest down"),
+        ),
+        (drive, _) => Unmet::certain(
+            format!("its CD drive holds {image}, which only {node} has"),
+            drive.map_or_else(String::new, |drive| {
+                format!("take the image out: qm set {id} --{drive} none,media=cdrom")
+            }),
+        ),
+    })
+}
+
+/// Each start reads them. pitlane's token cannot list snippets, so another node may or may not have a copy.
+pub(super) fn check_snippets(guest: &GuestNeeds, _: &NodeOffer) -> Option<Unmet> {
+    let named = |(role, file): &(FileRole, &str)| match role {
+        FileRole::HookScript => format!("the hook script {file}"),
+        _ => format!("the cloud-init file {file}"),
+    };
+    (!guest.local_snippets.is_empty()).then(|| {
+        Unmet::possible(
+            format!("may lack {}, which every start needs", list(guest.local_snippets.iter().map(named))),
+            "put the file on shared storage; or on every node, and set hookscripts_everywhere: true in the policy",
+        )
+    })
+}

@@ -1,0 +1,23 @@
+//! The node has an entry in every resource mapping that the guest uses.
+
+use super::{GuestNeeds, NodeOffer, Unmet};
+
+pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+    let mappings = || guest.requirements.mappings.iter();
+    let remedy = |mapping: &str| format!("add {} to {mapping} in Datacenter, Resource Mappings", node.name);
+    let missing = mappings()
+        .find(|(_, mapping)| mapping.missing_on.as_ref().is_some_and(|nodes| nodes.contains(node.name)));
+    if let Some((key, mapping)) = missing {
+        return Some(Unmet::certain(
+            format!("is not in the mapping {} of {key}", mapping.name),
+            remedy(&mapping.name),
+        ));
+    }
+    // Proxmox checks a migration itself, before anything moves.
+    let (key, mapping) =
+        mappings().find(|(_, mapping)| mapping.missing_on.is_none() && guest.is_after_failure())?;
+    Some(Unmet::possible(
+        format!("may not be in the mapping {} of {key}", mapping.name),
+        remedy(&mapping.name),
+    ))
+}
