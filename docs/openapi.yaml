@@ -473,6 +473,7 @@ components:
         since: {$ref: "#/components/schemas/Time"}
         until: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         planned: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Forecast"}]}
+        total_secs: {type: integer, description: From the beginning of the drain to the hand-over}
     TimeBox:
       type: object
       properties:

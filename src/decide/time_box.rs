@@ -275,7 +275,7 @@ mod tests {
         let forecast = Some(Forecast { secs: 300, stream: 1, basis: Basis::Default });
         let ha_expected = [(GuestId(7), Expected { begins: 100, ends: 300 })].into();
         let mut case = case(draining(0, Plan { forecast, ha_expected, ..plan() }));
-        case.took = Some(DrainTimes { since: at(20), until: None, planned: forecast });
+        case.took = Some(DrainTimes { since: at(20), until: None, planned: forecast, total_secs: None });
         let leaving = Whereabouts::Leaving { to: None, since: at(120) };
         for (whereabouts, now, empty) in [
             (Whereabouts::Aboard, 60, Some(320)),

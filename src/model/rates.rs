@@ -234,11 +234,17 @@ pub struct DrainTimes {
     pub until: Option<Time>,
     /// What the plan that is carried out says; `None`: it has no forecast.
     pub planned: Option<Forecast>,
+    /// From "the drain begins" to the hand-over, with the waits for HA and for the second look.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total_secs: Option<u64>,
 }
 
 impl fmt::Display for DrainTimes {
-    /// `took 15 min, planned 14 min`
+    /// `took 16 min in all; the moves took 15 min, planned 14 min`
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(total) = self.total_secs {
+            write!(f, "took {} in all; the moves ", Span(total))?;
+        }
         let planned = self.planned.map(|forecast| Span(forecast.secs));
         match (self.until, planned) {
             (Some(until), Some(planned)) => {

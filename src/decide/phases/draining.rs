@@ -88,6 +88,7 @@ fn drain(turn: &mut Turn) -> Result<Phase, Wait> {
     turn.note(Noted::Empty { node: node.clone() });
     if let Some(took) = turn.case.took.as_mut() {
         took.until = Some(emptied);
+        took.total_secs = Some(age(turn.view.now, turn.case.phase.since()).as_secs());
         let took = *took;
         // Without a forecast there was no guest to move.
         if took.planned.is_some() {
@@ -115,7 +116,7 @@ fn begin_the_clock(turn: &mut Turn) {
     let Phase::Draining { since, clearance, .. } = &turn.case.phase else { return };
     if turn.case.took.is_none_or(|took| took.since < *since) {
         let planned = clearance.plan().forecast;
-        turn.case.took = Some(DrainTimes { since: turn.view.now, until: None, planned });
+        turn.case.took = Some(DrainTimes { since: turn.view.now, until: None, planned, total_secs: None });
     }
 }
 

@@ -115,7 +115,7 @@ fn a_forecast_says_what_it_rests_on() {
 #[test]
 fn planned_stands_beside_real() {
     let planned = Forecast { secs: 830, stream: STREAM_DEFAULT, basis: Basis::Default };
-    let took = |until, planned| DrainTimes { since: at(0), until, planned }.to_string();
+    let took = |until, planned| DrainTimes { since: at(0), until, planned, total_secs: None }.to_string();
     assert_eq!(took(Some(at(905)), Some(planned)), "took 15 min, planned 14 min");
     assert_eq!(took(Some(at(7_190)), None), "took 2 h 0 min");
     assert_eq!(took(None, Some(planned)), "planned 14 min, since 2026-03-01T10:00:00Z");

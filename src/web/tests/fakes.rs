@@ -137,6 +137,7 @@ fn case() -> Case {
         took: Some(DrainTimes {
             since: at(0),
             until: Some(at(905)),
+            total_secs: None,
             planned: Some(Forecast { secs: 840, stream: 1 << 30, basis: Basis::Default }),
         }),
         parts: Default::default(),
