@@ -229,3 +229,17 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn the_cause_of_a_failed_copy_is_the_output_of_its_command() {
+    let recorded = include_str!("../data/pve/logs/volume-exists.log");
+    let reason = |text: &str| {
+        learning::reason(&TaskLog { lines: text.lines().map(str::to_owned).collect(), cut: false })
+    };
+    let exists = "file '/var/lib/vz/images/102/vm-102-cloudinit.qcow2' already exists";
+    assert_eq!(reason(recorded).as_deref(), Some(exists));
+    let full = "dd: error writing 'standard output': No space left on device";
+    assert_eq!(reason(&recorded.replace(exists, full)).as_deref(), Some(full));
+    let without_cause = "storage migration for 'local:102/vm-102-cloudinit.qcow2' to storage 'local' failed - a command failed: exit code 255";
+    assert_eq!(reason(&recorded.replace(exists, "4096 bytes copied")).as_deref(), Some(without_cause));
+}

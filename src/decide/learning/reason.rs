@@ -9,6 +9,26 @@ const CHARS_MAX: usize = 200;
 /// Errors that only say that there was one: the line before them tells which.
 const VAGUE: [&str; 2] = ["check log", "remote command failed with exit code"];
 
+/// What tools print when they fail, in lower case.
+const CAUSES: [&str; 14] = [
+    "already exists",
+    "no space",
+    "out of space",
+    "insufficient",
+    "quota",
+    "denied",
+    "refused",
+    "not found",
+    "no such",
+    "does not exist",
+    "unable to",
+    "cannot",
+    "can't",
+    "error",
+];
+/// A failed command's own output stands at most so many lines above the error that quotes the command.
+const OUTPUT_LINES: usize = 6;
+
 /// The last error that says something; `None`: the log has none.
 pub fn reason(log: &TaskLog) -> Option<String> {
     let lines: Vec<&str> = log.lines.iter().map(|line| stamped(line).1.trim()).collect();
@@ -22,8 +42,28 @@ pub fn reason(log: &TaskLog) -> Option<String> {
         })
     };
     let text = specific.or_else(before).or_else(|| lines.iter().rev().find_map(|line| last_word(line)))?;
-    let text = clean(text);
+    let text = match without_command(text) {
+        Some(short) => output_of_failed_command(&lines).map_or_else(|| clean(&short), clean),
+        None => clean(text),
+    };
     (!text.is_empty()).then_some(text)
+}
+
+/// `copying failed - command 'a | b' failed: exit code 255`: `copying failed - a command failed: exit code 255`. `None`: it
+/// quotes no command.
+fn without_command(text: &str) -> Option<String> {
+    let (before, rest) = text.split_once("command '")?;
+    let (_, how) = rest.rsplit_once("' failed: ")?;
+    Some(format!("{before}a command failed: {how}"))
+}
+
+fn output_of_failed_command<'a>(lines: &[&'a str]) -> Option<&'a str> {
+    let at = lines.iter().position(|line| error(line).and_then(without_command).is_some())?;
+    let above = lines[..at].iter().rev().take(OUTPUT_LINES).filter(|line| without_command(line).is_none());
+    above.copied().find(|line| {
+        let line = line.to_lowercase();
+        CAUSES.iter().any(|words| line.contains(words))
+    })
 }
 
 /// `ERROR: migration aborted (duration 00:00:01): no room`: `no room`.
