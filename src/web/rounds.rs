@@ -50,7 +50,7 @@ async fn plan(
     let file: RoundFile = super::news::read(body, r#"{"round": "december", "work": "upgrade"}"#)?;
     let _turn = shared.pace.look()?;
     let round = shared.looker.plan_round(&file).await?.map_err(Refusal::Malformed)?;
-    Ok(Json(RoundView::of(&round, &[], &shared.rules.rounds, shared.clock.now())))
+    Ok(Json(view(&shared, &round)))
 }
 
 async fn show(State(shared): State<Shared>, Path(name): Path<String>) -> Result<Json<RoundView>, Refusal> {

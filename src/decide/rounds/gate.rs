@@ -32,10 +32,16 @@ pub fn no_other_case(turn: &RoundTurn, node: &NodeName, cases: &[Turn]) -> Resul
         time_left(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
     };
     let others = cases.iter().map(|other| &other.case).filter(|other| other.work.is_none());
-    let mut first = others.filter(|other| &other.node == node || comes_soon(other));
-    first
-        .next()
-        .map_or(Ok(()), |other| Err(Wait::OtherCaseFirst { case: other.id, node: other.node.clone() }))
+    // One that comes soon is named first: skipping the node would not help against it.
+    let first = others
+        .filter(|other| &other.node == node || comes_soon(other))
+        .min_by_key(|other| !comes_soon(other));
+    let Some(first) = first else { return Ok(()) };
+    let (case, node) = (first.id, first.node.clone());
+    Err(match first.schedule.awaited().filter(|_| time_left(first, turn.view.now) > needs) {
+        Some(date) => Wait::PlannedWorkFirst { round: turn.name(), case, node, begins: date.begins },
+        None => Wait::OtherCaseFirst { case, node },
+    })
 }
 
 /// `case`: the node's, if it is open. A date or an emergency that a person gave it replaces the round's window.
@@ -79,7 +85,11 @@ pub fn no_restarts(view: &View) -> Result<(), Wait> {
 
 /// The node can do what was approved. Other packages become an offer to a person.
 pub fn fit<'a>(turn: &mut RoundTurn<'a>, node: &NodeName) -> Result<&'a Software, Wait> {
-    let (view, software) = (turn.view, turn.view.software(node)?);
+    let view = turn.view;
+    let software = view.software(node).map_err(|unseen| match view.cluster() {
+        Ok(cluster) if !cluster.online(node) => unfit(&turn.round, node, "it is offline".to_owned()),
+        _ => unseen,
+    })?;
     let Some(approved) = turn.round.approved.as_ref().map(|approved| &approved.plan) else {
         return Ok(software);
     };

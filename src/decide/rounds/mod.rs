@@ -5,6 +5,7 @@
 
 mod fitness;
 mod gate;
+mod obstacles;
 mod outcome;
 mod own_case;
 mod planning;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::round_turn::RoundTurn;
-use super::{fitness, versions};
+use super::{fitness, obstacles, versions};
 use crate::decide::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::decide::own_guest::{moves_itself, own_guest};
 use crate::decide::placement::proxmox_version::is_older;
@@ -155,6 +155,7 @@ pub fn plan(turn: &mut RoundTurn) -> Result<(), Wait> {
             plan.downtime.0.extend(&own.downtime.0);
         }
     }
+    plan.warnings.extend(obstacles::warnings(round, view));
     plan.warnings.extend(warnings.lines(all.len()));
     plan.refusals.extend(refusals.lines(all.len()));
     let refused = !plan.refusals.is_empty();
@@ -188,6 +189,7 @@ fn of_its_guests(node: &NodeName, view: &View) -> Result<NodePlan, Wait> {
         move_secs: plan.forecast.map_or(0, |forecast| forecast.secs),
         downtime: Downtime::of(&plan, Some(cluster)),
         runs_pitlane: own.is_some(),
+        needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
         warnings: reasons.chain(plan.warnings.iter().map(Wait::to_string)).collect(),
         ..NodePlan::default()

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use super::{Round, RoundNode, Work};
 use crate::model::calendar::Calendar;
+use crate::model::case::{Case, Phase};
 use crate::model::time::{Time, after, age};
+use crate::model::wait::Wait;
 
 /// Guesses, until a node of this round is measured.
 const JOB: Duration = Duration::from_secs(300);
@@ -36,24 +38,96 @@ impl Round {
         Some(after(last_of_the_first, self.file.first.soak.0))
     }
 
-    /// If it may go on now, and nothing fails. `None`: the calendar has no window that is long enough.
-    pub fn over_by(&self, calendar: Option<&Calendar>, now: Time) -> Option<Time> {
-        let (mut at, mut soak_ends) = (now, self.first_soak_ends());
+    /// If it may go on now, and nothing fails. `cases`: the open ones. `None`: it has to wait for something without a known end,
+    /// or the calendar has no window that is long enough.
+    pub fn over_by(&self, calendar: Option<&Calendar>, cases: &[Case], now: Time) -> Option<Time> {
+        let (mut at, mut soak_ends, own) = (now, self.first_soak_ends(), self.own_case(cases));
+        let others: Vec<&Case> =
+            cases.iter().filter(|case| own.is_none_or(|own| own.id != case.id)).collect();
         let left = self.waiting().filter(|node| node.plan.as_ref().is_none_or(|plan| !plan.idle));
         for (done, node) in (self.done_at().len() + 1..).zip(left) {
-            let (needs, earliest) = (self.needs(node), soak_ends.map_or(at, |ends| ends.max(at)));
-            let begins = match (node.left_at, calendar) {
-                (Some(left), _) => left,
-                (None, Some(calendar)) => calendar.first(earliest, |span| span.lasts() >= needs)?.opens,
-                (None, None) => earliest,
+            let own = own.filter(|case| case.node == node.node);
+            let ends = match node.left_at {
+                Some(left) => after(left, self.needs(node)).max(not_home_before(node, own, now)),
+                None => {
+                    let earliest = soak_ends.map_or(at, |ends| ends.max(at));
+                    after(self.begins(node, own, &others, calendar, earliest)?, self.needs(node))
+                }
             };
-            at = after(begins, needs).max(at);
+            at = ends.max(at);
             if done == self.file.first.nodes {
                 soak_ends = Some(after(at, self.file.first.soak.0));
             }
         }
         Some(at)
     }
+
+    /// When a node can leave: at its case's date or in a window, and after the other cases that go first.
+    fn begins(
+        &self,
+        node: &RoundNode,
+        own: Option<&Case>,
+        others: &[&Case],
+        calendar: Option<&Calendar>,
+        earliest: Time,
+    ) -> Option<Time> {
+        let date = own.and_then(|case| case.schedule.date);
+        let has_own_time = date.is_some() || own.is_some_and(|case| case.schedule.emergency);
+        if !has_own_time && node.plan.as_ref().is_some_and(|plan| plan.needs_announcement) {
+            return None;
+        }
+        let (needs, calendar) = (self.needs(node), calendar.filter(|_| !has_own_time));
+        let mut begins = match (date, own.and_then(|case| case.wait.as_ref())) {
+            (Some(date), _) if date.begins > earliest => date.begins,
+            (_, Some(wait)) => clear_at(wait, earliest)?,
+            _ => earliest,
+        };
+        let mut dates = Vec::new();
+        for other in others {
+            let same_node = other.node == node.node;
+            match other.wait {
+                Some(Wait::DateMissed { .. }) if same_node => return None,
+                Some(Wait::DateMissed { .. }) => {}
+                _ => dates.push((other.schedule.awaited()?, same_node)),
+            }
+        }
+        // Each pass moves it behind one more date.
+        loop {
+            if let Some(calendar) = calendar {
+                begins = calendar.first(begins, |span| span.lasts() >= needs)?.opens;
+            }
+            let first =
+                dates.iter().filter(|(date, same_node)| *same_node || date.begins <= after(begins, needs));
+            match first.map(|(date, _)| date.ends).max() {
+                Some(ends) if ends > begins => begins = ends,
+                _ => return Some(begins),
+            }
+        }
+    }
+}
+
+/// When a verdict's reasons are over; `None`: unknown.
+fn clear_at(wait: &Wait, earliest: Time) -> Option<Time> {
+    match wait {
+        Wait::Verdict { reasons } if !wait.wants_a_deeper_look() => {
+            reasons.iter().try_fold(earliest, |at, reason| match reason {
+                Wait::OutsideWindow { shut } => Some(shut.opens.as_ref()?.at.max(at)),
+                _ => None,
+            })
+        }
+        _ => Some(earliest),
+    }
+}
+
+/// A node that is out for longer than it was expected to be still has its soak and its guests' way home ahead.
+fn not_home_before(node: &RoundNode, case: Option<&Case>, now: Time) -> Time {
+    let soak = case.and_then(|case| case.work.as_ref()).map(|work| work.soak.0).unwrap_or_default();
+    let soaked = match case.map(|case| &case.phase) {
+        Some(Phase::Proving { good_since: Some(since), .. }) => after(*since, soak).max(now),
+        Some(Phase::GivingBack { .. }) | None => return now,
+        Some(_) => after(now, soak),
+    };
+    after(soaked, moves(node) / 2)
 }
 
 /// There and back.

@@ -5,6 +5,7 @@ mod forecast;
 mod plan;
 mod report;
 mod view;
+mod waiting;
 mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,7 @@ pub use view::{NodeProgress, RoundView};
 pub use work::{Job, NodeWork, WorkResult, WorkStage};
 
 use super::calendar::Calendar;
-use super::case::{Approval, Cancelled};
+use super::case::{Approval, Cancelled, Case};
 use super::fault::FaultKey;
 use super::ids::{CalendarName, CaseId, NodeName, Person, PlanHash};
 use super::record::Record;
@@ -191,6 +192,12 @@ impl Round {
     /// The nodes that are not done, with the one that is at work.
     pub fn waiting(&self) -> impl Iterator<Item = &RoundNode> {
         self.nodes.iter().filter(|node| node.state == NodeStanding::Waiting)
+    }
+
+    /// The case of the node that is at work, or next.
+    pub fn own_case<'c>(&self, open: &'c [Case]) -> Option<&'c Case> {
+        let is_listed = |case: &Case| self.nodes.iter().any(|entry| entry.cases.contains(&case.id));
+        open.iter().find(|case| self.end.is_none() && case.work.is_some() && is_listed(case))
     }
 
     pub fn node_mut(&mut self, name: &NodeName) -> Option<&mut RoundNode> {

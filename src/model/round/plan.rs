@@ -63,6 +63,9 @@ pub struct NodePlan {
     pub reboot: Option<String>,
     /// There is nothing to do on it.
     pub idle: bool,
+    /// Customers have to be told, so its case begins only with a date.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_announcement: bool,
 }
 
 impl RoundPlan {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::waiting::{Waiting, is_stuck};
 use super::{
     NodePlan, NodeStanding, Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundPlan, RoundRules,
 };
@@ -53,17 +54,17 @@ impl RoundView {
     /// `cases`: the open ones.
     pub fn of(round: &Round, cases: &[Case], rules: &RoundRules, now: Time) -> Self {
         let runs = round.end.is_none();
-        let case = cases.iter().find(|case| runs && case.work.is_some());
-        let stuck = case.filter(|case| is_stuck(case));
-        let wait = match stuck {
-            Some(case) => case.wait.as_ref().map(|wait| (wait, wait.remedy_for(case.id))),
-            None => round.wait.as_ref().map(|wait| (wait, wait.remedy())),
+        let case = round.own_case(cases);
+        let Waiting { what, remedy, needs_a_person } = Waiting::of(round, case, cases);
+        // Planned work ends by itself, and a first plan is forecast as if it were approved now.
+        let has_an_end = match round.wait {
+            Some(Wait::PlannedWorkFirst { .. }) => true,
+            Some(Wait::RoundApproval { .. }) => round.approved.is_none(),
+            _ => !needs_a_person,
         };
-        let needs_a_person = stuck.is_some() || round.wait.as_ref().is_some_and(Wait::calls_for_a_person);
-        let known =
-            round.plan().is_some() && round.stop.is_none() && (!needs_a_person || round.approved.is_none());
+        let known = round.plan().is_some() && round.stop.is_none() && has_an_end;
         let calendar = rules.calendar(&round.file).ok().filter(|_| runs && known);
-        let over_by = calendar.and_then(|calendar| round.over_by(calendar, now));
+        let over_by = calendar.and_then(|calendar| round.over_by(calendar, cases, now));
         let progress = |node: &RoundNode| progress(node, case.filter(|case| case.node == node.node), runs);
         Self {
             id: round.key(),
@@ -74,8 +75,8 @@ impl RoundView {
             end: round.end.clone(),
             halted: round.halt.is_some(),
             needs_a_person,
-            waits_for: wait.as_ref().map(|(wait, _)| wait.to_string()),
-            remedy: wait.map(|(_, remedy)| remedy).filter(|_| needs_a_person),
+            waits_for: what,
+            remedy,
             plan: round.plan().cloned(),
             to_approve: round.offer.as_ref().filter(|_| runs).map(|plan| plan.hash(&round.file)),
             nodes: round.nodes.iter().map(progress).collect(),
@@ -86,11 +87,6 @@ impl RoundView {
     pub fn is_refused(&self) -> bool {
         self.end.as_ref().is_some_and(|end| end.how == RoundEnding::Refused)
     }
-}
-
-/// Also where a failed proof has given the node to a technician.
-fn is_stuck(case: &Case) -> bool {
-    case.needs_a_person() || case.wait == Some(Wait::Technician)
 }
 
 fn line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
@@ -106,6 +102,12 @@ fn line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
         (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
         (_, Some(Wait::OutsideWindow { shut })) => {
             shut.opens.as_ref().map(|opens| format!("next window {}", to_the_second(opens.at)))
+        }
+        (_, Some(Wait::PlannedWorkFirst { node, begins, .. })) => {
+            Some(format!("needs a person or waits for the work on {node} at {}", to_the_second(*begins)))
+        }
+        (_, Some(Wait::OtherCaseFirst { case, node })) if !needs_a_person => {
+            Some(format!("waits for case {case} of {node}"))
         }
         _ => needs_a_person.then(|| "needs a person".to_owned()),
     };

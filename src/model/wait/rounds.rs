@@ -23,6 +23,11 @@ macro_rules! rounds {
     OtherCaseFirst { case: CaseId, node: NodeName }
         about("{case}")
         says("case {case} of {node} goes first");
+    /// The round's next node has planned work, which may be months away.
+    PlannedWorkFirst { round: String, case: CaseId, node: NodeName, begins: Time }
+        about("{case}/{begins}")
+        says("{node} is next, and its case {case} is planned for {}", to_the_second(*begins))
+        help("pitlane round skip {round} {node} lets the other nodes go on; or move the date: pitlane drain {node} --at TIME");
     /// Also Proxmox's guided restart of Ceph.
     ServicesRestart { node: NodeName }
         says("Proxmox restarts services, by a task on {node}");

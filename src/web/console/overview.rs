@@ -14,6 +14,7 @@ use super::tiles::tiles;
 use super::{case_call, day, paused, rounds, when, words};
 use crate::model::case::{Case, Phase};
 use crate::model::ids::CaseId;
+use crate::model::round::RoundView;
 use crate::model::shown::{NodeLine, NodeState, Shown, Status, StoryLine};
 use crate::model::time::Time;
 use crate::model::words::{count, list};
@@ -189,9 +190,10 @@ fn call(
         );
     }
     if let Some(round) = &shown.state.round
-        && let Some(wait) = round.wait.as_ref().filter(|wait| wait.calls_for_a_person())
+        && let RoundView { needs_a_person: true, waits_for: Some(wait), .. } =
+            crate::web::rounds::view(shared, round)
     {
-        let text = html! { (words::told(&wait.to_string(), None, now)) "." };
+        let text = html! { (words::told(&wait, None, now)) "." };
         let link = Some((format!("{base}/rounds/{}", round.name()), "Look at the round"));
         return banner(Mark::Person, false, format!("Round {} needs you", round.name()), text, link);
     }
