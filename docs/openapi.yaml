@@ -395,6 +395,7 @@ components:
         verdict: {$ref: "#/components/schemas/Verdict"}
         plan: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Plan"}]}
         in_place: {$ref: "#/components/schemas/Judged"}
+        manual_drain: {$ref: "#/components/schemas/Judged"}
         effect: {$ref: "#/components/schemas/Effect"}
     Verdict:
       type: object

@@ -142,7 +142,7 @@ pub enum Command {
         #[arg(long, value_name = "HASH")]
         plan: String,
     },
-    /// Call a case off; everything goes back.
+    /// Call a case off. Everything goes back; after the hand-over only when `done --hands-off` says that nobody works on the machine.
     Abort {
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
         case: Meant,
@@ -304,7 +304,7 @@ pub struct DrainArgs {
     /// Agree to the plan beforehand, whatever it turns out to be.
     #[arg(long)]
     pub yes: bool,
-    /// Only show what would be done, as `pitlane plan NODE` does.
+    /// Only show what would be done.
     #[arg(long, short = 'n', conflicts_with = "standalone")]
     pub dry_run: bool,
     /// Open the case even while the verdict is no; it waits until it is yes.

@@ -11,8 +11,9 @@ use super::exit::{Ended, Exit, Stop};
 use super::follow::{Goal, Until, follow, left_alone, shown};
 use super::meant::Meant;
 use super::verdict;
-use crate::model::case::{Phase, PhaseName};
+use crate::model::case::{Case, Phase, PhaseName};
 use crate::model::ids::{CaseId, NodeName, PlanHash};
+use crate::model::plain::one_line;
 use crate::model::request::{Ask, REQUEST_VALID_FOR, Reply};
 use crate::model::rules::Mode;
 use crate::model::shown::{Answered, CaseView, Judged, Receipt, Status};
@@ -102,11 +103,31 @@ pub async fn about(
 ) -> Ended {
     let until = wait.filter(|wait| wait.wait).map(|wait| Until::after(wait.timeout));
     let case = case.open(client).await?;
-    ask(client, &what(case), until.as_ref(), say).await?;
-    match until {
-        Some(until) => follow(client, case, Goal::Closed, &until, say).await,
-        None => Ok(Exit::Done),
+    let request = what(case);
+    ask(client, &request, until.as_ref(), say).await?;
+    if let Some(until) = until {
+        return follow(client, case, Goal::Closed, &until, say).await;
     }
+    // The request is accepted whether or not this second question is answered.
+    if matches!(request, Ask::Abort { .. } | Ask::Done { .. })
+        && let Ok(view) = client.get::<CaseView>(&format!("/api/v1/cases/{case}?limit=1")).await
+        && let Some(text) = what_is_awaited(&view.case)
+    {
+        if say.json { say.hint(&text) } else { say.event(&text, || json!(null)) }
+    }
+    Ok(Exit::Done)
+}
+
+/// What keeps a case that was called off, or reported done, from closing by itself.
+fn what_is_awaited(case: &Case) -> Option<String> {
+    let wait = match &case.phase {
+        Phase::HandedOver { cancelled: Some(_), claim: None, .. } if case.helper_work().is_none() => {
+            &Wait::HandsOff
+        }
+        _ => case.wait.as_ref().filter(|_| case.needs_a_person())?,
+    };
+    let (what, remedy) = (one_line(&wait.to_string()), wait.remedy_for(case.id));
+    Some(format!("Not everything goes back yet: {what}.\nTo do: {remedy}."))
 }
 
 /// Calls a drain off while the node is still pitlane's. Afterwards somebody may work on the machine, and only they know whether
@@ -188,8 +209,9 @@ pub async fn drain(client: &Client, args: &DrainArgs, say: Say) -> Ended {
     }
     let path = format!("/api/v1/nodes/{node}/verdict");
     let judged: Judged = during(until.as_ref(), client.get(&path)).await?;
+    let judged = judged.of_manual_drain();
     if !judged.verdict.clear() && !args.when_clear {
-        say.print(&judged, || verdict::short(&judged.verdict, ""));
+        say.print(judged, || verdict::short(&judged.verdict, ""));
         say.hint("Nothing was asked for. With --when-clear the case is opened and waits until it is yes.");
         return Ok(exit_of(&judged.verdict));
     }

@@ -30,6 +30,12 @@ pub async fn run(global: &Global, question: &Question<'_>, local: &dyn Local, sa
             true => verdict::whole(&one.verdict),
             false => verdict::short(&one.verdict, if question.standalone { " --standalone" } else { "" }),
         });
+        if !one.verdict.clear() && one.of_manual_drain().verdict.clear() {
+            let node = &one.verdict.node;
+            say.hint(&format!(
+                "This is the verdict of the alarm's case. A person may drain it: pitlane drain {node}"
+            ));
+        }
     } else {
         say.print(&judged, || table(&judged, question.standalone));
     }
@@ -53,7 +59,7 @@ async fn here(global: &Global, node: Option<&NodeName>, local: &dyn Local) -> Re
     let usage = |text: String| Stop::new(Exit::Usage, text);
     let service = config::serve(&global.config).map_err(|mistakes| usage(told(global, &mistakes)))?;
     let config = service.cluster(global.cluster.as_deref()).map_err(usage)?;
-    local.judge(config, node).await
+    local.judge(config, super::state_dir(global).ok().as_ref(), node).await
 }
 
 /// The cure of such mistakes is no edit.

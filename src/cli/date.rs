@@ -26,13 +26,13 @@ pub struct DateArgs {
 #[derive(Clone, Debug, Args)]
 pub struct ProceedArgs {
     #[arg(value_name = "CASE|NODE")]
-    case: Meant,
+    pub case: Meant,
     /// Why; it stands in the journal.
     #[arg(long)]
-    reason: String,
+    pub reason: String,
     /// Begin now: before the date, and against objections. Checks and approval still count.
     #[arg(long)]
-    emergency: bool,
+    pub emergency: bool,
 }
 
 pub fn time(text: &str) -> Result<Time, String> {

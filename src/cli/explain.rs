@@ -8,7 +8,7 @@ use serde_json::json;
 use super::Say;
 use super::exit::{Ended, Exit, Stop};
 use super::{input, text, verdict};
-use crate::decide::{decide, judge, judge_in_place};
+use crate::decide::{decide, judge};
 use crate::model::ids::NodeName;
 use crate::model::plan::Plan;
 use crate::model::shown::{Judged, Recorded};
@@ -26,11 +26,7 @@ pub fn run(file: &Path, node: Option<&str>, say: Say) -> Ended {
     let mut judged = Vec::new();
     for node in &nodes {
         match judge(node, &recorded.state, &recorded.observed, &recorded.rules) {
-            Ok((verdict, plan)) => {
-                let in_place = judge_in_place(node, &recorded.state, &recorded.observed, &recorded.rules)
-                    .map(|(verdict, plan)| Box::new(Judged { verdict, plan, in_place: None, effect: None }));
-                judged.push(Judged { verdict, plan: plan.ok(), in_place, effect: None });
-            }
+            Ok(one) => judged.push(one),
             Err(why) => return Err(Stop::new(Exit::Unseen, format!("{node} cannot be judged: {why}"))),
         }
     }

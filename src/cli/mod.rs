@@ -57,7 +57,9 @@ pub use args::{
 pub use complete::answer_the_shell;
 pub use discover::{Ceph, Discovered};
 pub use exit::{Ended, Exit, Stop};
+pub use meant::Meant;
 pub use news::SiteCopy;
+pub use round::RoundCommand;
 
 use crate::config::{self, Config, Whereabouts};
 use crate::model::coverage::Coverage;
@@ -123,8 +125,14 @@ pub trait Local: Send + Sync {
     /// Which nodes the policies' sensors see. `None`: no Prometheus is configured.
     async fn test_sensors(&self, config: &Config) -> Option<Result<Coverage, Trouble>>;
 
-    /// Looks at the configured cluster once, in this process, and judges one node or all of them.
-    async fn judge(&self, config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop>;
+    /// Looks at the configured cluster once, in this process, and judges one node or all of them. `state`: where a service
+    /// on this machine would keep its cases.
+    async fn judge(
+        &self,
+        config: &Config,
+        state: Option<&Whereabouts>,
+        only: Option<&NodeName>,
+    ) -> Result<Vec<Judged>, Stop>;
 
     /// Cards and plans from the store, without the service. `config`: where it can be used.
     async fn recovery(
@@ -242,7 +250,9 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
         Command::Plan { node } | Command::Drain(DrainArgs { node, dry_run: true, .. }) => {
             let judged: Judged =
                 client()?.get(&format!("/api/v1/nodes/{}/verdict", self::node(node)?)).await?;
-            say.print(&judged, || text::plan(&judged));
+            let judged =
+                if matches!(command, Command::Plan { .. }) { &judged } else { judged.of_manual_drain() };
+            say.print(judged, || text::plan(judged));
             Ok(if judged.plan.is_some() { Exit::Done } else { ask::exit_of(&judged.verdict) })
         }
         Command::Drain(args) => match args.date.at {

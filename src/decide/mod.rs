@@ -20,6 +20,7 @@ pub mod learning;
 mod live;
 mod memory;
 mod notices;
+mod on_request;
 mod out;
 mod own_guest;
 mod phases;
@@ -44,22 +45,21 @@ mod way;
 mod wish;
 mod witness;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::model::case::{Case, Ending, Origin, Phase};
 use crate::model::fault::{Fault, FaultKey};
-use crate::model::ids::{CaseId, GuestId, NodeName, PolicyName};
+use crate::model::ids::{CaseId, NodeName};
 use crate::model::note::Noted;
 use crate::model::observed::{Observed, Wish};
-use crate::model::plan::Plan;
 use crate::model::rules::Rules;
 use crate::model::state::{Decision, State};
 use crate::model::time::Period;
-use crate::model::verdict::Verdict;
 use crate::model::wait::Wait;
 
 pub use faults::{believed, place as place_alert};
+pub use on_request::{judge, might_make_room};
 pub use preflight::NEEDED_PRIVILEGES;
 pub use resolve::{Cluster, ResolveStep, explain as explain_alert};
 pub use rounds::{draft as draft_round, plan_further as plan_round_further};
@@ -154,24 +154,6 @@ pub fn decide(state: &State, seen: &Observed, rules: &Rules) -> Decision {
     out
 }
 
-/// May this node leave now, yes or no, and why; and what would be done.
-///
-/// # Errors
-/// There is no policy to judge it by.
-pub fn judge(
-    node: &NodeName,
-    state: &State,
-    seen: &Observed,
-    rules: &Rules,
-) -> Result<(Verdict, Result<Plan, Wait>), Wait> {
-    let view = View::new(state, seen, rules);
-    let case = state.cases.iter().find(|case| &case.node == node);
-    let name = case.map_or_else(|| PolicyName::from("manual"), |case| case.policy.clone());
-    let policy = rules.policy(&name).ok_or(Wait::PolicyGone { policy: name })?;
-    let (verdict, planned) = preflight::judge(node, case, policy, &view);
-    Ok((verdict, planned.map(|planned| planned.plan)))
-}
-
 /// May work on this case begin at this hour, as far as its policy's calendar says?
 ///
 /// # Errors
@@ -181,28 +163,6 @@ pub fn hour(case: &Case, state: &State, seen: &Observed, rules: &Rules) -> Resul
     preflight::hour(Some(case), view.policy(case)?, Duration::ZERO, &view)
         .map(drop)
         .map_err(|closed| closed.wait)
-}
-
-/// Guests on other nodes that should be looked at before a guest is reported to have no place: they might make room.
-pub fn might_make_room(node: &NodeName, state: &State, seen: &Observed, rules: &Rules) -> BTreeSet<GuestId> {
-    let view = View::new(state, seen, rules);
-    let case = state.cases.iter().find(|case| &case.node == node);
-    let name = case.map_or_else(|| PolicyName::from("manual"), |case| case.policy.clone());
-    let planned = rules.policy(&name).map(|policy| plan::plan(node, case, policy, &view));
-    planned.and_then(Result::ok).map(|planned| planned.ask_about).unwrap_or_default()
-}
-
-/// The same about the disks of a node whose case is to serve them in place, before it begins.
-pub fn judge_in_place(
-    node: &NodeName,
-    state: &State,
-    seen: &Observed,
-    rules: &Rules,
-) -> Option<(Verdict, Option<Plan>)> {
-    let preparing = |case: &&Case| case.in_place.is_some() && matches!(case.phase, Phase::Preparing { .. });
-    let case = state.cases.iter().filter(preparing).find(|case| &case.node == node)?;
-    let (verdict, planned) = preflight::judge_in_place(case, &View::new(state, seen, rules));
-    Some((verdict, planned.ok().map(|(plan, _)| plan)))
 }
 
 /// Faults of nodes without a case open one; faults of nodes with a case join it.

@@ -18,6 +18,7 @@ use crate::model::wait::Wait;
 use super::effects::leave_lit;
 use super::faults::believed;
 use super::in_place;
+use super::on_request::policy_of_manual_drain;
 use super::rounds::{self, RoundTurn};
 use super::second_person;
 use super::turn::Turn;
@@ -141,6 +142,7 @@ fn drain<'a>(
         };
         return match turn.case.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } => {
+                turn.case.policy = policy_of_manual_drain(&turn.case, view);
                 // A person who asks for a sick node does not make it wait for customers.
                 let sick = super::queue::waits(&turn.case) && turn.case.in_place.is_none();
                 turn.case.schedule.emergency |= sick && view.rules.public;
@@ -153,9 +155,7 @@ fn drain<'a>(
                 if matches!(turn.case.phase, Phase::Confirming { .. }) {
                     turn.case.phase = preparing;
                 }
-                if turn.case.in_place.take().is_some() {
-                    turn.case.policy = PolicyName::from(MANUAL);
-                }
+                turn.case.in_place = None;
                 turn.note(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
@@ -301,7 +301,7 @@ fn with_a_technician(case: &Case) -> Result<(), String> {
         _ if case.helper_work().is_some() => Ok(()),
         Phase::HandedOver { claim: None, cancelled: None, .. } if case.owed.work_order.is_some() => {
             Err(format!(
-                "case {id} is with the technician; pitlane abort {id}, and pitlane done {id} --hands-off when nobody works on it"
+                "case {id} is with the technician; pitlane abort {id} --reason WHY, and pitlane done {id} --hands-off when nobody works on it"
             ))
         }
         Phase::HandedOver { claim: None, cancelled: Some(_), .. } => Err(format!(
@@ -370,7 +370,7 @@ pub(super) fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
             Ok(())
         }
         Phase::Stranded { .. } => {
-            Err(format!("the node of case {id} died; pitlane retire {id}, or bring it back"))
+            Err(format!("the node of case {id} died; pitlane retire {id} --reason WHY, or bring it back"))
         }
         Phase::GivingBack { .. } | Phase::Closed { .. } => {
             Err(format!("case {id} is giving everything back already"))

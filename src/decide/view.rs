@@ -17,7 +17,7 @@ use crate::model::observed::{
 };
 use crate::model::rates::Rates;
 use crate::model::rules::{AlarmsSetup, Policy, Rules};
-use crate::model::seen::{Blind, Seen};
+use crate::model::seen::{Blind, Seen, Trouble};
 use crate::model::silence::SilencesView;
 use crate::model::state::State;
 use crate::model::time::{Period, Time, age};
@@ -110,6 +110,7 @@ impl<'a> View<'a> {
 
     pub fn guest(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
+            Some(Seen::Unknown { why: Trouble::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
             Some(seen) => self.fresh(Source::Guest, seen),
             None => Err(not_asked(Source::Guest)),
         }

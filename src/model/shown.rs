@@ -148,6 +148,20 @@ pub struct Judged {
     /// What the plan does to guests and nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<Effect>,
+    /// The verdict above is that of an alarm's case, and a person who asks for the drain would get another one: this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manual_drain: Option<Box<Judged>>,
+}
+
+impl Judged {
+    pub fn new(verdict: Verdict, plan: Option<Plan>) -> Self {
+        Self { verdict, plan, in_place: None, effect: None, manual_drain: None }
+    }
+
+    /// What `pitlane drain` gets.
+    pub fn of_manual_drain(&self) -> &Self {
+        self.manual_drain.as_deref().unwrap_or(self)
+    }
 }
 
 /// `GET /api/v1/status`.

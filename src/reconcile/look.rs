@@ -70,7 +70,7 @@ pub async fn look(
     ) = tokio::join!(
         alarms::read(world, rules, memory, before, since),
         silences::silences(world, rules, wish, before),
-        storage_readings::with(pve(world, wish), world, rules, wish, &before.storage),
+        storage_readings::with(pve(world, wish, state), world, rules, wish, &before.storage),
         ceph(world, rules, wish, state),
         helper(world, rules, wish),
         sensors(world, rules, wish, state),
@@ -161,15 +161,30 @@ fn watching_since(before: &Observed, now: Time) -> Time {
     if age(now, before.at) <= UNWATCHED_MAX { before.watching_since } else { now }
 }
 
-async fn pve(world: &World, wish: &Wish) -> PveView {
-    match tokio::time::timeout(SOURCE_MAX, world.pve.look(&wish.nodes, &wish.guests, &wish.avoid)).await {
-        Ok(view) => view,
-        Err(_) => PveView { first: too_slow("Proxmox"), ha: too_slow("Proxmox"), ..PveView::default() },
+async fn pve(world: &World, wish: &Wish, state: &State) -> PveView {
+    let deadline = tokio::time::Instant::now() + SOURCE_MAX;
+    let usual = world.pve.look(&wish.nodes, &wish.guests, &wish.avoid);
+    let Ok(view) = tokio::time::timeout_at(deadline, usual).await else {
+        return PveView { first: too_slow("Proxmox"), ha: too_slow("Proxmox"), ..PveView::default() };
+    };
+    let only_waits = !wish.avoid.is_empty() && !state.cases.iter().any(Case::holds_the_node);
+    if view.first.any_age().is_some() || !only_waits {
+        return view;
     }
+    tokio::time::timeout_at(deadline, through_last_member(world, wish)).await.ok().flatten().unwrap_or(view)
+}
+
+/// A node whose case only waits is asked after all when it is the last one online: else a date on one of two nodes would hide the
+/// death of the other. While another member is online and cannot be asked, no drain may begin, because pitlane would be blind in it.
+async fn through_last_member(world: &World, wish: &Wish) -> Option<PveView> {
+    let view = world.pve.look(&wish.nodes, &wish.guests, &BTreeSet::new()).await;
+    let online = view.first.any_age()?.nodes.values().filter(|row| row.online).count();
+    (online == 1).then_some(view)
 }
 
 async fn customers(world: &World, state: &State) -> Seen<Arc<CustomerList>> {
-    let needed = !state.cases.is_empty() || !state.requests.is_empty();
+    let plans_a_round = state.round.as_ref().is_some_and(|round| round.plan().is_none());
+    let needed = !state.cases.is_empty() || !state.requests.is_empty() || plans_a_round;
     let Some(mailing) = world.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
     match tokio::time::timeout(SOURCE_MAX, mailing.customers.list()).await {
         Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, world.clock.now())),

@@ -17,6 +17,7 @@ mod letters;
 mod look;
 mod machines;
 mod memory;
+mod on_request;
 mod places;
 mod quick_look;
 mod read_only;
@@ -45,7 +46,7 @@ use crate::decide;
 use crate::model::fault::Unplaced;
 use crate::model::ids::{Fingerprint, NodeName};
 use crate::model::note::Noted;
-use crate::model::observed::{BackupFails, Observed, Wish};
+use crate::model::observed::{BackupFails, Observed};
 use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::round::{Round, RoundFile};
 use crate::model::rules::Rules;
@@ -366,31 +367,8 @@ impl Looker for Reconciler {
     }
 
     async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
-        let inputs = self.inputs();
-        let TurnInputs { world, rules } = &*inputs;
-        let world = &world.for_reading();
-        let state = self.memory.state(world).await?;
-        let only: BTreeSet<NodeName> = [node.clone()].into();
-        let mut wish = decide::wish(&state);
-        wish.nodes.insert(node.clone());
-        wish.surveys.insert(node.clone());
-        let wish = Wish { avoid: &wish.avoid | &only, ..wish };
-        let before = Arc::clone(&self.shown.borrow());
-        let observed = look::look(world, rules, &self.memory, &wish, &state, &before.observed).await?;
-        let more = decide::might_make_room(node, &state, &observed, rules);
-        let observed = match more.is_empty() {
-            true => observed,
-            false => {
-                let guests = &wish.guests | &more;
-                let wish = Wish { guests, ..wish };
-                look::look(world, rules, &self.memory, &wish, &state, &observed).await?
-            }
-        };
-        let (verdict, plan) = decide::judge(node, &state, &observed, rules)
-            .map_err(|wait| Trouble::NotConfigured(wait.to_string()))?;
-        let in_place = decide::judge_in_place(node, &state, &observed, rules)
-            .map(|(verdict, plan)| Box::new(Judged { verdict, plan, in_place: None, effect: None }));
-        Ok(Judged { verdict, plan: plan.ok(), in_place, effect: None })
+        let state = self.memory.state(&self.inputs().world.for_reading()).await?;
+        self.judge_with(node, &state).await
     }
 }
 

@@ -165,8 +165,13 @@ impl Local for LocalState {
         sensors::ask(config, Arc::new(SystemClock)).await
     }
 
-    async fn judge(&self, config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop> {
-        standalone::judge(config, only).await
+    async fn judge(
+        &self,
+        config: &Config,
+        state: Option<&Whereabouts>,
+        only: Option<&NodeName>,
+    ) -> Result<Vec<Judged>, Stop> {
+        standalone::judge(config, state, only).await
     }
 
     async fn recovery(

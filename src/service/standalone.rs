@@ -1,39 +1,48 @@
 //! `check --standalone`: one look at the cluster and one judgement for each node, in this process. It needs no running service,
-//! only reads, and leaves nothing behind.
+//! only reads, and leaves nothing behind. Where a service's store can be read, its cases count as they do for the service.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 
-use super::stored::Stored;
+use super::stored::{self, Stored};
 use super::telemetry::Metrics;
 use super::{ClusterContext, SystemClock, failed, outside, systemd};
 use crate::adapters::pve::{CephFound, Proxmox};
-use crate::adapters::store::MemoryStore;
+use crate::adapters::store::{self, MemoryStore};
 use crate::cli::{Exit, Stop};
-use crate::config::Config;
+use crate::config::{Config, Whereabouts};
 use crate::model::ids::NodeName;
 use crate::model::rules::CephSetup;
 use crate::model::seen::Seen;
 use crate::model::shown::Judged;
+use crate::model::state::State;
 use crate::model::words::list;
-use crate::ports::{Clock, Looker as _};
+use crate::ports::{Clock, Store};
 use crate::reconcile::{Reconciler, World};
 
 /// Nodes that are judged at the same time: most of it is waiting, and members have other work.
 const AT_ONCE: usize = 4;
+/// This command is also for the day on which the database does not answer.
+const STORE_WITHIN: Duration = Duration::from_secs(3);
 
 /// `only`: this node; otherwise every member.
 ///
 /// # Errors
 /// A matter of configuration, or a cluster that cannot be seen.
-pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judged>, Stop> {
+pub async fn judge(
+    config: &Config,
+    state: Option<&Whereabouts>,
+    only: Option<&NodeName>,
+) -> Result<Vec<Judged>, Stop> {
     let mut config = config.clone();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     if config.ceph.client.is_none() && config.rules.ceph == CephSetup::Hyperconverged {
         config.rules.ceph = ceph_there(&config, clock.clone()).await;
     }
-    let world = world(&config, Stored::memory(&MemoryStore::in_memory(clock)))?;
+    let memory = Stored::memory(&MemoryStore::in_memory(clock));
+    let world = world(&config, memory.clone())?;
     let pve = world.pve.clone();
     let looker = Reconciler::new(world, config.rules.clone(), Arc::default());
     let unseen = |why: &dyn std::fmt::Display| Stop::new(Exit::Unseen, why.to_string());
@@ -56,6 +65,8 @@ pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judge
             return Err(unseen(&why));
         }
     };
+    let stored = tokio::time::timeout(STORE_WITHIN, read_store(state, &memory)).await;
+    let state = &stored.ok().flatten().unwrap_or_default();
     let (looker, is_seen) = (&looker, view.first.any_age().is_some());
     let mut looks = Vec::new();
     for node in &nodes {
@@ -63,11 +74,26 @@ pub async fn judge(config: &Config, only: Option<&NodeName>) -> Result<Vec<Judge
             if is_seen {
                 looker.survey_patiently(node).await;
             }
-            looker.judge(node).await
+            looker.judge_with(node, state).await
         });
     }
-    let judged = stream::iter(looks).buffered(AT_ONCE).try_collect().await;
-    judged.map_err(|why| unseen(&why))
+    let judged: Vec<Judged> =
+        stream::iter(looks).buffered(AT_ONCE).try_collect().await.map_err(|why| unseen(&why))?;
+    // Alertmanager is not asked here, so an alarm's case cannot be judged.
+    Ok(judged.iter().map(|one| Judged { in_place: None, ..one.of_manual_drain().clone() }).collect())
+}
+
+/// The service's state; its alerts are copied into `memory`. `None`: there is no store, or this user may not read it.
+async fn read_store(state: Option<&Whereabouts>, memory: &Stored) -> Option<State> {
+    let store: Box<dyn Store> = match state? {
+        Whereabouts::Dir(dir) => Box::new(store::open_to_read(dir, Arc::new(SystemClock), false).ok()?),
+        Whereabouts::Database { database, cluster, .. } => {
+            Box::new(stored::reader(database, cluster).await.ok()?)
+        }
+    };
+    let firing = store.episodes(SystemClock.now()).await.ok()?;
+    memory.inbox.ingest(firing.iter().cloned().collect()).await.ok()?;
+    store.load().await.ok()
 }
 
 /// What a single look in this process needs.

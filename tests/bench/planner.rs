@@ -56,7 +56,7 @@ fn live(criterion: &mut Criterion) {
     group.sample_size(10);
     for node in wished {
         let judged = || decide::judge(black_box(&node), &State::default(), &seen, &rules).expect("a policy");
-        assert_eq!(judged().1.expect("a plan").moves.len(), 80, "every guest of the node has a place");
+        assert_eq!(judged().plan.expect("a plan").moves.len(), 80, "every guest of the node has a place");
         group.bench_function("100 nodes, 8000 guests", |b| b.iter(judged));
     }
     group.finish();

@@ -33,6 +33,15 @@ fn why<T: std::fmt::Debug>(seen: &Seen<T>) -> &Trouble {
 }
 
 #[tokio::test]
+async fn a_guest_that_moves_during_the_look_is_not_a_refusal() {
+    let gone = Reply::Error(500, "Configuration file 'nodes/pve1/qemu-server/103.conf' does not exist");
+    for call in ["GET /nodes/pve1/qemu/103/config", "GET /nodes/pve1/qemu/103/migrate"] {
+        let (_, view) = look(healthy().on(call, gone.clone()), ["pve1"]).await;
+        assert_eq!(why(&view.guests[&GuestId(103)]), &Trouble::NotYet("guest 103 has just left pve1".into()));
+    }
+}
+
+#[tokio::test]
 async fn a_quiet_look_is_four_calls_to_one_member() {
     let (script, view) = look(healthy(), []).await;
     assert_eq!(script.asked().len(), 4, "{:?}", script.asked());

@@ -16,6 +16,7 @@ mod released;
 mod released_records;
 mod reload;
 mod running;
+mod same_answer;
 mod secrets;
 mod service;
 mod store;

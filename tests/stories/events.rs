@@ -105,6 +105,8 @@ impl Teller {
                 Ok(())
             }
             ["ask", rest @ ..] => self.ask(rest).await,
+            ["check", node] => self.check(node).await,
+            ["types", line] => self.type_command(line).await,
             ["customers", rest @ ..] => self.of_customers(rest).await,
             ["recovery", rest @ ..] => self.of_recovery(rest).await,
             ["round", rest @ ..] => self.of_round(rest).await,

@@ -246,6 +246,7 @@ fn mishap_of(word: &str) -> Result<Mishap, String> {
         "nonsense" => Mishap::Nonsense,
         "slow" => Mishap::Slow,
         "answer-lost" => Mishap::AnswerLost,
-        _ => return Err("unreachable, refused, nonsense, slow or answer-lost".to_owned()),
+        "moved" => Mishap::GuestMoved,
+        _ => return Err("unreachable, refused, nonsense, slow, answer-lost or moved".to_owned()),
     })
 }

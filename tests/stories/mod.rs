@@ -24,6 +24,7 @@ pub mod kept;
 mod late;
 mod learning;
 mod makespan;
+pub mod operator;
 mod real_shell;
 mod recovery;
 mod root_shell;
@@ -72,7 +73,7 @@ fn stories() {
 }
 
 /// Does it with each of them, on all cores, and twice as many at a time where they wait for a database.
-fn beside<T: Sync>(all: &[T], what: impl Fn(&T) -> Option<String> + Sync) -> Vec<String> {
+pub fn beside<T: Sync>(all: &[T], what: impl Fn(&T) -> Option<String> + Sync) -> Vec<String> {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let threads = if kept::database().is_some() { cores * 2 } else { cores };
     let (next, wrong) = (AtomicUsize::new(0), Mutex::new(Vec::new()));

@@ -75,6 +75,12 @@ fn refusal(text: &str) -> Refusal {
     }
 }
 
+/// The node that was asked does not have the guest's configuration file.
+pub(super) fn is_guest_elsewhere(text: &str) -> bool {
+    text.split_once("Configuration file 'nodes/")
+        .is_some_and(|(_, rest)| rest.contains(".conf' does not exist"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -13,6 +13,7 @@ use tokio::sync::OnceCell;
 
 use super::{
     calls::{self, GuestAt, GuestKind, TaskFilter},
+    classify::is_guest_elsewhere,
     detail::{self, NodeAnswers},
     error::{PveError, Refusal},
     look::{Found, Round, seen},
@@ -101,6 +102,11 @@ impl Round<'_> {
             Some(Ok(live)) => self.guest(id, guest, live.get(&id).cloned(), before).await,
             None => self.guest(id, guest, None, before).await,
         };
+        // A migration can end between the cluster's list and this question.
+        let found = found.map_err(|why| match is_guest_elsewhere(why.text()) {
+            true => Trouble::NotYet(format!("guest {id} has just left {}", guest.node)),
+            false => why,
+        });
         (id, seen(found))
     }
 

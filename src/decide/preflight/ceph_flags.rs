@@ -73,7 +73,7 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
         }
     }
     if let Some(host) = own {
-        let ours = q.case.is_some_and(|case| case.owed.noout.is_some());
+        let ours = q.owed().any(|owed| owed.noout.is_some());
         if ceph.has_noout(host) && !ours {
             result.warn(Wait::ForeignNoout { host: host.clone() });
         }

@@ -64,7 +64,7 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
             }
         }
     }
-    let ours = q.case.is_some_and(|case| case.owed.maintenance.is_some());
+    let ours = q.owed().any(|owed| owed.maintenance.is_some());
     if ha.maintenance_requested(q.node) && !ours {
         result.warn(Wait::ForeignMaintenance { node: q.node.clone() });
     }

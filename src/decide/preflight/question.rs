@@ -6,6 +6,7 @@ use crate::decide::plan::Planned;
 use crate::decide::view::View;
 use crate::model::case::Case;
 use crate::model::ids::NodeName;
+use crate::model::owed::Owed;
 use crate::model::seen::Seen;
 use crate::model::time::{Period, age};
 use crate::model::verdict::{Answer, Check, CheckName};
@@ -74,6 +75,12 @@ impl Question<'_> {
             age: None,
             reasons: Vec::new(),
         }
+    }
+
+    /// What pitlane holds of the node, also where the question is not its case's.
+    pub fn owed(&self) -> impl Iterator<Item = &Owed> {
+        let stored = self.view.state.cases.iter().filter(|case| &case.node == self.node);
+        self.case.into_iter().chain(stored).map(|case| &case.owed)
     }
 
     pub fn planned(&self) -> Result<&Planned, Wait> {

@@ -1,5 +1,6 @@
 //! Requests about when work begins: at a date, without the missing answers, or at once in an emergency.
 
+use crate::decide::on_request::policy_of_manual_drain;
 use crate::decide::schedule::confirming_policy;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
@@ -27,9 +28,8 @@ pub(super) fn date(
     if let Some(Case { id, node, .. }) = case.filter(|case| !untouched(case)) {
         return Err(format!("the work on {node} has begun; pitlane show {id} tells how far it is"));
     }
-    let name = case
-        .filter(|case| case.in_place.is_none())
-        .map_or_else(|| PolicyName::from(super::MANUAL), |case| case.policy.clone());
+    let name =
+        case.map_or_else(|| PolicyName::from(super::MANUAL), |case| policy_of_manual_drain(case, view));
     let policy = view
         .rules
         .policy(&name)

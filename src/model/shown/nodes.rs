@@ -175,6 +175,8 @@ impl Shown {
                     .show
                     .verdicts
                     .get(name)
+                    // That of a disk change says nothing about the whole node.
+                    .filter(|_| case.is_none_or(|case| case.in_place.is_none()))
                     .map(LastVerdict::from)
                     .or_else(|| judged(name))
                     .filter(|verdict| Some(verdict.at) >= changed),

@@ -6,12 +6,12 @@ macro_rules! alarms {
     AlarmNotListed { fault: FaultKey }
         about("{fault}")
         says("Alertmanager does not list {fault}, so the alarm that was delivered may be an old one")
-        help("see whether it still fires, and alertmanager.receiver; pitlane drain NODE goes without it");
+        help("see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear goes without it", fault.node);
     Unconfirmed { episodes: u32, needed: u32, steady_for: Period }
         says("{episodes} of {needed} episodes seen, not yet steady for {steady_for}");
     QuietButUnproved { why: String }
         says("quiet, but nobody has seen that it is good: {why}")
-        help("look at the part; pitlane abort CASE if it is well");
+        help("look at the part; pitlane abort CASE --reason WHY if it is well");
     ManyAlarm { nodes: BTreeSet<NodeName>, max: u32 }
         says("{} alarm at once (more than {max}): looks like a room, a feed or a rule", words::list(nodes))
         help("look at the room, the feed and the alert rule");
@@ -23,7 +23,7 @@ macro_rules! alarms {
     SecondFailure { what: String, of: Option<Second> }
         about("{what}")
         says("a second failure while the node is out: {what}")
-        help("look at the other node first; if it was switched off by mistake, switch it on again; pitlane abort CASE gives everything back");
+        help("look at the other node first; if it was switched off by mistake, switch it on again; pitlane abort CASE --reason WHY gives everything back");
 
     } };
 }

@@ -90,11 +90,11 @@ macro_rules! ceph {
     DiskUnknown { node: NodeName, disk: String }
         about("{disk}")
         says("no disk of {node} is known as {disk}, so nobody can tell which OSDs it carries; a person has to decide")
-        help("serve it by hand and pitlane abort the case, or pitlane drain {node} to empty the node first");
+        help("serve it by hand and pitlane abort CASE --reason WHY, or pitlane drain {node} to empty the node first");
     NoOsdOn { node: NodeName, disk: String }
         about("{disk}")
         says("disk {disk} of {node} carries no OSD (a boot mirror, or local storage); a person has to decide")
-        help("serve it by hand and pitlane abort the case, or pitlane drain {node} to empty the node first");
+        help("serve it by hand and pitlane abort CASE --reason WHY, or pitlane drain {node} to empty the node first");
     DiskElsewhere { osd: OsdId, host: HostName }
         says("OSD {osd} is on {host}, another host")
         help("correct the alert's node label, or the OSD's host in CRUSH");

@@ -39,7 +39,7 @@ macro_rules! members {
     /// Removed from the cluster, or renamed, while it was out.
     NoMemberAnyMore { node: NodeName }
         says("{node} is no member of the cluster any more: removed, or installed anew under another name")
-        help("join it to the cluster again as {node}; or pitlane retire CASE gives back what is held and closes");
+        help("join it to the cluster again as {node}; or pitlane retire CASE --reason WHY gives back what is held and closes");
     NeighbourSick { node: NodeName, class: String }
         about("{node}/{class}")
         says("{node} is sick, too ({class})")

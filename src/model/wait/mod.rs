@@ -176,6 +176,7 @@ impl Wait {
                 | SilenceStillSet { .. }
                 | GuestsNotHome { .. }
                 | GuestMissing { .. }
+                | GuestMoving { .. }
                 | WorkOrderPending
                 | Soaking { .. }
                 | Technician

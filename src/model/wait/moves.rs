@@ -48,6 +48,10 @@ macro_rules! moves {
     GuestsNotHome { guests: Vec<GuestId> }
         about("{guests:?}")
         says("not yet home: {}", words::guests(guests));
+    /// It left its node between two readings of one look; the next look finds it.
+    GuestMoving { guest: GuestId }
+        about("{guest}")
+        says("guest {guest} is changing nodes");
     /// In no list; no guest is forgotten on one look.
     GuestMissing { guest: GuestId }
         about("{guest}")

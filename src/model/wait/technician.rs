@@ -21,7 +21,7 @@ macro_rules! technician {
     /// Refused or called off by a person in the ticket system.
     WorkOrderCancelled { ticket: TicketRef }
         says("work order {ticket} was cancelled in the ticket system; nobody said that the machine is left alone")
-        help("ask who cancelled it; open it again there, or pitlane abort CASE, or pitlane done CASE");
+        help("ask who cancelled it; open it again there, or pitlane abort CASE --reason WHY, or pitlane done CASE");
     Unproved { check: ProofCheck, why: String }
         about("{check}")
         says("not proved yet: {why}")

@@ -89,6 +89,8 @@ pub enum Mishap {
     Slow,
     /// No answer in time, and it happened all the same.
     AnswerLost,
+    /// The guest left its node between the cluster's list and the question about it.
+    GuestMoved,
 }
 
 impl Mishap {
@@ -97,6 +99,7 @@ impl Mishap {
             Self::Unreachable => Trouble::Unreachable("no connection".to_owned()),
             Self::Refused(text) => Trouble::Refused(text.clone()),
             Self::Nonsense => Trouble::Nonsense("an answer that is no JSON".to_owned()),
+            Self::GuestMoved => Trouble::NotYet("the guest has just left its node".to_owned()),
             Self::Slow | Self::AnswerLost => Trouble::TooSlow("no answer in time".to_owned()),
         }
     }

@@ -288,7 +288,7 @@ impl Looker for Judge {
             reasons,
         };
         let verdict = Verdict { node: node.clone(), at: at(0), checks: vec![check], cards: Vec::new() };
-        Ok(Judged { verdict, plan: None, in_place: None, effect: None })
+        Ok(Judged::new(verdict, None))
     }
 }
 
