@@ -1,0 +1,3 @@
+//! Seeded generators: random inputs, and properties that must hold for each of them.
+
+mod sequences;
