@@ -3,7 +3,7 @@
 
 use super::question::{CheckResult, Question};
 use crate::decide::faults::episodes_in_window;
-use crate::model::case::{Case, Origin};
+use crate::model::case::{Case, Origin, Phase};
 use crate::model::fault::Fault;
 use crate::model::observed::AlarmsView;
 use crate::model::rules::AlarmsSetup;
@@ -21,6 +21,7 @@ pub(super) fn check(q: &Question) -> Check {
         Some(case) if matches!(case.origin, Origin::Person { .. }) => not_applicable("a person asks for it"),
         // What is held was taken on an alarm that stood.
         Some(case) if !case.owed.nothing() => not_applicable("the node is leaving already"),
+        Some(Case { phase: Phase::GivingBack { .. }, .. }) => not_applicable("the alarm's case is closing"),
         Some(case) => q.answer(CheckName::Alarms, &q.view.seen.alarms, find(q, case)),
     }
 }

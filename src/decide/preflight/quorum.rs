@@ -11,6 +11,12 @@ pub(super) fn check(q: &Question) -> Check {
 
 fn find(q: &Question) -> Result<CheckResult, Wait> {
     let cluster = q.view.cluster()?;
+    // Of three nodes only one may be left to ask. That is no blind spot: an offline node is refused whatever a second one says.
+    if cluster.nodes.get(q.node).is_some_and(|row| !row.online) && q.view.second(q.node).is_err() {
+        let mut result = CheckResult::new(format!("asked {}", cluster.member));
+        result.block(Wait::NodeOffline { node: q.node.clone() });
+        return Ok(result);
+    }
     let second = q.view.second(q.node)?;
     let votes = after_leaving(q.node, q.view)?;
     let (left, total) = (votes.left, votes.total);
