@@ -84,8 +84,8 @@ enum RecoveryCommand {
         /// The storage that got the disks.
         #[arg(long, value_name = "NAME")]
         to: String,
-        /// How long the restore took: 12m30s.
-        #[arg(long, value_name = "TIME", required_unless_present = "failed")]
+        /// How long the restore took: 12m30s, or as the shell prints it: 12m29.512s.
+        #[arg(long, value_name = "TIME", value_parser = Period::from_measurement, required_unless_present = "failed")]
         took: Option<Period>,
         /// It did not end, or the copy did not boot.
         #[arg(long, conflicts_with = "took")]

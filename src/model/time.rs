@@ -70,6 +70,24 @@ impl Period {
         Self::secs(span.as_secs().div_ceil(60).max(1).saturating_mul(60))
     }
 
+    /// Reads a measured time, whose last number may have a fraction as in bash's `0m2.202s`. Rounded up to seconds.
+    ///
+    /// # Errors
+    /// It is no duration, with or without the fraction.
+    pub fn from_measurement(text: &str) -> Result<Self, NotAPeriod> {
+        let Some((whole, rest)) = text.split_once(['.', ',']) else { return text.parse() };
+        let unit = rest.trim_start_matches(|c: char| c.is_ascii_digit());
+        let read = || {
+            let (_, unit_ms) = UNITS.iter().find(|(name, _)| *name == unit)?;
+            let fraction: f64 = format!(".{}", rest.strip_suffix(unit)?).parse().ok()?;
+            let Self(whole) = format!("{whole}{unit}").parse().ok()?;
+            let span = whole + Duration::from_millis(*unit_ms).mul_f64(fraction);
+            Some(Self::secs(span.as_secs() + u64::from(span.subsec_nanos() > 0)))
+        };
+        let ends_in_digit = whole.ends_with(|c: char| c.is_ascii_digit());
+        read().filter(|_| ends_in_digit).ok_or_else(|| NotAPeriod { text: text.to_owned() })
+    }
+
     pub const fn hours(hours: u64) -> Self {
         Self::mins(hours * 60)
     }
