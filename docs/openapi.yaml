@@ -762,7 +762,7 @@ components:
       properties:
         way: {enum: [ha, move, replica, restore, none]}
         job: {type: string}
-        without: {type: array, items: {type: string}}
+        without: {type: array, items: {type: string}, description: The keys of the disks whose data does not come back.}
         from: {type: string}
         volume: {type: [string, "null"]}
         to: {type: string}

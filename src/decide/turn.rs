@@ -31,7 +31,7 @@ pub(super) struct Turn<'a> {
     pub judged: Option<(Verdict, Option<Plan>)>,
     /// That plan has every approval that it needs.
     pub approved: bool,
-    /// Why its round does not let it begin in this turn.
+    /// Why its round, or the recovery of its node, does not let it begin in this turn.
     pub held_back: Option<Wait>,
     /// While its node or a storage of it is gone: the guests that are not back yet.
     pub down: Option<BTreeSet<GuestId>>,

@@ -16,6 +16,7 @@ mod estate;
 mod events;
 mod fire;
 mod giving_back;
+mod guest_programs;
 mod ha_words;
 mod happens;
 pub mod harness;

@@ -9,6 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 use pitlane::model::ids::GuestId;
+use pitlane::model::time::Period;
 use serde_json::Value;
 
 use crate::stories::deadly::Scythe;
@@ -136,6 +137,70 @@ async fn a_trial_copy_starts_without_any_tie_to_the_real_guests_world() {
 }
 
 #[tokio::test]
+async fn a_trial_copy_starts_without_the_images_and_snippets_of_its_backup() {
+    let backup = "BACKED_UP=$'ide2: local:iso/a.iso,media=cdrom\\nide3: tank:vm-9000142-cloudinit,media=cdrom\\ncicustom: user=local:a\\nprotection: 1'";
+    let script = format!("{backup}; paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf");
+    let out = shell(&blocks("until 1m").await, &script);
+    let drives = "ide3: tank:vm-9000142-cloudinit,media=cdrom\nide2: none,media=cdrom\n";
+    assert!(out.contains("started 9000142\n") && out.ends_with(drives), "{out}");
+    assert!(!out.contains("protection") && !out.contains("cicustom"), "{out}");
+}
+
+#[tokio::test]
+async fn a_guest_that_drops_a_disk_keeps_its_protection_however_its_block_ends() {
+    let blocks =
+        blocks(&format!("config 140 shared-root\nconfig 140 disk scsi1 gib 8 no-backup\n{DEAD}")).await;
+    let paste = |before: &str, protection: &str| {
+        let file = format!("scsi1: local-lvm:vm-140-disk-0,backup=0\\n{protection}");
+        let write = format!("printf '{file}' >$FILES/nodes/pve2/qemu-server/140.conf");
+        shell(&blocks, &format!("{write}; {before}\npaste 140; cat $FILES/nodes/*/qemu-server/140.conf"))
+    };
+    assert_eq!(paste("", ""), "started 140\n");
+    // The protection was set after the configuration was read.
+    assert_eq!(paste("", "protection: 1\\n"), "started 140\nprotection: 1\n");
+    let stopped = paste(r#"qm() { [ "$3" != --delete ] && guest qemu-server "$@"; }"#, "protection: 1\\n");
+    assert!(stopped.contains("STOPPED at") && stopped.ends_with("protection: 1\n"), "{stopped}");
+}
+
+#[tokio::test]
+async fn a_restore_shows_which_settings_it_has_undone_before_the_start() {
+    let changed =
+        "printf 'memory: 8192\\nname: copy\\n[old]\\ncores: 7\\n' >>$FILES/nodes/pve2/qemu-server/142.conf";
+    let backup = "BACKED_UP=$'memory: 4096\\nide2: local:iso/a.iso,media=cdrom'";
+    let out = shell(&blocks(DEAD).await, &format!("{changed}; {backup}; paste 142"));
+    assert!(out.contains("\n< memory: 8192\n") && out.contains("\n> memory: 4096\n"), "{out}");
+    assert!(!out.contains("name: copy") && !out.contains("cores") && out.ends_with("started 142\n"), "{out}");
+}
+
+#[tokio::test]
+async fn an_old_cloudinit_drive_is_freed_only_while_no_guest_has_the_id() {
+    let setting = "config 142 shared-root\nconfig 142 shared-cloudinit\n";
+    let parked = DEAD.replace("until 4m", "at 4m recovery paste 142 ends-at qmrestore\nuntil 5m");
+    let mut all = blocks(&format!("{setting}{DEAD}")).await;
+    all.insert("parked".into(), blocks(&format!("{setting}{parked}")).await["142"].clone());
+    let script = "echo 'scsi1: local-lvm:vm-142-disk-0' >>$FILES/nodes/pve2/qemu-server/142.conf
+        echo ceph-vm:vm-142-cloudinit >volumes; BACKED_UP='ide3: ceph-vm:vm-142-cloudinit,media=cdrom'
+        paste 142; paste 142; paste parked";
+    let out = shell(&all, script);
+    assert_eq!(
+        (out.matches("freed ceph-vm:vm-142-cloudinit").count(), out.matches("started 142").count()),
+        (1, 1),
+        "{out}"
+    );
+    assert!(out.contains("STOPPED at: test -z \"$(find"), "{out}");
+}
+
+#[test]
+fn the_time_of_a_trial_is_read_as_the_shell_prints_it() {
+    let read = |text| Period::from_measurement(text).ok().map(|took| took.0.as_secs());
+    let printed = ["0m2.202s", "0m2,202s", "75m0.000s", "0m0.4s", "1.5h", "12m30s"];
+    assert_eq!(printed.map(read), [3, 3, 4500, 1, 5400, 750].map(Some));
+    for wrong in ["2.5", ".5s", "1m.5s", "2.s", "1.5m3s", "1.2.3s", "1.5e9s", "TIME"] {
+        assert_eq!(read(wrong), None, "{wrong}");
+    }
+}
+
+#[tokio::test]
 async fn a_guest_is_adopted_as_on_the_recorded_cluster() {
     let recorded = fs::read_to_string(format!(
         "{TOP}/tests/data/pve/recordings/node-death-adopt-and-park-timeline.json"
@@ -169,11 +234,13 @@ fn every_option_in_the_stories_is_in_proxmoxs_schema() {
         .filter(|folder| folder.to_string_lossy().contains("/recovery-"));
     let printed: String =
         stories.map(|folder| fs::read_to_string(folder.join("history")).expect("a history")).collect();
-    assert!(!printed.contains("force"));
+    assert!(printed.lines().all(|line| !line.contains("force") || line.contains("pvesr delete")));
     for (command, method, path) in [
         ("qmrestore ", "POST", "/nodes/{node}/qemu"),
         ("pct restore ", "POST", "/nodes/{node}/lxc"),
         ("qm set ", "PUT", "/nodes/{node}/qemu/{vmid}/config"),
+        ("pct set ", "PUT", "/nodes/{node}/lxc/{vmid}/config"),
+        ("pvesr delete ", "DELETE", "/cluster/replication/{id}"),
         ("qm migrate ", "POST", "/nodes/{node}/qemu/{vmid}/migrate"),
         ("pct migrate ", "POST", "/nodes/{node}/lxc/{vmid}/migrate"),
         ("pvesm list ", "GET", "/nodes/{node}/storage/{storage}/content"),
@@ -186,8 +253,10 @@ fn every_option_in_the_stories_is_in_proxmoxs_schema() {
             .find(|call| call["path"] == path && call["method"] == method)
             .expect(path);
         let uses = printed.lines().filter_map(|line| Some(line.split_once(command)?.1));
-        let options: Vec<_> =
-            uses.flat_map(|rest| rest.split([' ', ')'])).filter_map(|word| word.strip_prefix("--")).collect();
+        let options: Vec<_> = uses
+            .flat_map(|rest| rest.split([' ', ')', ';']))
+            .filter_map(|word| word.strip_prefix("--"))
+            .collect();
         assert!(!options.is_empty(), "no story prints {command}");
         for option in options {
             let family = format!("{}[n]", option.trim_end_matches(char::is_numeric));

@@ -6,6 +6,7 @@
 //! at 1m recovery cards                  or: plan pve2, commands pve2, proof pve2, home pve2, notice, posts, report, verdict pve2
 //! at 1m recovery begin pve2 [STORAGE]   or: off pve2 SERIAL, done 101, failed 101, skip 101, close pve2, tried 101 10m
 //! at 1m recovery copy 101               the commands of its line; `paste 101` runs what was copied, or else the present ones
+//! at 1m recovery go-home 101            runs the commands of the way home that name this guest
 //! at 1m storage local-lvm dies on pve2  or: works
 //! ```
 
@@ -109,6 +110,9 @@ pub fn in_world(world: &mut World, words: &[&str]) -> Result<(), String> {
                 Part { serial: Some((*serial).into()), ..Part::default() },
             );
         }
+        ["config", guest, setting @ ..] => {
+            crate::stories::guest_programs::configure(world, id(guest)?, setting)?
+        }
         _ => return crate::stories::backup_words::in_world(world, words),
     }
     Ok(())
@@ -145,6 +149,7 @@ impl Teller {
                 next_at: Some(after(now, span(at)?.0)),
                 ..VendorEntry::default()
             }),
+            ["go-home", guest] => return self.go_home(id(guest)?).await,
             ["copy" | "paste" | "rest", ..] => return self.at_the_shell(words).await,
             _ => {
                 let text = self.read_recovery(words).await?;

@@ -10,6 +10,7 @@ use pitlane::model::time::{Period, age};
 use pitlane::sim::World;
 use pitlane::sim::world::{Guest, Run};
 
+use crate::stories::guest_programs;
 use crate::stories::harness::Teller;
 use crate::stories::recovery::id;
 use crate::stories::script::{Event, When};
@@ -68,10 +69,37 @@ impl Teller {
         self.remarks.push((self.now(), format!("(root's block for {guest}: {end})")));
         Ok(())
     }
+
+    /// Each block of the way home that names the guest, and the single commands that do.
+    pub async fn go_home(&mut self, guest: GuestId) -> Result<(), String> {
+        let home = self.ports.world().origin.get(&guest).ok_or("no such guest")?.0.clone();
+        let names_it = |line: &String| line.contains(&guest.to_string()) && !line.starts_with("pvesr enable");
+        for advice in self.plan_b(home.as_str()).await?.home {
+            let is_block = advice.commands.first().is_some_and(|line| line.starts_with('('));
+            if !advice.commands.iter().any(names_it) {
+                continue;
+            }
+            let wanted = |line: &&String| names_it(line) || (is_block && line.contains("hostname"));
+            let mut host = self.ports.world().guests.get(&guest).ok_or("no such guest")?.node.clone();
+            let mut end = String::new();
+            for line in advice.commands.iter().filter(wanted).map(|line| line.trim()) {
+                let ran = run(line, guest, &mut host, &mut self.ports.world())?;
+                end = format!("{}: {line}", if ran { "ran up to" } else { "STOPPED at" });
+                if !ran {
+                    break;
+                }
+            }
+            self.remarks.push((self.now(), format!("(root on {host}: {end})")));
+        }
+        Ok(())
+    }
 }
 
 /// `false`: the command fails. An error: it is unknown, or does harm.
 fn run(line: &str, guest: GuestId, host: &mut NodeName, world: &mut World) -> Result<bool, String> {
+    if let Some(accepted) = guest_programs::run(line, guest, host, world) {
+        return Ok(accepted);
+    }
     let words: Vec<&str> = line.split(' ').collect();
     let node_in = |path: &str| {
         NodeName::from(
@@ -90,10 +118,14 @@ fn run(line: &str, guest: GuestId, host: &mut NodeName, world: &mut World) -> Re
             }));
         }
         ["pvesh", "get", path, ..] => return Ok(at(path).is_some_and(|row| !row.aboard())),
+        ["pvesh", "create", path] if path.ends_with("/start") => world.human_starts(guest),
+        ["test", "-e", file] => return Ok(at(file).is_some()),
+        [_, "shutdown", ..] => world.guests.get_mut(&guest).ok_or("no such guest")?.run = Run::Stopped,
         ["pvesh", "create", path, ..] if at(path).is_some() => {
             world.guests.get_mut(&guest).expect("found").run = Run::Stopped
         }
-        ["test" | "copied()" | "backup=$(pvesm" | "pvesh", ..] | [_, "set", _, "--delete", _] => {}
+        ["test" | "copied()" | "backup=$(pvesm" | "pvesh" | "settings()" | "diff", ..] => {}
+        ["pvesr", "delete", name, "--force"] => world.backups.jobs.retain(|job| job.job != name),
         [first, ..] if first.starts_with("backup") || first == "echo" => {}
         ["pvesr", "disable", name] => {
             world.backups.jobs.iter_mut().filter(|job| job.job == name).for_each(|job| job.disabled = true)
@@ -106,11 +138,13 @@ fn run(line: &str, guest: GuestId, host: &mut NodeName, world: &mut World) -> Re
         ["mv", ..] if world.opinion(host).guests[&guest].ha => {
             return Err(format!("{guest} is HA's: {line}"));
         }
-        ["mv", _, to] if to.contains(".parked") => world.parked.extend(world.guests.remove_entry(&guest)),
-        ["mv", _, to] => world.guests.get_mut(&guest).expect("found").node = node_in(to),
-        ["qmrestore", ..] | ["pct", "restore", ..] => return Ok(unpark(guest, host, world)),
+        ["mv", _, to] if to.contains(".parked") => guest_programs::park(world, guest),
+        ["mv", _, to] => guest_programs::move_file(world, guest, &node_in(to)),
+        ["qmrestore", .., "--storage", to] | ["pct", "restore", .., "--storage", to] => {
+            return Ok(guest_programs::restore(world, guest, host, to));
+        }
         [_, "unlock", _] => world.set_lock(guest, None),
-        [_, "start", _] if world.guests[&guest].lock.is_some() => return Ok(false),
+        [_, "start", _] if !guest_programs::can_start(world, guest) => return Ok(false),
         [_, "start", _] => {
             world.human_starts(guest);
             return Ok(world.guests[&guest].aboard());

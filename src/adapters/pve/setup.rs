@@ -18,6 +18,9 @@ pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
         hookscript: config.get("hookscript").map(str::to_owned),
         requirements: super::requirements::read(kind, config),
         onboot: config.is_set("onboot"),
+        protected: config.is_set("protection"),
+        has_snapshots: config.get("parent").is_some(),
+        unused: config.numbered("unused").map(|(_, value)| Drive::read(value).volume.to_owned()).collect(),
         start_order: config.get("startup").and_then(|startup| startup.split(',').find_map(order)),
         network: network.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
         tags: config
@@ -33,13 +36,14 @@ pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
     for (key, value) in config.get("rootfs").map(|value| ("rootfs", value)).into_iter().chain(numbered) {
         let drive = Drive::read(value);
         let (key, volume) = (key.to_owned(), drive.volume.to_owned());
-        if drive.is_cdrom() {
-            setup
-                .discs
-                .extend((volume != "none" && !bindings::is_cloudinit(&volume)).then_some((key, volume)));
+        if bindings::is_cloudinit(&volume) {
+            setup.cloudinit = Some((key, volume));
+        } else if drive.is_cdrom() {
+            setup.discs.extend((volume != "none").then_some((key, volume)));
         } else if drive.storage().is_some() {
             // A container's further mount points are left out of backups unless they ask for it.
             let backed_up = drive.flag("backup").unwrap_or(!key.starts_with("mp"));
+            setup.drive_options.extend(drive_options(value).map(|options| (key.clone(), options)));
             setup.disks.push(Disk {
                 key,
                 volume,
@@ -50,6 +54,13 @@ pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
         }
     }
     setup
+}
+
+/// Without the options that describe the volume itself: Proxmox sets those when a volume is attached.
+fn drive_options(value: &str) -> Option<String> {
+    let of_volume = |part: &str| ["size=", "format=", "ms-cert="].iter().any(|name| part.starts_with(name));
+    let options: Vec<_> = value.split(',').skip(1).filter(|part| !of_volume(part)).collect();
+    (!options.is_empty()).then(|| options.join(","))
 }
 
 /// As vzdump chooses: a pool, else a list, else all.
@@ -93,10 +104,15 @@ mod tests {
         let vm = read(
             GuestKind::Qemu,
             r#"{"scsi0":"tank:vm-1-disk-0,size=32G","scsi1":"tank:vm-1-disk-1,backup=no,replicate=0,size=1T","unused0":"tank:vm-1-disk-2",
-            "ide2":"local:iso/a.iso,media=cdrom","ide3":"tank:vm-1-cloudinit,media=cdrom","startup":"up=30,order=2"}"#,
+            "ide2":"local:iso/a.iso,media=cdrom","ide3":"tank:vm-1-cloudinit,media=cdrom","startup":"up=30,order=2",
+            "protection":1,"parent":"before-upgrade"}"#,
         );
         assert_eq!(disks(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
         assert_eq!((vm.backup_bytes(), vm.start_order, vm.discs.len()), (32 << 30, Some(2), 1));
+        assert_eq!(vm.cloudinit, Some(("ide3".to_owned(), "tank:vm-1-cloudinit".to_owned())));
+        assert_eq!(vm.unused, ["tank:vm-1-disk-2".to_owned()].into());
+        assert_eq!(vm.drive_options, [("scsi1".to_owned(), "backup=no,replicate=0".to_owned())].into());
+        assert!(vm.protected && vm.has_snapshots);
         let ct = read(
             GuestKind::Lxc,
             r#"{"rootfs":"tank:subvol-2-disk-0,size=8G","mp0":"tank:subvol-2-disk-1,mp=/a,size=9G","mp1":"tank:subvol-2-disk-2,mp=/b,backup=1,size=1G",

@@ -26,5 +26,8 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     for warning in &planned.warnings {
         result.warn(warning.clone());
     }
+    for warning in crate::decide::recovery::old_cloudinit_warnings(plan, q.view) {
+        result.warn(warning);
+    }
     Ok(result)
 }

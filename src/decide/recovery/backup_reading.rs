@@ -64,8 +64,8 @@ fn depends_on_backups(line: &PlanLine, since: Time, facts: &Facts) -> bool {
     is_open(line)
         && match (&line.way.way, line.way.data) {
             (Way::Restore { .. } | Way::None { .. }, _) => true,
-            (Way::Replica { without, .. }, DataState::AsOf(at)) => {
-                !without.is_empty() || age(since, at) > lag_max
+            (Way::Replica { .. }, DataState::AsOf(at)) => {
+                !line.way.without.is_empty() || age(since, at) > lag_max
             }
             _ => false,
         }
@@ -88,7 +88,7 @@ pub fn waiting_line(line: &PlanLine, outage: &Outage, facts: &Facts) -> Option<L
         way: "its way back depends on its backups".to_owned(),
         takes: None,
         back_at: None,
-        lost: DataState::Unknown.lost(outage.since),
+        lost: DataState::Unknown.lost(outage.since, &[]),
         notes: Vec::new(),
         todo: Some(Advice::new(text, [])),
     })

@@ -65,7 +65,7 @@ fn card(
         node: will.node,
         owner: will.owner,
         colour,
-        lost: way.data.lost(at),
+        lost: way.data.lost(at, &way.without),
         way_back: way,
         back_in,
         backup,

@@ -1,12 +1,15 @@
 //! The commands that a person pastes. A block may be pasted late, twice or on the wrong node, so it checks first, and ends at its
 //! first failure. The move of the guest's file is the interlock: the cluster's file system lets only one person make it.
 
+use super::adjustments;
 use super::facts::Facts;
 use super::find_backup::find_backup;
 use crate::model::ids::NodeName;
-use crate::model::observed::{GuestKind, storage_of};
+use crate::model::observed::GuestKind;
 use crate::model::plain::shell_word as word;
 use crate::model::recovery::{Outage, PlanLine, Way, Will};
+
+const PARKED_AT: &str = "%Y%m%d%H%M";
 
 /// One block for root's shell on that node.
 pub fn on(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
@@ -29,15 +32,16 @@ pub fn bring_back(
     let (will, id, program) = (&line.will, line.will.guest, line.will.kind.program());
     let (old, lost) = (file(will, &line.folder), facts.lost_disks(will, &facts.loss(outage)));
     let mut all = Vec::from_iter(outage.offline().then(|| still_offline(&outage.node)));
-    // The disk may have been moved to a safer storage since the will was read.
+    // A disk may have been moved to a safer storage since the will was read.
+    let checked = lost.iter().enumerate().filter(|(n, disk)| *n == 0 || line.way.without.contains(&disk.key));
     all.extend(
-        lost.first()
-            .filter(|_| listed && line.failed.is_empty())
-            .map(|disk| format!("grep -m1 ^{}: {old} | grep -qF {}", word(&disk.key), word(&disk.volume))),
+        checked.filter(|_| listed && line.failed.is_empty()).map(|(_, disk)| {
+            format!("grep -m1 ^{}: {old} | grep -qF {}", word(&disk.key), word(&disk.volume))
+        }),
     );
     match &line.way.way {
         Way::Restore { from, volume, .. } => all.extend(find_backup(will, from, volume.as_ref())),
-        Way::Replica { job, without } => all.extend(same_age(will, job, without, facts)),
+        Way::Replica { job } => all.extend(same_age(will, job, &line.way.without, facts)),
         _ => {}
     }
     if listed && !(outage.offline() && line.folder == outage.node) {
@@ -46,6 +50,7 @@ pub fn bring_back(
     all.extend(hold_jobs(will));
     if let Way::Restore { to, .. } = &line.way.way {
         all.extend(park(line, &line.folder, outage).into_iter().filter(|_| listed));
+        all.extend(free_cloudinit(will, to));
         all.push(restore(will.kind, &id.to_string(), to));
         // That may have taken hours, and the node's own disks are newer.
         all.extend(outage.offline().then(|| still_offline(&outage.node)));
@@ -53,25 +58,67 @@ pub fn bring_back(
         all.extend((&line.folder != target).then(|| format!("mv {old} {}", file(will, target))));
         all.extend(locked.then(|| format!("{program} unlock {id}")));
     }
-    if let Way::Replica { without, .. } = &line.way.way {
-        all.extend(without.iter().map(|key| format!("{program} set {id} --delete {}", word(key))));
-    }
-    let discs = will.setup.discs.iter().filter(|(_, image)| {
-        !facts.cluster.is_shared(storage_of(image)) || outage.storages.contains(storage_of(image))
-    });
-    all.extend(discs.map(|(drive, _)| format!("qm set {id} --{} none,media=cdrom", word(drive))));
-    all.extend((will.runs && line.way.obstacle.is_none()).then(|| start(will)));
+    all.extend(adjust_and_start(line, target, outage, facts));
     on(target, all)
 }
 
+/// The rest of a block that stopped when the guest was on `node` already. `None`: only the start is left.
+pub fn finish(line: &PlanLine, node: &NodeName, outage: &Outage, facts: &Facts) -> Option<Vec<String>> {
+    if line.way.target.as_ref() != Some(node) || adjustments::of(line, node, outage, facts).is_empty() {
+        return None;
+    }
+    let checks = outage.offline().then(|| still_offline(&outage.node)).into_iter();
+    let checks = checks.chain(stopped(&line.will, node, false));
+    Some(on(node, checks.chain(adjust_and_start(line, node, outage, facts))))
+}
+
+fn adjust_and_start(line: &PlanLine, node: &NodeName, outage: &Outage, facts: &Facts) -> Vec<String> {
+    let mut all = adjustments::of(line, node, outage, facts);
+    all.extend((line.will.runs && line.way.obstacle.is_none()).then(|| start(&line.will)));
+    all
+}
+
+/// A restore creates the cloud-init drive under a fixed name, and fails if the storage has one already: the guest's own on a
+/// shared storage, or one from an earlier recovery. While the ID belongs to a guest, the drive may be in use.
+fn free_cloudinit(will: &Will, storage: &str) -> Vec<String> {
+    if will.setup.cloudinit.is_none() {
+        return Vec::new();
+    }
+    let (id, storage) = (will.guest, word(storage));
+    let listed = format!("pvesm list {storage} --vmid {id} | grep -oE '^\\S+vm-{id}-cloudinit\\S*'");
+    vec![
+        format!("test -z \"$(find /etc/pve/nodes -name {id}.conf)\""),
+        format!("for volume in $({listed}); do pvesm free \"$volume\"; done"),
+    ]
+}
+
 pub fn file(will: &Will, node: &NodeName) -> String {
+    word(&format!("/etc/pve/nodes/{node}/{}", file_in_node(will)))
+}
+
+fn file_in_node(will: &Will) -> String {
     let folder = if will.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
-    word(&format!("/etc/pve/nodes/{node}/{folder}/{}.conf", will.guest))
+    format!("{folder}/{}.conf", will.guest)
+}
+
+/// The guest's path in the API, for `pvesh`.
+pub fn api_path(will: &Will, node: &NodeName) -> String {
+    let half = if will.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
+    word(&format!("/nodes/{node}/{half}/{}", will.guest))
 }
 
 /// Each try has a name of its own, so that no parked file replaces another.
 pub fn parked(will: &Will, node: &NodeName, outage: &Outage, tries: usize) -> String {
-    format!("{}.parked-{}-{tries}", file(will, node), outage.since.strftime("%Y%m%d%H%M"))
+    format!("{}.parked-{}-{tries}", file(will, node), outage.since.strftime(PARKED_AT))
+}
+
+/// The parked file that has the configuration from before the fault. After failed tries there may be several.
+pub fn first_parked(line: &PlanLine, outage: &Outage) -> String {
+    if line.failed.is_empty() {
+        return parked(&line.will, &line.folder, outage, 0);
+    }
+    let (file, at) = (file_in_node(&line.will), outage.since.strftime(PARKED_AT));
+    format!("\"$(ls -tr /etc/pve/nodes/*/{file}.parked-{at}-* | head -n 1)\"")
 }
 
 /// A file that is not called `ID.conf` is no guest: its ID is free, and its node does not start it.
@@ -98,9 +145,8 @@ pub fn still_offline(node: &NodeName) -> String {
 }
 
 /// The stop's own result says nothing: it fails for a stopped container, and succeeds for a machine that hangs in its disks.
-fn stopped(will: &Will, node: &NodeName, stop: bool) -> Vec<String> {
-    let half = if will.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-    let status = word(&format!("/nodes/{node}/{half}/{}/status", will.guest));
+pub fn stopped(will: &Will, node: &NodeName, stop: bool) -> Vec<String> {
+    let status = format!("{}/status", api_path(will, node));
     let check = format!("pvesh get {status}/current --output-format json | grep -q '\"status\":\"stopped\"'");
     stop.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
 }

@@ -52,6 +52,7 @@ impl Subject<'_> {
                 )
             }));
         }
+        all.push(super::ways::firmware_state_finding(will, self.way));
         let mut all: Vec<Finding> = all.into_iter().flatten().collect();
         all.sort_by_key(|finding| finding.kind);
         all

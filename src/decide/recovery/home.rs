@@ -1,19 +1,52 @@
 //! The way home: what the node starts when it returns, what would overwrite its old disks, and what is left over.
 
-use std::collections::BTreeMap;
+mod migration;
+mod old_volumes;
 
 use super::commands;
 use super::facts::Facts;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Disk, Guest, GuestKind, Opinion};
+use crate::decide::turn::Turn;
+use crate::model::fault::Fault;
+use crate::model::observed::{Guest, Opinion};
 use crate::model::plain::shell_word as word;
 use crate::model::recovery::{Advice, DataState, LineEnd, Outage, PlanLine, Way};
-use crate::model::words::{list, size};
+use crate::model::words::list;
 
-/// It goes on from a copy, so its old disks hold data that is nowhere else.
-pub fn left_disks(line: &PlanLine) -> bool {
-    let gone = line.started_at.is_some() || line.folder != line.will.node;
-    gone && line.way.data != DataState::Whole
+use old_volumes::old_cloudinit_drive;
+pub use old_volumes::old_cloudinit_warnings;
+
+/// It goes on from a copy or without a disk, so its old disks hold data that is nowhere else.
+fn left_disks(line: &PlanLine) -> bool {
+    has_left(line) && (line.way.data != DataState::Whole || !line.way.without.is_empty())
+}
+
+/// Its migration home would overwrite or double its old disks, or fail on its old cloud-init drive.
+pub fn needs_a_person(line: &PlanLine, facts: Option<&Facts>) -> bool {
+    let is_shared = |storage: &str| facts.is_none_or(|facts| facts.cluster.is_shared(storage));
+    left_disks(line) || (!line.will.ha && old_cloudinit_drive(line, is_shared).is_some())
+}
+
+fn has_left(line: &PlanLine) -> bool {
+    line.started_at.is_some() || line.folder != line.will.node
+}
+
+/// The node is back, and people bring its guests home. Each arrival would change the plan of a drain, and ask for approval again.
+/// A case with a date, with an alarm that fires, or that holds something already must not wait for that.
+pub fn delays_drain(outage: &Outage, turn: &Turn) -> bool {
+    let (view, case) = (turn.view, &turn.case);
+    let is_home = |line: &PlanLine| {
+        let row = view.cluster().ok().and_then(|cluster| cluster.guests.get(&line.will.guest));
+        row.is_some_and(|row| row.node == outage.node)
+    };
+    let returned = |line: &PlanLine| matches!(line.end, Some((LineEnd::Elsewhere, _))) && is_home(line);
+    let is_quiet = |key| view.fault(key).is_ok_and(|fault| !fault.is_some_and(Fault::fires));
+    outage.case == Some(case.id)
+        && !outage.closed
+        && !outage.cause_lasts()
+        && case.schedule.date.is_none()
+        && case.owed.but_the_order()
+        && case.faults.iter().all(is_quiet)
+        && (outage.down().next().is_some() || outage.lines.iter().any(returned))
 }
 
 /// A job of its new node will run to the old one.
@@ -28,7 +61,7 @@ pub fn of(outage: &Outage, cluster: &Opinion, facts: &Facts) -> Vec<Advice> {
     let (aboard, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
     let mut all = if outage.offline() { at_boot(outage, &aboard) } else { Vec::new() };
     all.extend(replication(outage, facts));
-    all.extend(away.iter().chain(&aboard).filter_map(|(line, row)| left_over(line, row, facts)));
+    all.extend(away.iter().chain(&aboard).flat_map(|(line, row)| old_volumes::advice(line, row, facts)));
     let taken_from_ha =
         away.iter().chain(&aboard).filter(|(line, row)| line.was_ha && !row.ha && line.back_at().is_some());
     let to_ha: Vec<_> = taken_from_ha
@@ -36,7 +69,7 @@ pub fn of(outage: &Outage, cluster: &Opinion, facts: &Facts) -> Vec<Advice> {
         .collect();
     all.extend((!to_ha.is_empty()).then(|| Advice::new("Give these back to HA:", to_ha)));
     if !outage.cause_lasts() || !outage.declared.is_empty() {
-        all.extend(migrations(&away));
+        all.extend(migration::advice(&outage.node, &away, facts));
         if (!all.is_empty() || outage.lines.iter().any(left_disks)) && outage.over_at.is_some() {
             all.push(Advice::new(
                 "When you need this list no longer:",
@@ -96,63 +129,4 @@ fn replication(outage: &Outage, facts: &Facts) -> Vec<Advice> {
         ),
     ];
     all.into_iter().filter(|(_, jobs)| !jobs.is_empty()).map(|(text, jobs)| Advice::new(text, jobs)).collect()
-}
-
-/// A replica's old disks become the replica. After a restore they belong to no guest. People delete what stands here, and a new disk
-/// may get the name of an old one. So it needs the will from the guest's present node, and leaves out what that uses.
-fn left_over(line: &PlanLine, row: &Guest, facts: &Facts) -> Option<Advice> {
-    let (will, restored) = (&line.will, matches!(line.way.way, Way::Restore { .. }));
-    let now = facts
-        .wills
-        .get(&will.guest)
-        .filter(|now| now.node == row.node && left_disks(line) && line.back_at().is_some())?;
-    let left_out =
-        |disk: &&Disk| matches!(&line.way.way, Way::Replica { without, .. } if without.contains(&disk.key));
-    let mut all = Vec::new();
-    for disk in will.setup.disks.iter().filter(|disk| restored || left_out(disk)) {
-        let in_use = now.setup.disks.iter().any(|used| used.volume == disk.volume);
-        let live = |node: &NodeName| {
-            node == &now.node
-                || now.replicas.iter().any(|job| !job.disabled && job.target.as_ref() == Some(node))
-        };
-        let replicas = will
-            .replicas
-            .iter()
-            .filter(|job| disk.replicated && job.synced.is_some())
-            .filter_map(|job| job.target.as_ref());
-        let nodes: Vec<_> =
-            [&will.node].into_iter().chain(replicas).filter(|node| !(in_use && live(node))).collect();
-        let volume = format!("{} ({})", disk.volume, size(disk.bytes));
-        all.extend(match facts.cluster.is_shared(disk.storage()) {
-            true => (!in_use).then_some(volume),
-            false => (!nodes.is_empty()).then(|| format!("{volume} on {}", list(nodes))),
-        });
-    }
-    all.extend(restored.then(|| format!("the files {}.conf.parked-*", will.guest)));
-    (!all.is_empty()).then(|| Advice::new(format!("Left over of {}: {}.", will.label(), all.join("; ")), []))
-}
-
-/// One advice for each node and warning. HA's guests follow HA's rules.
-fn migrations(away: &[(&PlanLine, &Guest)]) -> impl Iterator<Item = Advice> {
-    let mut all = BTreeMap::<_, Vec<_>>::new();
-    for (PlanLine { will, way, .. }, row) in
-        away.iter().filter(|(line, row)| line.back_at().is_some() && !row.ha)
-    {
-        let (id, home) = (will.guest, word(will.node.as_str()));
-        let warning = match way.way {
-            _ if will.replicas.is_empty() => "",
-            Way::Restore { .. } => {
-                " Their old replicas do not fit any more: remove the jobs first, which deletes the copies on each job's target."
-            }
-            _ => " That runs their replication, even a held one.",
-        };
-        let text =
-            format!("When {home} is proved healthy, these can go home.{warning} As root on {}:", row.node);
-        all.entry(text).or_default().push(match will.kind {
-            GuestKind::Qemu if way.data == DataState::Whole => format!("qm migrate {id} {home} --online"),
-            GuestKind::Qemu => format!("qm migrate {id} {home} --online --with-local-disks"),
-            GuestKind::Lxc => format!("pct migrate {id} {home} --restart"),
-        });
-    }
-    all.into_iter().map(|(text, commands)| Advice::new(text, commands))
 }

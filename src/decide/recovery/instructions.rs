@@ -190,7 +190,10 @@ impl Reader<'_> {
             way: if stays { format!("stays on {}", will.node) } else { line.way_taken() },
             takes: way.takes.filter(|_| !stays),
             back_at: self.back.get(&will.guest).copied().filter(|_| !stays),
-            lost: if stays { DataState::Whole } else { line.data() }.lost(self.outage.since),
+            lost: match stays {
+                true => DataState::Whole.lost(self.outage.since, &[]),
+                false => line.data().lost(self.outage.since, &line.disks_lost()),
+            },
             notes,
             todo,
         }
@@ -207,7 +210,8 @@ impl Reader<'_> {
         if let Some(row) =
             row.filter(|row| line.running_since.is_some() || (line.started_at.is_some() && goes_on(row)))
         {
-            return (LineState::UnderWay, under_way(line, row));
+            let rest = commands::finish(line, &row.node, self.outage, self.facts);
+            return (LineState::UnderWay, under_way(line, row, rest));
         } else if row.map_or(will.ha, |row| row.ha) && !unlisted {
             return self.of_ha(line);
         } else if !self.outage.hits(will) {
@@ -305,10 +309,13 @@ impl Reader<'_> {
                 commands::move_file(&parked, &own).into()
             }
             _ => {
-                let text = format!(
+                let mut text = format!(
                     "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
                      one and use the oldest. Move the file to {own}, and start it there."
                 );
+                for disk in will.setup.disks.iter().filter(|disk| line.way.without.contains(&disk.key)) {
+                    text.push_str(&format!(" Before the start, see that {} is {}.", disk.key, disk.volume));
+                }
                 return (LineState::NoWay, Advice::new(text, []));
             }
         };
@@ -317,23 +324,29 @@ impl Reader<'_> {
     }
 }
 
-fn under_way(line: &PlanLine, row: &Guest) -> Advice {
-    let (id, node) = (line.will.guest, &row.node);
-    let finish = if line.will.runs {
-        format!("{} there", commands::start(&line.will))
-    } else {
-        format!("pitlane recovery done {id}")
+/// `rest`: the steps of its block that come after the move or the restore, where there are more than the start.
+fn under_way(line: &PlanLine, row: &Guest, rest: Option<Vec<String>>) -> Advice {
+    let (id, node, restored) = (line.will.guest, &row.node, matches!(line.way.way, Way::Restore { .. }));
+    if line.running_since.is_some() {
+        return Advice::new(format!("It is on {node}; pitlane looks once more."), []);
+    } else if restored && row.lock.is_some() {
+        let unlock = format!("{} unlock {id}", row.kind.program());
+        return Advice::new(format!("It is being restored on {node}. If no task runs there: {unlock}"), []);
+    }
+    let (start, done) = (commands::start(&line.will), format!("pitlane recovery done {id}"));
+    let finish = match (&rest, line.will.runs) {
+        (None, true) => format!("{start} there"),
+        (None, false) => done,
+        (Some(_), true) if line.way.obstacle.is_none() => "paste the rest of its block there".to_owned(),
+        (Some(_), true) => format!("paste the rest of its block there, remove the obstacle, then {start}"),
+        (Some(_), false) => format!("paste the rest of its block there, then {done}"),
     };
-    let text = match line.way.way {
-        _ if line.running_since.is_some() => format!("It is on {node}; pitlane looks once more."),
-        Way::Restore { .. } if row.lock.is_some() => format!(
-            "It is being restored on {node}. If no task runs there: {} unlock {id}",
-            row.kind.program()
-        ),
-        Way::Restore { .. } => format!(
+    let text = if restored {
+        format!(
             "It is on {node} and does not run. If the restore ended well: {finish}. If not: pitlane recovery failed {id} --reason WHY"
-        ),
-        _ => format!("It is on {node} and does not run: {finish}."),
+        )
+    } else {
+        format!("It is on {node} and does not run: {finish}.")
     };
-    Advice::new(text, [])
+    Advice::new(text, rest.unwrap_or_default())
 }

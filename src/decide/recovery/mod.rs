@@ -1,6 +1,7 @@
 //! Plan B. `wills` keeps what a dead node no longer tells, `plan` makes a plan from it, and `outages` follows the plan on the day.
 //! A guest's card is its line in the plan for a death that has not happened. Nothing here makes a step: people run the commands.
 
+mod adjustments;
 mod backup_notes;
 mod backup_reading;
 mod backups;
@@ -45,6 +46,7 @@ use crate::model::state::{Decision, State};
 use facts::Facts;
 
 pub use backup_reading::backups_requested_at;
+pub(super) use home::old_cloudinit_warnings;
 pub(super) use outages::Outages;
 pub use outages::needs_wills;
 pub(super) use requests::apply;

@@ -9,6 +9,7 @@ use super::{backup_reading, home, lines, news, plan, witnesses};
 use crate::decide::notices;
 use crate::decide::turn::Turn;
 use crate::decide::view::View;
+use crate::model::case::Phase;
 use crate::model::ids::NodeName;
 use crate::model::note::{Note, Noted};
 use crate::model::observed::Opinion;
@@ -18,6 +19,7 @@ use crate::model::request::Ask;
 use crate::model::state::{Decision, State};
 use crate::model::step::Switch;
 use crate::model::time::{Period, age};
+use crate::model::wait::Wait;
 
 /// Corosync drops a member for some seconds now and then, and a storage's row comes late after a boot.
 const TOLD_AFTER: Duration = Duration::from_secs(60);
@@ -84,10 +86,18 @@ impl<'a> Outages<'a> {
             outage.case = turn.as_ref().map(|turn| turn.case.id);
             if let Some(turn) = turn {
                 turn.down = outage.cause_lasts().then(|| outage.down().map(|line| line.will.guest).collect());
-                // Moving such a guest home overwrites or doubles its old disks, so that is left to a person.
-                for line in outage.lines.iter().filter(|line| home::left_disks(line)) {
+                for line in outage.lines.iter().filter(|line| home::needs_a_person(line, self.facts.as_ref()))
+                {
                     turn.case.owed.guests.remove(&line.will.guest);
                 }
+            }
+        }
+        for turn in turns {
+            if self.all.iter().any(|outage| home::delays_drain(outage, turn))
+                && let Phase::Preparing { shown, .. } = &mut turn.case.phase
+            {
+                *shown = None;
+                turn.held_back = Some(Wait::RecoveryOpen { node: turn.case.node.clone() });
             }
         }
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };

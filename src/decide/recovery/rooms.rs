@@ -77,7 +77,7 @@ impl<'a> Rooms<'a> {
         way.target.as_ref().is_none_or(|node| {
             self.is_open(node)
                 && match &way.way {
-                    Way::Move => self.reaches_disks(will, node),
+                    Way::Move => self.reaches_disks(&will.without_disks(&way.without), node),
                     Way::Restore { to, .. } => self.space(node, to).is_some(),
                     _ => true,
                 }
@@ -204,7 +204,7 @@ impl<'a> Rooms<'a> {
         }
         if let Way::Restore { to, .. } = &way.way {
             let booked = self.booked.entry(self.place(&target, to)).or_default();
-            *booked = booked.saturating_add(will.setup.backup_bytes());
+            *booked = booked.saturating_add(will.restore_bytes());
         }
     }
 }

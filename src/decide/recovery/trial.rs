@@ -1,13 +1,14 @@
 //! A trial restore: a copy under a new ID, without network, that shows whether a backup boots and how fast it comes.
 
-use super::commands;
 use super::facts::Facts;
 use super::find_backup::find_backup;
 use super::rooms::Rooms;
 use super::ways::WayFinder;
+use super::{adjustments, commands};
 use crate::decide::notices;
 use crate::decide::view::View;
 use crate::model::ids::GuestId;
+use crate::model::observed::GuestKind;
 use crate::model::plain::shell_word as word;
 use crate::model::recovery::{Advice, TrialPlan, Way, Will, Wills};
 use crate::model::state::Decision;
@@ -16,8 +17,7 @@ use crate::model::time::age;
 /// Added to the guest's ID. Proxmox hands out IDs below a million by itself.
 const COPY_IDS: u32 = 9_000_000;
 /// Prints the keys by which a copy could reach the real guest's world: cards, devices, scripts, and paths of the node.
-const TIES: &str =
-    r"sed -nE 's/^((net|hostpci|usb|virtiofs|dev)[0-9]+|hookscript|args):.*/\1/p; s/^(mp[0-9]+): \/.*/\1/p'";
+const TIES: &str = r"sed -nE 's/^((net|hostpci|usb|parallel|virtiofs|dev)[0-9]+|hookscript|cicustom|args):.*/\1/p; s/^((mp|serial)[0-9]+): \/.*/\1/p'";
 
 /// Of this guest, or else of the one that is longest untested. Among those: first the guests that depend on a restore, then the smallest.
 pub fn next(guest: Option<GuestId>, facts: &Facts) -> Option<TrialPlan> {
@@ -61,8 +61,9 @@ fn plan(will: &Will, rooms: &Rooms, facts: &Facts) -> Option<TrialPlan> {
         format!("for key in $(echo \"$config\" | {TIES}); do {program} set {copy} --delete \"$key\"; done"),
         // No option of pct removes raw mounts and cards, so such a copy is not started.
         r#"test -z "$(echo "$config" | grep -E '^lxc\.(mount|net|hook)')""#.to_owned(),
-        format!("{program} start {copy}"),
     ]);
+    block.extend((will.kind == GuestKind::Qemu).then(|| adjustments::eject_images(&copy, [])));
+    block.push(format!("{program} start {copy}"));
     let tried =
         format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", word(&from), word(&to));
     let steps = vec![

@@ -1,5 +1,8 @@
 //! One guest's way back: its shared disks, else its replica, else its backup.
 
+mod lost_disks;
+mod restore_target;
+
 use super::backups::{Choice, Loss, hidden_storages};
 use super::facts::Facts;
 use super::ownership::BackupOwner;
@@ -8,10 +11,12 @@ use super::rooms::Rooms;
 use super::{commands, ha_restarts, jobs};
 use crate::decide::placement::{Arrival, GuestNeeds, Unmet};
 use crate::model::ids::NodeName;
-use crate::model::observed::{Disk, GuestKind, storage_of};
+use crate::model::observed::{Disk, storage_of};
 use crate::model::recovery::{DataState, Doubt, RestoreTime, Way, WayBack, Will};
-use crate::model::time::{Period, Time, age, to_the_second};
+use crate::model::time::{Period, Time};
 use crate::model::words::{list, size};
+
+pub use lost_disks::firmware_state_finding;
 
 /// HA waits two minutes for the dead node's lock.
 const BY_HA: Period = Period::mins(3);
@@ -46,9 +51,7 @@ impl WayFinder<'_> {
             }
             None if lost.is_empty() => self.moved(),
             None => match self.replica(&lost) {
-                Some(WayBack { way: Way::Replica { without, .. }, data, .. })
-                    if by_ha && without.is_empty() =>
-                {
+                Some(WayBack { without, data, .. }) if by_ha && without.is_empty() => {
                     let synced = will.replicas.iter().filter(|job| job.synced.is_some());
                     let replicas = synced.filter_map(|job| job.target.as_ref()).collect();
                     with_obstacles(
@@ -57,7 +60,7 @@ impl WayFinder<'_> {
                     )
                 }
                 Some(replica) => self.replica_or_restore(replica, &lost),
-                None => self.restore(),
+                None => self.move_or_restore(&lost),
             },
         }
     }
@@ -89,52 +92,6 @@ impl WayFinder<'_> {
         let obstacle = self.rooms.obstacle_to(self.will, needs, node);
         let found = obstacle.into_iter().chain(self.rooms.doubts(needs, node)).collect();
         with_obstacles(WayBack { target: Some(node.clone()), ..way }, found)
-    }
-
-    /// The newest one, however old. Jobs leave out shared disks, too.
-    fn replica(&self, lost: &[&Disk]) -> Option<WayBack> {
-        let (copied, left_out): (Vec<&Disk>, Vec<_>) =
-            lost.iter().partition(|disk| disk.replicated && !self.facts.cluster.is_shared(disk.storage()));
-        let usable = |node: &NodeName| {
-            *node != self.loss.node
-                && self.rooms.is_open(node)
-                && copied.iter().all(|disk| self.rooms.space(node, disk.storage()).is_some())
-        };
-        let jobs =
-            self.will.replicas.iter().filter(|job| !copied.is_empty() && !self.failed.contains(&job.job));
-        let (synced, node, job) = jobs
-            .filter_map(|job| Some((job.synced?, job.target.as_ref().filter(|node| usable(node))?, &job.job)))
-            .max()?;
-        let way = Way::Replica {
-            job: job.clone(),
-            without: left_out.iter().map(|disk| disk.key.clone()).collect(),
-        };
-        let notes = left_out
-            .iter()
-            .map(|disk| format!("it comes back without {}, which was never replicated", disk.key))
-            .collect();
-        Some(self.on(node, WayBack { notes, ..WayBack::new(way, Some(BY_HAND), DataState::AsOf(synced)) }))
-    }
-
-    /// The replica, unless a backup has disks that it lacks, or is newer than a replica that is late.
-    fn replica_or_restore(&self, replica: WayBack, lost: &[&Disk]) -> WayBack {
-        let (Way::Replica { without, .. }, DataState::AsOf(synced)) = (&replica.way, replica.data) else {
-            return replica;
-        };
-        let (mut restore, limits, behind) =
-            (self.restore(), &self.facts.view.rules.limits.recovery, age(self.at, synced));
-        let outdated = match restore.data {
-            DataState::AsOf(backup) => backup > synced && behind > limits.replication_max_lag.0,
-            _ => behind > limits.backup_max_age.0,
-        };
-        let why = match lost.iter().find(|disk| disk.backed_up && without.contains(&disk.key)) {
-            _ if restore.target.is_none() => return replica,
-            Some(disk) => format!("{} was never replicated", disk.key),
-            None if outdated => format!("it is from {}", to_the_second(synced)),
-            None => return replica,
-        };
-        restore.notes.insert(0, format!("not the replica on {}: {why}", list(&replica.target)));
-        restore
     }
 
     pub fn choice(&self) -> Choice<'_> {
@@ -195,7 +152,7 @@ impl WayFinder<'_> {
         let Some((node, to)) = self.place_for_restore(store) else {
             return WayBack::none(format!(
                 "no other node that reaches {from} has {} free on one storage",
-                size(setup.backup_bytes())
+                size(self.will.restore_bytes())
             ));
         };
         let mut way = WayBack::new(
@@ -209,46 +166,8 @@ impl WayFinder<'_> {
                 "the backups on {from} cannot be listed, so the commands take the newest, unchecked"
             ));
         }
-        let lost = self.facts.lost_disks(self.will, self.loss);
-        way.notes.extend(setup.disks.iter().filter_map(|disk| {
-            match (lost.contains(&disk), disk.backed_up) {
-                (true, true) => None,
-                (true, false) => Some(format!("it comes back without {}, which is in no backup", disk.key)),
-                (false, _) => Some(format!(
-                    "the newest data of {} is still in {}, which the restored guest does not use",
-                    disk.key, disk.volume
-                )),
-            }
-        }));
+        self.add_restore_losses(&mut way, node, to);
         self.on(node, way)
-    }
-
-    /// Room counts by the whole size of the disks. A storage of the same name as before comes first.
-    fn place_for_restore(&self, store: &str) -> Option<(&NodeName, &String)> {
-        let (stores, setup) = (&self.facts.cluster.stores, &self.will.setup);
-        let (source, before, bytes) = (stores.get(store)?, setup.storages(), setup.backup_bytes());
-        let content = if self.will.kind == GuestKind::Lxc { "rootdir" } else { "images" };
-        let takes_disks = |name: &&String| {
-            stores.get(*name).is_some_and(|one| one.content.contains(content))
-                && !self.loss.storages.contains(*name)
-        };
-        let places =
-            self.rooms.beside(&self.loss.node).into_iter().filter(|node| source.is_on(node)).filter_map(
-                |node| {
-                    let names = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks);
-                    let roomy = names.filter_map(|name| {
-                        Some((
-                            before.contains(name),
-                            self.rooms.space(node, name).filter(|free| *free >= bytes)?,
-                            name,
-                        ))
-                    });
-                    roomy.max().map(|(.., name)| (node, name))
-                },
-            );
-        places.min_by_key(|(node, name)| {
-            (self.rooms.obstacle(self.will, node).is_some(), !before.contains(*name))
-        })
     }
 }
 

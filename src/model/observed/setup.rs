@@ -15,6 +15,20 @@ pub struct GuestSetup {
     pub disks: Vec<Disk>,
     /// CD drive → its image.
     pub discs: BTreeMap<String, String>,
+    /// The key and the volume of its cloud-init drive. Proxmox generates the content at each start, under a fixed name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cloudinit: Option<(String, String)>,
+    /// Volumes that are listed as `unusedN`. No backup has them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unused: BTreeSet<String>,
+    /// A disk's key → the options that attach it again, such as `mp=/srv,backup=1`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub drive_options: BTreeMap<String, String>,
+    /// Proxmox refuses to remove its drives, and to change a container's mount points.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub protected: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_snapshots: bool,
     /// Devices and paths of its node: `hostpci0`, a bind mount.
     pub devices: BTreeSet<String>,
     pub hookscript: Option<String>,
@@ -82,6 +96,11 @@ impl GuestSetup {
 }
 
 impl Disk {
+    /// EFI variables or the state of a TPM: the guest can boot with a new, empty one.
+    pub fn is_firmware_state(&self) -> bool {
+        self.key.starts_with("efidisk") || self.key.starts_with("tpmstate")
+    }
+
     pub fn storage(&self) -> &str {
         storage_of(&self.volume)
     }

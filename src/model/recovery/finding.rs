@@ -37,6 +37,7 @@ pub enum FindingKind {
     CopiesUnknown,
     MayNotStart,
     DiskNotBackedUp,
+    FirmwareStateLocal,
     JobBoundToNode,
     RateUnknown,
 }

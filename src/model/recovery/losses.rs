@@ -36,11 +36,7 @@ impl PlanLine {
         if self.by_hand() || matches!(self.end, Some((LineEnd::AtHome | LineEnd::Skipped, _))) {
             return RecoveryLosses::default();
         }
-        let is_lost = |disk: &&Disk| match &self.way.way {
-            Way::Restore { .. } => !disk.backed_up || self.is_newer_than_backup(disk),
-            Way::Replica { without, .. } => without.contains(&disk.key),
-            Way::Ha | Way::Move | Way::None { .. } => false,
-        };
+        let is_lost = |disk: &&Disk| self.way.without.contains(&disk.key) || self.is_newer_than_backup(disk);
         let lost = self.will.setup.disks.iter().filter(is_lost);
         RecoveryLosses {
             disks: lost.map(|disk| LostDisk { key: disk.key.clone(), bytes: disk.bytes }).collect(),

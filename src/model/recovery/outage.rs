@@ -212,6 +212,11 @@ impl PlanLine {
         }
     }
 
+    /// The keys of the disks that the guest is without, or will be.
+    pub fn disks_lost(&self) -> Vec<String> {
+        self.losses().disks.into_iter().map(|disk| disk.key).collect()
+    }
+
     pub fn way_taken(&self) -> String {
         match self.end {
             Some((LineEnd::AtHome, _)) => format!("back on {}", self.will.node),
@@ -222,6 +227,8 @@ impl PlanLine {
     }
 
     pub fn outcome(&self, since: Time, promised: Option<Period>) -> GuestOutcome {
+        // `losses` names the disks, too. "Only memory" beside them would not be true.
+        let named = if self.data() == DataState::Whole { self.disks_lost() } else { Vec::new() };
         GuestOutcome {
             guest: self.will.guest,
             name: self.will.name.clone(),
@@ -229,7 +236,7 @@ impl PlanLine {
             down: self.back_at().map(|at| Period::whole_minutes(age(at, since))),
             forecast: self.forecast,
             promised,
-            lost: self.data().lost(since),
+            lost: self.data().lost(since, &named),
             losses: self.losses(),
             red_since: self.will.red_since,
         }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::ids::NodeName;
 use crate::model::time::{Period, Time, age};
+use crate::model::words::list;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WayBack {
@@ -18,6 +19,9 @@ pub struct WayBack {
     /// What a restore's time rests on.
     pub basis: Option<String>,
     pub data: DataState,
+    /// The keys of the disks whose data does not come back at all. Always written: readers of a replica's way expect it.
+    #[serde(default)]
+    pub without: Vec<String>,
     /// Why it cannot start at its target. A person has to mend that, so its commands do not start it.
     pub obstacle: Option<String>,
     /// Copies that were passed over, and disks that do not come back.
@@ -40,12 +44,10 @@ pub struct Doubt {
 #[serde(rename_all = "kebab-case", tag = "way")]
 pub enum Way {
     Ha,
-    /// Its disks are shared: only its file moves.
+    /// The disks that come back are shared: only its file moves.
     Move,
-    /// `without`: the disks that the job leaves out.
     Replica {
         job: String,
-        without: Vec<String>,
     },
     /// `volume` is `None` where the token may not list backups: the commands take the newest.
     Restore {
@@ -62,7 +64,7 @@ pub enum Way {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DataState {
-    /// All that was on its disks.
+    /// All that was on the disks that come back.
     Whole,
     AsOf(Time),
     Unknown,
@@ -76,6 +78,7 @@ impl WayBack {
             takes,
             basis: None,
             data,
+            without: Vec::new(),
             obstacle: None,
             notes: Vec::new(),
             remedy: None,
@@ -87,24 +90,28 @@ impl WayBack {
         Self::new(Way::None { why }, None, DataState::Unknown)
     }
 
-    /// Names the copy that it uses, if it uses one.
+    /// Names the copy that it uses, if it uses one. A move that leaves disks out can fail like a copy, and is named by the first.
     pub fn copy(&self) -> Option<&String> {
         match &self.way {
             Way::Replica { job, .. } => Some(job),
             Way::Restore { from, volume, .. } => volume.as_ref().or(Some(from)),
-            Way::Ha | Way::Move | Way::None { .. } => None,
+            Way::Move => self.without.first(),
+            Way::Ha | Way::None { .. } => None,
         }
     }
 }
 
 impl DataState {
     /// What is lost by a fault at that time, rounded up to minutes. A newer copy may have been made since the last reading.
-    pub fn lost(self, at: Time) -> String {
-        match self {
-            Self::Whole => "only memory".to_owned(),
+    /// `without`: the disks that do not come back.
+    pub fn lost(self, at: Time, without: &[String]) -> String {
+        let of_the_rest = match self {
+            Self::Whole if without.is_empty() => "only memory".to_owned(),
+            Self::Whole => "memory".to_owned(),
             Self::AsOf(copied) => format!("up to {}", Period::whole_minutes(age(at, copied))),
             Self::Unknown => "unknown".to_owned(),
-        }
+        };
+        if without.is_empty() { of_the_rest } else { format!("{of_the_rest}, and all of {}", list(without)) }
     }
 }
 

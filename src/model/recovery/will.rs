@@ -141,6 +141,19 @@ impl Will {
         format!("{} ({})", self.guest, self.name)
     }
 
+    /// The room that a restore takes. A container also gets the mount points that are in no backup: empty, and of full size.
+    pub fn restore_bytes(&self) -> u64 {
+        let created = self.setup.disks.iter().filter(|disk| disk.backed_up || self.kind == GuestKind::Lxc);
+        created.fold(0, |sum, disk| sum.saturating_add(disk.bytes))
+    }
+
+    /// The guest after the disks with these keys were removed from its configuration.
+    pub fn without_disks(&self, keys: &[String]) -> Self {
+        let mut will = self.clone();
+        will.setup.disks.retain(|disk| !keys.contains(&disk.key));
+        will
+    }
+
     pub fn lies_on(&self, storages: &BTreeSet<String>) -> bool {
         self.setup.disks.iter().any(|disk| storages.contains(disk.storage()))
     }

@@ -45,6 +45,14 @@ macro_rules! moves {
     StorageLost { node: NodeName }
         says("guests of {node} are down, because their storage is lost")
         help("follow the plan: pitlane recovery {node}");
+    RecoveryOpen { node: NodeName }
+        says("guests are being brought back to {node}, so no drain is planned")
+        help("follow the plan: pitlane recovery {node}; to drain the node, end it first: pitlane recovery close {node}");
+    /// The token may not list disk images, so whether it was freed is not known.
+    OldCloudinitDrive { guest: GuestId, node: NodeName, volume: String }
+        about("{guest}/{node}")
+        says("guest {guest} left its cloud-init drive {volume} on {node} in a recovery, and cannot migrate there until it is freed")
+        help("if that is not done yet, as root on {node}: pvesm free {volume}");
     GuestsNotHome { guests: Vec<GuestId> }
         about("{guests:?}")
         says("not yet home: {}", words::guests(guests));

@@ -270,9 +270,15 @@ impl World {
                     bytes,
                 }
             });
+        let disks: Vec<_> = disks.map(|disk| guest.volumes.configured(disk)).collect();
         let setup = GuestSetup {
             identity: self.identity_of(id, guest),
-            disks: disks.collect(),
+            drive_options: disks.iter().filter_map(super::volumes::options).collect(),
+            disks,
+            cloudinit: guest.cloudinit_drive(),
+            unused: guest.volumes.unused.clone(),
+            protected: guest.volumes.protected,
+            has_snapshots: !guest.snapshots.is_empty(),
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
             devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),
             hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),

@@ -245,6 +245,7 @@ impl Builder {
             local_cdrom: None,
             cpu: None,
             cloudinit: None,
+            volumes: Default::default(),
             snapshots: BTreeSet::new(),
             hookscript: None,
             bridge: None,

@@ -43,6 +43,8 @@ pub struct Guest {
     /// The generated cloud-init drive, where it lies on storage of its node.
     #[serde(default)]
     pub cloudinit: Option<String>,
+    #[serde(default)]
+    pub volumes: super::volumes::Volumes,
     /// They hold all its disks.
     #[serde(default)]
     pub snapshots: BTreeSet<String>,

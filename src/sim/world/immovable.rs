@@ -112,6 +112,9 @@ impl World {
         {
             return Some((None, format!("storage '{down}' is not online")));
         }
+        if let Some((line, error)) = guest.volume_error(&call.target) {
+            return Some((Some(line), error));
+        }
         let job = self.job_to(call.guest, &call.target);
         if let Some(error) = job.as_ref().filter(|job| job.failed > 0).and_then(|job| job.error.clone()) {
             return Some((None, error));

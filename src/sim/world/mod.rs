@@ -38,6 +38,7 @@ pub mod safety;
 pub mod sensor;
 pub mod served_storage;
 pub mod software;
+pub mod volumes;
 pub mod word;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -1,0 +1,90 @@
+//! Where a restore goes, and what the guest loses by it.
+
+use super::WayFinder;
+use crate::decide::recovery::adjustments::has_storage;
+use crate::model::ids::NodeName;
+use crate::model::observed::{Disk, GuestKind, storage_of};
+use crate::model::recovery::WayBack;
+use crate::model::words::{list, size};
+
+impl WayFinder<'_> {
+    /// Room counts by the whole size of the disks. A storage of the same name as before comes first.
+    pub(super) fn place_for_restore(&self, store: &str) -> Option<(&NodeName, &String)> {
+        let stores = &self.facts.cluster.stores;
+        let (source, before, bytes) =
+            (stores.get(store)?, self.will.setup.storages(), self.will.restore_bytes());
+        let content = if self.will.kind == GuestKind::Lxc { "rootdir" } else { "images" };
+        let takes_disks = |name: &&String| {
+            stores.get(*name).is_some_and(|one| one.content.contains(content))
+                && !self.loss.storages.contains(*name)
+        };
+        let places =
+            self.rooms.beside(&self.loss.node).into_iter().filter(|node| source.is_on(node)).filter_map(
+                |node| {
+                    let names = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks);
+                    let roomy = names.filter_map(|name| {
+                        Some((
+                            before.contains(name),
+                            self.rooms.space(node, name).filter(|free| *free >= bytes)?,
+                            name,
+                        ))
+                    });
+                    roomy.max().map(|(.., name)| (node, name))
+                },
+            );
+        places.min_by_key(|(node, name)| {
+            (self.rooms.obstacle(self.will, node).is_some(), !before.contains(*name))
+        })
+    }
+
+    /// `to`: the storage that gets the restored disks.
+    pub(super) fn add_restore_losses(&self, way: &mut WayBack, node: &NodeName, to: &str) {
+        let (setup, mut lost) = (&self.will.setup, self.facts.lost_disks(self.will, self.loss));
+        let is_out_of_reach = |disk: &&Disk| {
+            !disk.backed_up
+                && !lost.contains(disk)
+                && !has_storage(node, disk.storage(), self.loss, self.facts)
+        };
+        let out_of_reach: Vec<_> = setup.disks.iter().filter(is_out_of_reach).collect();
+        lost.extend(out_of_reach);
+        way.without = lost.iter().filter(|disk| !disk.backed_up).map(|disk| disk.key.clone()).collect();
+        way.notes.extend(setup.disks.iter().filter_map(|disk| self.disk_note(disk, lost.contains(&disk))));
+        if !setup.unused.is_empty() {
+            way.notes.push(format!("no backup has its unused volumes: {}", list(&setup.unused)));
+        }
+        if setup.has_snapshots {
+            way.notes.push("it comes back without its snapshots".to_owned());
+        }
+        let in_the_way = |volume: &str| storage_of(volume) == to && self.facts.cluster.is_shared(to);
+        if let Some((_, volume)) = setup.cloudinit.as_ref().filter(|(_, volume)| in_the_way(volume)) {
+            way.notes.push(format!("its block frees {volume}, which the restore generates again"));
+        }
+        way.notes.push(
+            "its settings, tags, notes and firewall rules go back to those of the backup; its block shows what differs in its configuration"
+                .to_owned(),
+        );
+    }
+
+    fn disk_note(&self, disk: &Disk, is_lost: bool) -> Option<String> {
+        let Disk { key, volume, bytes, .. } = disk;
+        let is_container = self.will.kind == GuestKind::Lxc;
+        Some(match (is_lost, disk.backed_up) {
+            (true, true) => return None,
+            (true, false) if is_container => {
+                format!("its {key} is in no backup: it comes back empty, and takes {}", size(*bytes))
+            }
+            (true, false) => format!("it comes back without {key}, which is in no backup"),
+            (false, true) => {
+                format!(
+                    "the newest data of {key} is still in {volume}, which the restored guest does not use"
+                )
+            }
+            (false, false) if is_container => format!(
+                "its {key} is in no backup, but whole: its block attaches {volume} again, and the empty volume of the restore stays unused"
+            ),
+            (false, false) => {
+                format!("its {key} is in no backup, but whole: its block attaches {volume} again")
+            }
+        })
+    }
+}
