@@ -58,7 +58,11 @@ impl Arrival<'_> {
     /// The restored configuration is the backup's, which pitlane does not know: the commands read it.
     fn after_restore(&self, outage: &Outage) -> Vec<String> {
         let will = self.will;
-        let whole = will.setup.disks.iter().filter(|disk| !disk.backed_up && self.survives(&disk.volume));
+        let whole = will
+            .setup
+            .disks
+            .iter()
+            .filter(|disk| !will.is_in_backup(disk, self.line.way.data) && self.survives(&disk.volume));
         let mut all = attach(will, whole);
         if will.kind == GuestKind::Qemu {
             let kept = will.setup.discs.values().filter(|image| self.survives(image));

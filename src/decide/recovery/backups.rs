@@ -64,7 +64,7 @@ impl Choice<'_> {
 }
 
 impl BackupStores<'_> {
-    /// A verified backup that is young enough goes before a newer one that is not verified. `veto`: the caller's own reasons.
+    /// A verified backup that is young enough and lacks no disk goes before a newer one that is not verified. `veto`: the caller's own reasons.
     pub fn choose<'c>(
         &self,
         owner: &BackupOwner,
@@ -77,7 +77,11 @@ impl BackupStores<'_> {
             copies.iter().map(|copy| (copy, self.flaw(owner, copy, loss, veto(copy)))).collect();
         all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some()));
         let proven = |copy: &BackupCopy| {
-            copy.backup.verified == Some(true) && found(copy, now).age <= self.limits.backup_max_age
+            let has_all_disks =
+                owner.guest.history.added_disks.values().all(|lacked_at| copy.backup.at > *lacked_at);
+            has_all_disks
+                && copy.backup.verified == Some(true)
+                && found(copy, now).age <= self.limits.backup_max_age
         };
         let verified = all.iter().position(|(copy, flaw)| flaw.is_none() && proven(copy));
         let at = verified.or_else(|| all.iter().position(|(_, flaw)| flaw.is_none()));

@@ -3,7 +3,9 @@
 use super::backups::{Choice, Flaw, hidden_storages};
 use super::ways::WayFinder;
 use super::{jobs, verdict};
-use crate::model::recovery::{Finding, FindingKind as Kind, LastBackup, ReplicaState, Way, WayBack};
+use crate::model::recovery::{
+    DataState, Finding, FindingKind as Kind, LastBackup, ReplicaState, Way, WayBack,
+};
 use crate::model::time::Period;
 use crate::model::words::list;
 
@@ -39,6 +41,7 @@ impl Subject<'_> {
             job,
             self.replication(),
             self.not_backed_up(),
+            self.newer_than_backup(),
         ];
         all.extend(super::node_loss_texts::findings(will, facts));
         // Without the storages it is not known which disks are local.
@@ -192,6 +195,16 @@ impl Subject<'_> {
             Kind::DiskNotBackedUp,
             format!("its backups lack {}", disk.key),
             "set \"Backup\" on that disk, if its data matters",
+        )
+    }
+
+    fn newer_than_backup(&self) -> Option<Finding> {
+        let (will, data) = (self.finder.will, DataState::AsOf(self.choice.best?.backup.at));
+        let disk = will.setup.disks.iter().find(|disk| disk.backed_up && !will.is_in_backup(disk, data))?;
+        finding(
+            Kind::DiskNotBackedUp,
+            format!("its backup is older than its disk {}", disk.key),
+            "back it up now",
         )
     }
 

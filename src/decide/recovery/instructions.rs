@@ -173,12 +173,6 @@ impl Reader<'_> {
             notes.extend((!needed.is_empty()).then(|| format!("wait for {}", list(needed))));
             notes.extend(way.obstacle.iter().map(|why| format!("before it can start, mend this: {why}")));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
-            let added = will.setup.disks.iter().filter(|disk| line.is_newer_than_backup(disk));
-            notes.extend(
-                added.map(|disk| {
-                    format!("it comes back without {}, which is newer than the backup", disk.key)
-                }),
-            );
             notes.extend(backup_reading::notes(line, self.outage, self.facts));
         }
         let stays = state.is_open() && !planned;

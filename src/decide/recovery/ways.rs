@@ -163,7 +163,7 @@ impl WayFinder<'_> {
         set_time(&mut way, restore_time(setup.backup_bytes(), from, to, self.facts.view));
         if volume.is_none() {
             way.notes.push(format!(
-                "the backups on {from} cannot be listed, so the commands take the newest, unchecked"
+                "the backups on {from} cannot be listed, so the commands take the newest one that is finished and fits the guest, and print its date"
             ));
         }
         self.add_restore_losses(&mut way, node, to);

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, LineEnd, PlanLine, Way};
+use super::{DataState, LineEnd, PlanLine, Way, Will};
 use crate::model::observed::Disk;
 use crate::model::words::{list, size};
 
@@ -36,20 +36,20 @@ impl PlanLine {
         if self.by_hand() || matches!(self.end, Some((LineEnd::AtHome | LineEnd::Skipped, _))) {
             return RecoveryLosses::default();
         }
-        let is_lost = |disk: &&Disk| self.way.without.contains(&disk.key) || self.is_newer_than_backup(disk);
-        let lost = self.will.setup.disks.iter().filter(is_lost);
+        let lost = self.will.setup.disks.iter().filter(|disk| self.way.without.contains(&disk.key));
         RecoveryLosses {
             disks: lost.map(|disk| LostDisk { key: disk.key.clone(), bytes: disk.bytes }).collect(),
             settings_reverted: matches!(self.way.way, Way::Restore { .. }),
         }
     }
+}
 
-    /// Backups take this disk, but not yet the one that the line restores.
-    pub fn is_newer_than_backup(&self, disk: &Disk) -> bool {
-        let (Way::Restore { .. }, DataState::AsOf(backup)) = (&self.way.way, self.way.data) else {
-            return false;
-        };
-        self.will.history.added_disks.get(&disk.key).is_some_and(|lacked_at| backup <= *lacked_at)
+impl Will {
+    /// Whether the backup with this data has the disk: backups take it, and did so at that time.
+    pub fn is_in_backup(&self, disk: &Disk, data: DataState) -> bool {
+        let lacked_at = self.history.added_disks.get(&disk.key);
+        disk.backed_up
+            && !matches!(data, DataState::AsOf(at) if lacked_at.is_some_and(|lacked| at <= *lacked))
     }
 }
 

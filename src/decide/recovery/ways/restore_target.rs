@@ -4,7 +4,7 @@ use super::WayFinder;
 use crate::decide::recovery::adjustments::has_storage;
 use crate::model::ids::NodeName;
 use crate::model::observed::{Disk, GuestKind, storage_of};
-use crate::model::recovery::WayBack;
+use crate::model::recovery::{DataState, WayBack};
 use crate::model::words::{list, size};
 
 impl WayFinder<'_> {
@@ -40,15 +40,21 @@ impl WayFinder<'_> {
     /// `to`: the storage that gets the restored disks.
     pub(super) fn add_restore_losses(&self, way: &mut WayBack, node: &NodeName, to: &str) {
         let (setup, mut lost) = (&self.will.setup, self.facts.lost_disks(self.will, self.loss));
+        let data = way.data;
         let is_out_of_reach = |disk: &&Disk| {
-            !disk.backed_up
+            !self.will.is_in_backup(disk, data)
                 && !lost.contains(disk)
                 && !has_storage(node, disk.storage(), self.loss, self.facts)
         };
         let out_of_reach: Vec<_> = setup.disks.iter().filter(is_out_of_reach).collect();
         lost.extend(out_of_reach);
-        way.without = lost.iter().filter(|disk| !disk.backed_up).map(|disk| disk.key.clone()).collect();
-        way.notes.extend(setup.disks.iter().filter_map(|disk| self.disk_note(disk, lost.contains(&disk))));
+        way.without = lost
+            .iter()
+            .filter(|disk| !self.will.is_in_backup(disk, data))
+            .map(|disk| disk.key.clone())
+            .collect();
+        way.notes
+            .extend(setup.disks.iter().filter_map(|disk| self.disk_note(disk, lost.contains(&disk), data)));
         if !setup.unused.is_empty() {
             way.notes.push(format!("no backup has its unused volumes: {}", list(&setup.unused)));
         }
@@ -65,8 +71,15 @@ impl WayFinder<'_> {
         );
     }
 
-    fn disk_note(&self, disk: &Disk, is_lost: bool) -> Option<String> {
+    fn disk_note(&self, disk: &Disk, is_lost: bool, data: DataState) -> Option<String> {
         let Disk { key, volume, bytes, .. } = disk;
+        if disk.backed_up && !self.will.is_in_backup(disk, data) {
+            return Some(if is_lost {
+                format!("it comes back without {key}, which is newer than the backup")
+            } else {
+                format!("its {key} is newer than the backup, but whole: its block attaches {volume} again")
+            });
+        }
         let is_container = self.will.kind == GuestKind::Lxc;
         Some(match (is_lost, disk.backed_up) {
             (true, true) => return None,
