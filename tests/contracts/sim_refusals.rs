@@ -136,3 +136,24 @@ fn a_storage_can_be_lost_by_a_reboot() {
         world.nodes[&NodeName::from("pve1")].storages["ceph-vm"].inactive && !world.guests[&GUEST].aboard()
     );
 }
+
+#[test]
+fn a_failed_storage_is_listed_as_available_for_five_minutes() {
+    let (mut world, node) = (world("storage ceph-vm fails on pve2"), NodeName::from("pve2"));
+    for (secs, listed_inactive) in [(290, false), (20, true)] {
+        world.advance_secs(secs);
+        assert!(world.start_refusal(GUEST, &node).is_some());
+        assert_eq!(world.opinion(&"pve1".into()).nodes[&node].storages["ceph-vm"].inactive, listed_inactive);
+    }
+}
+
+#[test]
+fn a_container_with_a_volume_of_another_guest_restarts_and_stays() {
+    let mut world = world("ct 101 on pve1; give 101 volume-of 9999");
+    let began = world.now;
+    migrate_to_pve2(&mut world);
+    let guest = &world.guests[&GUEST];
+    assert!(guest.aboard() && guest.node.as_str() == "pve1" && guest.lock.is_none());
+    assert!(guest.started > Some(began));
+    assert!(task_logs(&world).contains("owned by other guest (owner = 9999)"));
+}

@@ -16,6 +16,7 @@ use pitlane::sim::{SimulatedPorts, World};
 use serde_json::{Value, json};
 
 use crate::contracts::sim_world::{Lab, SECRET, recorded_world};
+use crate::stories::{script, setting::setting};
 
 /// pitlane's client, with the members' leaves pinned, asked from `pve2` on: `pve1` is the one in service.
 fn through_tls(lab: &Lab) -> Proxmox {
@@ -104,6 +105,27 @@ fn diff(at: &str, one: &Value, two: &Value, into: &mut Vec<String>) {
 async fn a_quiet_cluster_looks_the_same_through_port_and_api() {
     let lab = Lab::still(recorded_world()).await;
     both_see_the_same(&lab, "a quiet cluster").await;
+}
+
+#[tokio::test]
+async fn what_guests_need_and_nodes_offer_looks_the_same_through_port_and_api() {
+    let cluster =
+        "nodes 3\nvm 101 on pve1\nvm 102 on pve1\nvm 103 on pve1 ha\nvm 104 on pve1\nct 200 on pve1\n";
+    for lines in [
+        "shared-storage nas on pve1 pve2; give 101 storage nas; storage nas dies on pve2",
+        "storage ceph-vm fails on pve2",
+        "node pve2 uses 44; node pve2 caches 8; node pve3 threads 8; node pve3 level 2; cpu x86-64-v3 101",
+        "give 101 sockets 2 cores 8 vcpus 4; give 102 volume-of 9999; give 200 volume-of 9999",
+        "give 101 cicustom on pve1; give 102 hookscript on pve1; give 104 vnc-clipboard",
+        "mapping gpu live on pve1 pve2; give 101 hostpci0 mapping gpu",
+        "mapping all on pve1 pve2 pve3; give 102 usb0 mapping all; give 104 virtiofs0 mapping all",
+        "node pve1 runs 8.4.14; node pve2 runs 8.4.14; strict two 103 on pve1 pve2; give 104 vnc-clipboard",
+        "node pve3 runs 8.4.14; strict two 103 on pve1 pve2",
+    ] {
+        let script = script::parse(&format!("{cluster}{}", lines.replace(';', "\n"))).expect("a script");
+        let lab = Lab::still(setting(&script).expect("a setting").0).await;
+        both_see_the_same(&lab, lines).await;
+    }
 }
 
 #[tokio::test]

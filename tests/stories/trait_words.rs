@@ -8,6 +8,7 @@
 //! node pve1 flags +hle +rtm -fma         the model keeps its name
 //! node pve1 runs 8.4.14                  with version 8: machines up to 9.2, and HA groups instead of rules
 //! shared-storage nas on pve1 pve2
+//! storage nas fails on pve3              unlike `dies`, the cluster's list calls it available for five more minutes
 //! storage nas dies at-boot on pve3       once, at the node's next boot
 //! mapping gpu [live] on pve1 pve2        a resource mapping; `live`: a PCI device that can move live
 //! give 101 use 40                        what it really uses; `gib N` alone makes that half of N
@@ -38,6 +39,13 @@ pub fn in_world(world: &mut World, words: &[&str]) -> Option<Result<(), String>>
         ["shared-storage", storage, "on", nodes @ ..] => nodes.iter().try_for_each(|name| {
             let has = Storage { shared: true, free: Some(4000 * GIB), inactive: false };
             node(world, name)?.storages.insert((*storage).to_owned(), has);
+            Ok(())
+        }),
+        ["storage", storage, "fails", "on", nodes @ ..] => nodes.iter().try_for_each(|name| {
+            let now = world.now;
+            let node = node(world, name)?;
+            node.storages.get_mut(*storage).ok_or("no such storage")?.inactive = true;
+            node.storages_failed_at.insert((*storage).to_owned(), now);
             Ok(())
         }),
         ["storage", storage, "dies", "at-boot", "on", nodes @ ..] => nodes.iter().try_for_each(|name| {

@@ -151,7 +151,10 @@ impl World {
         let mut found = BTreeMap::new();
         for (name, has) in self.nodes.values().flat_map(|node| &node.storages) {
             if self.sees_storage(name) {
-                found.insert(name.clone(), self.store_for_guests(name, disks_on(has.shared)));
+                found.entry(name.clone()).or_insert_with(|| Store {
+                    nodes: self.nodes_restricted_to(name),
+                    ..self.store_for_guests(name, disks_on(has.shared))
+                });
             }
         }
         for (name, store) in &self.backups.stores {
@@ -181,6 +184,13 @@ impl World {
             }
         }
         found
+    }
+
+    /// `nodes` of the storage's configuration; empty where every member has it.
+    fn nodes_restricted_to(&self, storage: &str) -> BTreeSet<NodeName> {
+        let having = self.nodes.iter().filter(|(_, node)| node.storages.contains_key(storage));
+        let having: BTreeSet<NodeName> = having.map(|(name, _)| name.clone()).collect();
+        if having.len() < self.nodes.len() { having } else { BTreeSet::new() }
     }
 
     fn sees_storage(&self, storage: &str) -> bool {

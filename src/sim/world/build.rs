@@ -92,6 +92,7 @@ impl World {
             ]
             .into(),
             storages_lost_at_boot: BTreeSet::new(),
+            storages_failed_at: BTreeMap::new(),
             technician: false,
             answers_from: since,
             machine: usual_machine(),

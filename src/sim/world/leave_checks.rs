@@ -3,6 +3,7 @@
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::GuestKind;
 
+use super::moving::Moving;
 use super::{Guest, World};
 
 /// The first machine version that carries the VNC clipboard through a live migration.
@@ -33,6 +34,14 @@ impl World {
             "VMs with 'clipboard' set to 'vnc' are not live migratable with QEMU/machine versions older than 10.1!"
                 .to_owned()
         })
+    }
+
+    /// The owners of a container's volumes are looked at only after it has been shut down.
+    pub(super) fn stops_before_refusal(&self, moving: &Moving) -> bool {
+        let id = moving.call.guest;
+        let has_foreign_volume =
+            self.guests.get(&id).is_some_and(|guest| foreign_volume(id, guest).is_some());
+        moving.was_running && moving.call.kind == GuestKind::Lxc && has_foreign_volume
     }
 
     /// `local_resources` of the preconditions, beside devices that are passed through without a mapping.

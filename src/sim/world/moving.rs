@@ -152,7 +152,10 @@ impl World {
             Stage::Prepare { until, patience } => self.prepare(at, &moving, until, patience),
             Stage::ShutDown { until } if until <= self.now => {
                 self.set_run(id, Run::Stopped);
-                self.begin_copy(at, &moving);
+                match &moving.ill {
+                    Some(IllMove::Aborted(why)) => self.abort(at, why),
+                    _ => self.begin_copy(at, &moving),
+                }
             }
             Stage::Copy => self.copy(at, &moving, rate),
             Stage::Commit { until } if until <= self.now => self.commit(at, &moving),
@@ -202,7 +205,9 @@ impl World {
         if let Some(why) = self.cannot_move(moving) {
             return self.abort(at, &why);
         }
-        if let Some(IllMove::Aborted(why)) = &moving.ill {
+        if let Some(IllMove::Aborted(why)) = &moving.ill
+            && !self.stops_before_refusal(moving)
+        {
             return self.abort(at, why);
         }
         let target_up = self.linked(&call.node, &call.target)

@@ -42,6 +42,9 @@ pub struct Node {
     /// These do not become active at its next boot.
     #[serde(default)]
     pub storages_lost_at_boot: BTreeSet<String>,
+    /// Storages that failed while the world ran, and when. Others that are inactive have been so for long.
+    #[serde(default)]
+    pub storages_failed_at: BTreeMap<String, Time>,
     /// The chassis is open: a technician works inside.
     pub technician: bool,
     /// pveproxy and pvedaemon answer again from then on (after a restart).
@@ -103,6 +106,13 @@ impl Node {
 
     pub fn runs(&self, service: &str) -> bool {
         self.powered() && self.services.get(service).copied().unwrap_or(false)
+    }
+
+    /// A storage as `/cluster/resources` shows it. The last report of one that has failed stays there for five minutes.
+    pub fn listed_storage(&self, name: &str, has: Storage, now: Time) -> Storage {
+        let is_recent = |at: &Time| age(now, *at).as_secs() < ROWS_EXPIRE_SECS;
+        let inactive = has.inactive && !self.storages_failed_at.get(name).is_some_and(is_recent);
+        Storage { inactive, free: has.free.filter(|_| !inactive), ..has }
     }
 
     /// It runs Proxmox VE 8, whose API and QEMU are older.

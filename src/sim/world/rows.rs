@@ -90,7 +90,12 @@ impl World {
                 memory_used: self.memory_used(name, node),
                 uptime: node.uptime(self.now),
             }),
-            storages: if visible { node.storages.clone() } else { BTreeMap::new() },
+            storages: node
+                .storages
+                .iter()
+                .filter(|_| visible)
+                .map(|(storage, has)| (storage.clone(), node.listed_storage(storage, *has, self.now)))
+                .collect(),
         }
     }
 

@@ -174,7 +174,7 @@ impl Call<'_> {
             ("maxcpu", number(u64::from(guest.cpus))),
             ("maxmem", number(guest.memory)),
             ("mem", number(used)),
-            ("memhost", number(used)),
+            ("memhost", number(if guest.kind == GuestKind::Qemu { used } else { 0 })),
             ("cpu", data.map(|()| json!(if up { 0.1 } else { 0.0 }))),
             ("maxdisk", number(GUEST_DISK)),
             ("disk", number(0)),

@@ -22,7 +22,7 @@ impl Call<'_> {
                 storages_of(self.world, name).into_iter().filter(|(storage, _)| self.sees_storage(storage));
             for (storage, has) in seen {
                 // A silent node's last report of its storages lives as long as its last report of itself.
-                let silent = silent || has.inactive;
+                let silent = silent || node.listed_storage(&storage, has, self.world.now).inactive;
                 let free = has.free.filter(|_| !silent);
                 rows.push(object([
                     ("id", Some(json!(format!("storage/{name}/{storage}")))),
