@@ -1,3 +1,4 @@
 //! Seeded generators: random inputs, and properties that must hold for each of them.
 
+mod clusters;
 mod sequences;
