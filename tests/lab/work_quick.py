@@ -163,6 +163,30 @@ def upgrades(node):
                 node.refuses_upgrade("would remove " + name)
 
 
+def configuration_files(node):
+    """The real dpkg upgrades a package with the options that pitlane-work gives to apt-get."""
+    node.write({"usr/local/bin/apt-get": '#!/bin/sh\necho "$@" >>%s/apt-calls\nexec /usr/bin/apt-get "$@"\n' % node.root})
+    node.upgrade()
+    words = (node.root / "apt-calls").read_text().split()
+    options = {word.split("=", 1)[1] for word in words if word.startswith("Dpkg::Options::=")}
+    system, names = node.root / "system", ("changed", "deleted", "untouched")
+    node.write({"system/var/lib/dpkg/status": ""})
+
+    def install(version):
+        node.write({"package/DEBIAN/control": "Package: tool\nVersion: %s\nArchitecture: all\nMaintainer: none\nDescription: a\n" % version,
+                    "package/DEBIAN/conffiles": "".join("/etc/%s\n" % name for name in names),
+                    **{"package/etc/" + name: version for name in names}})
+        for command in (["dpkg-deb", "--root-owner-group", "--build", "package", "tool.deb"],
+                        ["dpkg", "--root=%s" % system, "--log=dpkg.log", "--force-not-root", "--force-bad-path", *options, "-i", "tool.deb"]):
+            subprocess.run(command, cwd=node.root, check=True, capture_output=True, stdin=subprocess.DEVNULL)
+
+    install("1")
+    node.write({"system/etc/changed": "ours", "system/etc/deleted": None})
+    install("2")
+    files = {path.name: path.read_text() for path in (system / "etc").iterdir() if path.name in names}
+    check("what root changed or deleted stays so", files == {"changed": "ours", "untouched": "2"}, files)
+
+
 def efi_partitions(node):
     kernel, device, filler = "proxmox-kernel-" + NEW, node.root / "dev/disk/by-uuid/AAAA-0001", node.root / "filler"
     node.write({OFFERS: offered("Depends: " + kernel) + offered(name=kernel), "etc/kernel/proxmox-boot-uuids": "AAAA-0001\nAAAA-0002\n",
@@ -193,6 +217,6 @@ def scripts(node):
 
 
 def run():
-    for test in (requests, readings, kernels, sources, network, state_of_the_node, upgrades, efi_partitions, scripts):
+    for test in (requests, readings, kernels, sources, network, state_of_the_node, upgrades, configuration_files, efi_partitions, scripts):
         with tempfile.TemporaryDirectory(prefix="work-test-") as top:
             test(Directory(pathlib.Path(top)))

@@ -167,8 +167,9 @@ def upgrade_over_a_broken_connection(node):
     look = node.sees("installed as simulated", packages=before["packages"] | before["upgrade"]["installs"], broken=[], kernel=OLD,
                      next_kernel=NEW, new_microcode=True)
     check("once, and nothing is left", node.runs("9.2.11") == 1 and not look["upgrade"]["installs"], look["upgrade"])
-    files = [node.path("etc/%s.conf" % name).read_text() for name in ("changed", "deleted", "untouched")]
-    check("only the changed configuration is kept", files == ["ours", "9.2.11", "9.2.11"], files)
+    files = [node.path("etc/%s.conf" % name).read_text() for name in ("changed", "untouched")]
+    check("only the changed configuration is kept", files == ["ours", "9.2.11"], files)
+    check("a deleted configuration stays deleted", not node.path("etc/deleted.conf").exists())
     environment = set(node.path("environment").read_text().split())
     check("no questions", {"NEEDRESTART_SUSPEND=1", "APT_LISTCHANGES_FRONTEND=none", "DEBIAN_FRONTEND=noninteractive"} <= environment)
 
