@@ -108,7 +108,7 @@ fn grown(source: PartSource, recorded: &Baseline, now: &Inventory) -> Inventory 
     }
     let mut unseen = recorded.inventory.unseen.clone();
     unseen.retain(|kind, _| now.unseen.contains_key(kind));
-    Inventory { parts, unseen }
+    Inventory { parts, unseen, ..recorded.inventory.clone() }
 }
 
 /// When the drain begins: which sources the proof will rest on. Proxmox alone, where no BMC is configured, goes

@@ -202,7 +202,11 @@ mod tests {
         let now = fixture::NOW;
         let fan = Part { good: Some(true), ..Part::default() };
         let parts = [(PartKey::new(PartKind::Fan, "FAN1"), fan)].into();
-        let listed = Inventory { parts, unseen: [(PartKind::Disk, "no licence".to_owned())].into() };
+        let listed = Inventory {
+            parts,
+            unseen: [(PartKind::Disk, "no licence".to_owned())].into(),
+            ..Inventory::default()
+        };
         let says = |class: &str, phase: Phase, age: u64| {
             let fault = FaultKey { node: "pve2".into(), class: class.into(), component: "FAN1".into() };
             let mut seen = fixture::world();

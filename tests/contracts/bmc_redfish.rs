@@ -386,3 +386,23 @@ async fn a_controller_is_believed_by_its_pin_or_its_authority_and_by_nothing_els
     }
     assert_eq!(server.seen().len(), asked, "somebody else was sent the account");
 }
+
+#[tokio::test]
+async fn a_machine_is_known_by_its_systems_serial_number_and_on_dell_by_its_service_tag() {
+    for (manufacturer, expected) in
+        [("Dell Inc.", &["5N814D2", "CN7475", "CH-1"][..]), ("HPE", &["CN7475", "CH-1"])]
+    {
+        let (machine, bmcs) = machine(NEW).await;
+        {
+            let mut machine = machine.lock().expect("no panic while held");
+            let system = machine.tree.get_mut("/redfish/v1/Systems/1").expect("the system");
+            for (name, value) in
+                [("Manufacturer", manufacturer), ("SerialNumber", "CN7475"), ("SKU", "5N814D2")]
+            {
+                system[name] = json!(value);
+            }
+        }
+        let inventory = listed(bmcs.read_parts(&"pve2".into()).await);
+        assert_eq!(inventory.machine_serials().collect::<Vec<_>>(), expected, "{manufacturer}");
+    }
+}

@@ -99,6 +99,10 @@ pub fn in_world(world: &mut World, words: &[&str]) -> Result<(), String> {
             hit.filter_map(|(_, node)| node.storages.get_mut(*name))
                 .for_each(|storage| storage.inactive = *how == "dies");
         }
+        ["bmc", node, "service-tag", tag] => {
+            let bmc = world.machines.get_mut(&NodeName::from(*node)).and_then(|machine| machine.bmc.as_mut());
+            bmc.ok_or("no BMC")?.parts.system_serials.insert((*tag).into());
+        }
         ["bmc", node, "serial", serial] => {
             let bmc = world
                 .machines

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::decide::view::View;
 use crate::model::ids::NodeName;
-use crate::model::observed::{LrmMode, PartKind};
+use crate::model::observed::LrmMode;
 use crate::model::recovery::{Outage, Witness};
 use crate::model::step::Switch;
 use crate::model::time::age;
@@ -84,17 +84,8 @@ pub fn power(node: &NodeName, view: &View) -> Result<Switch, String> {
     let known = known.ok_or_else(|| {
         format!("{says}, but jobs.machines has no serial number to show that it is {node}'s")
     })?;
-    let parts = view
-        .seen
-        .inventory
-        .get(node)
-        .and_then(|seen| seen.bmc.any_age())
-        .into_iter()
-        .flat_map(|listed| &listed.parts);
-    let serials: Vec<_> = parts
-        .filter(|(key, _)| key.kind == PartKind::Board)
-        .filter_map(|(_, part)| part.serial.as_deref())
-        .collect();
+    let listed = view.seen.inventory.get(node).and_then(|seen| seen.bmc.any_age());
+    let serials: Vec<_> = listed.into_iter().flat_map(|listed| listed.machine_serials()).collect();
     match serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
         true => Ok(power),
         false if serials.is_empty() => Err(format!("{says}, but has not told its serial number")),

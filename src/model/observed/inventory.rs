@@ -39,6 +39,9 @@ pub struct Inventory {
     /// Kinds of which the source could not read all, and why: one that is not listed is unknown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unseen: BTreeMap<PartKind, String>,
+    /// Serial numbers of the machine as a whole, which belong to no part: the system's, and Dell's service tag.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub system_serials: BTreeSet<String>,
 }
 
 /// A place for a part. It outlives the part that is in it.
@@ -136,6 +139,15 @@ impl PartKey {
 }
 
 impl Inventory {
+    /// Every number by which the machine may be known: its own, and those of its chassis and boards.
+    pub fn machine_serials(&self) -> impl Iterator<Item = &str> {
+        let boards = self.parts.iter().filter(|(key, _)| key.kind == PartKind::Board);
+        self.system_serials
+            .iter()
+            .chain(boards.filter_map(|(_, part)| part.serial.as_ref()))
+            .map(String::as_str)
+    }
+
     /// The disk that a path (`/dev/sdb`, `sdb`) or a serial names.
     pub fn disk(&self, name: &str) -> Option<(&PartKey, &Part)> {
         let short = name.strip_prefix("/dev/").unwrap_or(name);

@@ -117,7 +117,8 @@ impl Redfish {
             }
             parts::inside(&round, &tree.system, &mut parts).await;
             round.goes_on()?;
-            let (inventory, bays) = parts.whole();
+            let (mut inventory, bays) = parts.whole();
+            inventory.system_serials = parts::system_serials(&tree.system);
             self.lamps(|lamps| {
                 lamps.bays = bays.iter().filter_map(|(key, bay)| Some((key.clone(), bay.lit?))).collect();
                 lamps.paths.retain(|target, _| *target == LocateTarget::Chassis);

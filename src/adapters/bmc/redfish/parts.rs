@@ -114,6 +114,14 @@ pub(super) fn part(resource: &Value) -> Part {
     }
 }
 
+/// Dell writes the service tag of the label into `SKU`. Other vendors write an order number there, which many machines share.
+pub(super) fn system_serials(system: &Value) -> std::collections::BTreeSet<String> {
+    let is_dell = system["Oem"]["Dell"].is_object()
+        || word(system, "Manufacturer").is_some_and(|name| name.to_ascii_lowercase().starts_with("dell"));
+    let service_tag = word(system, "SKU").filter(|_| is_dell);
+    word(system, "SerialNumber").into_iter().chain(service_tag).map(str::to_owned).collect()
+}
+
 fn word<'a>(resource: &'a Value, name: &str) -> Option<&'a str> {
     let text = resource[name].as_str()?.trim();
     // What vendors write where nothing is known.
