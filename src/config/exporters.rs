@@ -59,16 +59,17 @@ const CLASSES: [Class; 10] = [
             "node_edac_uncorrectable_errors_total{node} == bool 0",
         ],
     },
-    // What counts is whether the errors still grow. An increase outlives its counter for a while: hence `and`.
+    // What counts is whether the errors still grow. An increase outlives its counter for an hour: the product has no value
+    // where the counter is gone, and is 0 where a reboot has reset it.
     Class {
         name: "ecc-correctable",
         labels: &["component", "dimm", "name", "memory", "id", "controller"],
         queries: &[
-            "(increase(node_edac_correctable_errors_total{controller}[1h]) == bool 0) and node_edac_correctable_errors_total{controller}",
+            "(increase(node_edac_correctable_errors_total{controller}[1h]) * node_edac_correctable_errors_total{controller}) == bool 0",
             r#"(ipmi_sensor_state{type="Memory", name} >= 0) == bool 0"#,
             "idrac_memory_module_health{id} == bool 0",
             "redfish_system_memory_health_state{memory} == bool 1",
-            "(increase(node_edac_correctable_errors_total{node}[1h]) == bool 0) and node_edac_correctable_errors_total{node}",
+            "(increase(node_edac_correctable_errors_total{node}[1h]) * node_edac_correctable_errors_total{node}) == bool 0",
         ],
     },
     // All disks of the node: a new disk often has another name. Whether the old one is merely gone is asked elsewhere. The

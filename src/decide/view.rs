@@ -188,6 +188,11 @@ impl<'a> View<'a> {
 
     /// An alarm of the case's node that speaks against its return: of the case itself, or of a kind that drains nodes.
     pub fn failing(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
+        Ok(self.all_failing(case)?.into_iter().next())
+    }
+
+    /// Every such alarm.
+    pub fn all_failing(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
         let drains = |fault: &Fault| {
             self.rules.policy(&fault.policy).is_some_and(|policy| policy.respond.action.opens_a_case())
         };
@@ -196,7 +201,7 @@ impl<'a> View<'a> {
                 && fault.fires()
                 && (case.faults.contains(&fault.key) || drains(fault))
         };
-        Ok(self.faults()?.iter().find(of_case))
+        Ok(self.faults()?.iter().filter(of_case).collect())
     }
 
     pub fn policy(&self, case: &Case) -> Result<&'a Policy, Wait> {

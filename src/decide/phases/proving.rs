@@ -2,6 +2,7 @@
 //! whole soak. The absence of alarms is necessary and never enough.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::presence::{self, died};
 use crate::decide::effects::{give_noout_back, give_silence_back, hold, taken_up_again};
@@ -11,9 +12,11 @@ use crate::decide::time_box::SOAK_CANCELLED_MAX;
 use crate::decide::turn::Turn;
 use crate::decide::witness;
 use crate::model::case::{Case, ClaimPlace, Ending, Handover, Phase};
+use crate::model::fault::Fault;
 use crate::model::ids::OsdId;
 use crate::model::note::Noted;
 use crate::model::rules::{AlarmsSetup, ProofCheck};
+use crate::model::seen::{Blind, Trouble};
 use crate::model::state::ProofLine;
 use crate::model::time::{Time, after, age};
 use crate::model::wait::Wait;
@@ -21,6 +24,8 @@ use crate::model::words::{list, osds_are};
 
 /// A clock further off than this upsets corosync and Ceph's monitors.
 const CLOCK_OFF_MAX_SECS: i64 = 5;
+/// A rule with a range of 30 minutes and as much `keep_firing_for` fires this long after the part is good.
+const ALARM_LINGERS_MAX: Duration = Duration::from_secs(3600);
 /// Services without which a member is none.
 const SERVICES: [&str; 5] = ["corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd"];
 
@@ -237,15 +242,7 @@ impl From<Wait> for Unproved {
 fn passes(check: ProofCheck, turn: &Turn) -> Result<(), Unproved> {
     let (view, case) = (turn.view, &turn.case);
     match check {
-        ProofCheck::AlertsClear => {
-            // The absence of an alarm is good only while Alertmanager is read.
-            if view.rules.alarms != AlarmsSetup::Delivered {
-                view.alarms()?;
-            }
-            if let Some(fault) = view.failing(case)? {
-                return Err(Unproved::Bad(format!("the alarm fires: {}", fault.key)));
-            }
-        }
+        ProofCheck::AlertsClear => alerts_clear(turn)?,
         ProofCheck::SensorsOk => {
             for key in &case.faults {
                 let of_fault = view.policy_of(case, key)?;
@@ -295,6 +292,47 @@ fn passes(check: ProofCheck, turn: &Turn) -> Result<(), Unproved> {
         }
     }
     Ok(())
+}
+
+/// Alert rules keep firing for a while after a repair. The proof waits for that, and the work order is not reopened for it.
+fn alerts_clear(turn: &Turn) -> Result<(), Unproved> {
+    let view = turn.view;
+    // The absence of an alarm is good only while Alertmanager is read.
+    if view.rules.alarms != AlarmsSetup::Delivered {
+        view.alarms()?;
+    }
+    let failing = view.all_failing(&turn.case)?;
+    let Some(first) = failing.first() else { return Ok(()) };
+    let fires = |fault: &Fault| format!("the alarm fires: {}", fault.key);
+    let patience = view.rules.limits.proof_patience.0;
+    let in_extra_time = matches!(&turn.case.phase, Phase::Proving { since, good_since: None, .. }
+        if (patience..patience.saturating_add(ALARM_LINGERS_MAX)).contains(&age(view.now, *since)));
+    if !in_extra_time {
+        return Err(Unproved::Bad(fires(first)));
+    }
+    for fault in &failing {
+        if !has_good_sensor(fault, turn)? {
+            return Err(Unproved::Bad(fires(fault)));
+        }
+    }
+    Err(Unproved::Elsewhere(format!(
+        "{}; its sensor reads good, so the alert is expected to end",
+        fires(first)
+    )))
+}
+
+/// # Errors
+/// The part has a sensor that cannot be read now.
+fn has_good_sensor(fault: &Fault, turn: &Turn) -> Result<bool, Wait> {
+    let sensor = turn.view.policy_of(&turn.case, &fault.key)?.sensor.as_ref();
+    let Some(query) = sensor.filter(|_| turn.case.faults.contains(&fault.key)) else { return Ok(false) };
+    match witness::reading(&fault.key, query, &turn.case, turn.view) {
+        Ok(reading) => Ok(reading.good),
+        Err(Wait::CannotSee {
+            why: Blind::Unknown(Trouble::NoTrace(_) | Trouble::NotConfigured(_)), ..
+        }) => Ok(false),
+        Err(wait) => Err(wait),
+    }
 }
 
 /// The OSDs that the node left with are there, or as many others: a machine that was installed anew comes back with none,
