@@ -139,6 +139,13 @@ fn reboots_in_a_round(node: &NodeName, view: &View) -> bool {
     })
 }
 
+/// The node was handed over to be switched off, so that it is down pages nobody. The time box calls a person if it stays away.
+fn is_with_the_technician(node: &NodeName, view: &View) -> bool {
+    use crate::model::case::Phase::{HandedOver, Proving};
+    let mut cases = view.state.cases.iter().filter(|case| &case.node == node && case.work.is_none());
+    cases.any(|case| matches!(&case.phase, HandedOver { handover, .. } | Proving { handover, .. } if !handover.works_on()))
+}
+
 /// A notice before it is addressed.
 struct Draft {
     id: NoticeId,
@@ -185,7 +192,9 @@ pub(super) fn of_faults(view: &View, out: &mut Decision) {
     }
     for fault in faults {
         let Some(policy) = view.rules.policy(&fault.policy) else { continue };
-        if policy.class == NODE_DOWN && reboots_in_a_round(&fault.key.node, view) {
+        let node = &fault.key.node;
+        if policy.class == NODE_DOWN && (reboots_in_a_round(node, view) || is_with_the_technician(node, view))
+        {
             continue;
         }
         let action = policy.respond.action;

@@ -4,7 +4,9 @@
 //! instance that is a member's address or name; the host of the Ceph daemon that is named. Two ways that disagree are a
 //! conflict, and a conflict is never acted on. [`explain`] lists every way that was tried.
 
+mod exporters;
 pub mod namesakes;
+pub mod unknown_domain;
 
 use std::collections::BTreeMap;
 
@@ -69,6 +71,10 @@ fn search(
 ) -> Result<NodeName, Misfit> {
     let mut search = Search { cluster, tried, found: None, doubted: None, misfit: None };
     search.site(labels, &rules.mapping.site);
+    if let Some(check) = exporters::ceph_health_check(labels) {
+        search.miss("label", || format!("label name is {check}, a health check of the whole Ceph cluster"));
+        return Err(search.misfit.unwrap_or(Misfit::CephWide { check: check.to_owned() }));
+    }
     let stranger = search.labels(labels, &rules.mapping);
     search.map(labels, &rules.mapping);
     // The label speaks of a machine that is no member: whose exporter saw it says nothing about which it is.
@@ -138,8 +144,16 @@ impl Search<'_> {
     /// Labels whose value is a member. Returns the first one whose value is no member.
     fn labels(&mut self, labels: &Labels, mapping: &Mapping) -> Option<(String, String)> {
         let mut stranger = None;
+        let reporter = exporters::reporting_member(labels, self.cluster);
         for label in &mapping.node_labels {
             let Some(value) = labels.get(label).filter(|value| !value.is_empty()) else { continue };
+            if let Some(reporter) = &reporter
+                && !mapping.site.other_domain(value)
+                && matches!(member(value, self.cluster.members), Named::One(node, _) if node == *reporter)
+            {
+                self.miss("label", || format!("label {label} is {value}, where the exporter runs"));
+                continue;
+            }
             if !self.name(label, value, &mapping.site) {
                 stranger.get_or_insert_with(|| (label.clone(), value.to_owned()));
             }
@@ -185,9 +199,11 @@ impl Search<'_> {
         if mapping.map.is_empty() {
             return;
         }
-        let instance = labels.get("instance").map(address::host);
+        let instance = labels.get("instance");
+        let exporter = instance.filter(|_| exporters::is_cluster_wide(labels));
         // A fleet has thousands of entries, and an alert a dozen labels.
-        let values = labels.values().chain(instance);
+        let values = labels.values().filter(|value| Some(*value) != exporter);
+        let values = values.chain(instance.filter(|_| exporter.is_none()).map(address::host));
         let named: BTreeMap<&String, &NodeName> =
             values.filter_map(|value| mapping.map.get_key_value(address::spelt(value).as_ref())).collect();
         for (key, node) in named {
@@ -202,10 +218,7 @@ impl Search<'_> {
 
     fn instance(&mut self, labels: &Labels, site: &Site) {
         let Some(instance) = labels.get("instance").filter(|instance| !instance.is_empty()) else { return };
-        // Proxmox's exporter and Ceph's manager report on all nodes. `instance` only names the node that they run on.
-        let for_all =
-            labels.get("ceph_daemon").is_some() || labels.get("id").is_some_and(|id| id.starts_with("node/"));
-        if for_all {
+        if exporters::is_cluster_wide(labels) {
             return self.miss("address", || format!("instance {instance} only tells of the others"));
         }
         let Some(address) = address::ip(instance).map(|address| address.to_string()) else {

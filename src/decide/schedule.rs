@@ -149,7 +149,10 @@ fn weigh_new_faults(turn: &mut Turn) {
         if in_a_storm || !turn.case.schedule.known_faults.insert(key.clone()) {
             continue;
         }
-        let emergency = policy.respond.action == Response::Drain && view.rules.mode_of(policy) == Mode::Act;
+        let emergency = policy.respond.action == Response::Drain
+            && view.rules.mode_of(policy) == Mode::Act
+            && fault
+                .is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_by_own_alerts(fault, view));
         if emergency {
             // From here on it is the alarm's case: the checks for alarms count, and its policy says what may happen to guests.
             (turn.case.origin, turn.case.policy) =

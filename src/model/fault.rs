@@ -119,6 +119,8 @@ pub enum Misfit {
     ClusterUnseen,
     /// Only a Ceph daemon is named, and Ceph cannot be seen.
     CephUnseen { daemon: String },
+    /// A health check of the whole Ceph cluster, which names no host.
+    CephWide { check: String },
     /// Two ways of naming give two nodes.
     Conflict { first: NodeName, first_by: String, second: NodeName, second_by: String },
 }
@@ -131,6 +133,7 @@ impl Misfit {
             Self::Stranger { value, .. }
             | Self::Elsewhere { value, .. }
             | Self::Ambiguous { value, .. }
+            | Self::CephWide { check: value }
             | Self::CephUnseen { daemon: value } => *value = plain(value),
             Self::NoPolicy | Self::NoNode | Self::ClusterUnseen | Self::Conflict { .. } => {}
         }
@@ -141,7 +144,9 @@ impl Misfit {
     pub fn kind(&self) -> &'static str {
         match self {
             Self::NoPolicy => "no_policy",
-            Self::NoNode | Self::Stranger { .. } | Self::Elsewhere { .. } => "no_node",
+            Self::NoNode | Self::Stranger { .. } | Self::Elsewhere { .. } | Self::CephWide { .. } => {
+                "no_node"
+            }
             Self::Conflict { .. } | Self::Ambiguous { .. } => "conflict",
             Self::ClusterUnseen | Self::CephUnseen { .. } => "unseen",
         }
@@ -174,6 +179,9 @@ impl fmt::Display for Misfit {
             Self::ClusterUnseen => f.write_str("the cluster cannot be seen"),
             Self::CephUnseen { daemon } => {
                 write!(f, "only {daemon} is named, and Ceph cannot be seen; nobody can tell whose it is")
+            }
+            Self::CephWide { check } => {
+                write!(f, "Ceph reports {check} for the whole cluster; ceph health detail names the hosts")
             }
             Self::Conflict { first, first_by, second, second_by } => {
                 write!(f, "{first_by} says {first}, {second_by} says {second}")

@@ -3,6 +3,7 @@
 mod alarm_table;
 mod alarms;
 mod alert_clients;
+mod alert_placement;
 mod alertmanager_poll;
 mod alertmanager_silences;
 mod amtool;

@@ -48,6 +48,14 @@ impl Teller {
                 self.ports.world().list_alert(&told, false);
                 self.ingest(told).await
             }
+            // The same part, by an exporter whose target is written with this domain.
+            ["alarm", node, part, "from", domain] => {
+                let mut told = self.fires(node, part, Sensor::Bad);
+                told.labels = told.labels.with("instance", &format!("{node}.{domain}:9100"));
+                told.fingerprint.0.push_str(domain);
+                self.ports.world().list_alert(&told, false);
+                self.ingest(told).await
+            }
             // Fires, and nobody is notified: silenced by a colleague, or cut off by max_alerts.
             ["alarm", node, part, how @ ("silenced" | "left-out")] => {
                 let told = self.fires(node, part, Sensor::Bad);

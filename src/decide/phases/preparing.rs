@@ -13,6 +13,7 @@ use crate::decide::memory::returned;
 use crate::decide::plan::Planned;
 use crate::decide::preflight::{Hour, hour, judge, judge_in_place, only_the_hour};
 use crate::decide::queue;
+use crate::decide::resolve::unknown_domain;
 use crate::decide::rounds;
 use crate::decide::schedule;
 use crate::decide::second_person;
@@ -72,7 +73,8 @@ pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     let mode = turn.view.rules.mode_of(policy);
     let alone = mode == Mode::Act && matches!(turn.case.origin, Origin::Alarm { .. });
     // The configuration refuses the two together; a plan that two have to see never goes unseen.
-    let by_itself = alone && !policy.respond.second_person;
+    let by_itself =
+        alone && !policy.respond.second_person && !unknown_domain::needs_approval(&turn.case, turn.view);
     if mode == Mode::Observe {
         return Err(Wait::ObserveOnly);
     }

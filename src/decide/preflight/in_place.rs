@@ -10,6 +10,7 @@ use super::question::{CheckResult, Question};
 use crate::decide::cluster_needs::ceph::{holding, last, on_one_host};
 use crate::decide::in_place::find;
 use crate::decide::plan::empty;
+use crate::decide::resolve::unknown_domain;
 use crate::decide::view::{Mark, View};
 use crate::model::case::{Case, InPlace};
 use crate::model::ceph_codes::OF_A_BAD_DISK;
@@ -51,7 +52,7 @@ fn plan(case: &Case, disks: &InPlace, verdict: &Verdict, view: &View) -> Result<
     Ok(Plan {
         noout: view.host(&case.node)?.cloned(),
         in_place: disks.osds.clone(),
-        warnings: verdict.warnings().cloned().collect(),
+        warnings: verdict.warnings().cloned().chain(unknown_domain::warning(case, view)).collect(),
         ..empty(&case.node)
     })
 }

@@ -82,6 +82,10 @@ pub fn judge(
     let planned = question.planned.map(|mut planned| {
         planned.plan.warnings = verdict.warnings().filter(|wait| !wait.passing()).cloned().collect();
         planned
+            .plan
+            .warnings
+            .extend(case.and_then(|case| super::resolve::unknown_domain::warning(case, view)));
+        planned
     });
     (verdict, planned)
 }

@@ -151,7 +151,8 @@ fn others<'a>(case: &Case, own: &Policy, view: &View<'a>) -> Vec<&'a Policy> {
             let alike = policy.name != own.name
                 && policy.class == fault.key.class
                 && policy.respond.action == own.respond.action
-                && view.rules.mode_of(policy) >= view.rules.mode_of(own);
+                && view.rules.mode_of(policy) >= view.rules.mode_of(own)
+                && crate::decide::resolve::unknown_domain::is_confirmed_by_own_alerts(&theirs, view);
             if alike && theirs.fires() && believed(&theirs, policy, view.now).is_some() {
                 found.push(policy);
             }

@@ -7,6 +7,10 @@ macro_rules! alarms {
         about("{fault}")
         says("Alertmanager does not list {fault}, so the alarm that was delivered may be an old one")
         help("see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear goes without it", fault.node);
+    UnknownDomain { domain: String }
+        about("{domain}")
+        says("the alert comes from the domain {domain}, which is not known as ours, so it drains no node without approval")
+        help("check that the alert is about this machine; if the domain is yours, add it to mapping.domains");
     Unconfirmed { episodes: u32, needed: u32, steady_for: Period }
         says("{episodes} of {needed} episodes seen, not yet steady for {steady_for}");
     QuietButUnproved { why: String }

@@ -1,0 +1,52 @@
+//! Exporters that report on the whole cluster: Proxmox's exporter and Ceph's manager. The labels of their scrape target name
+//! the machine that they run on, which says nothing about the subject of an alert.
+
+use crate::model::address;
+use crate::model::ceph_codes;
+use crate::model::ids::{NodeName, OsdId};
+use crate::model::matcher::Labels;
+
+use super::{Cluster, Named, member};
+
+/// The default port of the manager's Prometheus module.
+const CEPH_MANAGER_PORT: &str = ":9283";
+
+/// The health check of Ceph that the alert repeats. `ceph_health_detail` has one series for the cluster, and none per host.
+pub(super) fn ceph_health_check(labels: &Labels) -> Option<&str> {
+    let name = labels.get("name").filter(|_| labels.get("ceph_daemon").is_none())?;
+    // A newer Ceph has codes that pitlane does not know; the manager has no other metric with a name in capitals.
+    let looks_like_a_code = name.contains('_') && name.chars().all(|c| c.is_ascii_uppercase() || c == '_');
+    (ceph_codes::known(name).is_some() || looks_like_a_code && is_from_ceph_manager(labels)).then_some(name)
+}
+
+/// Does `instance` only name the machine on which such an exporter runs?
+pub(super) fn is_cluster_wide(labels: &Labels) -> bool {
+    labels.get("ceph_daemon").is_some() || has_node_id(labels) || is_from_ceph_manager(labels)
+}
+
+/// The member that runs the exporter, if the alert names its subject in the exporter's own way. A node label that repeats this
+/// member belongs to the scrape target, and does not contradict the subject.
+pub(super) fn reporting_member(labels: &Labels, cluster: Cluster) -> Option<NodeName> {
+    let osd = labels.get("ceph_daemon").and_then(OsdId::of_daemon);
+    let names_an_osd = osd.zip(cluster.ceph).is_some_and(|(osd, ceph)| ceph.osds.contains_key(&osd));
+    let instance = labels.get("instance").filter(|_| names_an_osd || has_node_id(labels))?;
+    match (address::ip(instance), member(address::host(instance), cluster.members)) {
+        (Some(ip), _) => {
+            let mut members = cluster.members.nodes.iter();
+            members.find(|(_, row)| row.address == Some(ip.to_string())).map(|(node, _)| node.clone())
+        }
+        (None, Named::One(node, _)) => Some(node),
+        (None, Named::Many | Named::NoMember) => None,
+    }
+}
+
+fn has_node_id(labels: &Labels) -> bool {
+    labels.get("id").is_some_and(|id| id.starts_with("node/"))
+}
+
+/// Ceph's rules named `CephNode…` read node_exporter, whose `instance` is the machine itself.
+fn is_from_ceph_manager(labels: &Labels) -> bool {
+    let rule = labels.get("alertname").unwrap_or_default();
+    let is_cephs_rule = labels.get("type") == Some("ceph_default") && !rule.starts_with("CephNode");
+    is_cephs_rule || labels.get("instance").is_some_and(|instance| instance.ends_with(CEPH_MANAGER_PORT))
+}
