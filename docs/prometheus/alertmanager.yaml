@@ -3,8 +3,8 @@
 route:
   receiver: people
   routes:
-    # It only inhibits others. Without a route of its own it reaches people at each drain.
-    - matchers: ['alertname="NodeInMaintenance"']
+    # These only inhibit others. Without a route of their own they reach people at each drain.
+    - matchers: ['alertname=~"NodeInMaintenance|CephInMaintenance|CephHealthInMaintenance"']
       receiver: nobody
     - matchers: ['alarm_class=~".+"']
       receiver: pitlane
@@ -27,6 +27,18 @@ receivers:
           authorization: {type: Bearer, credentials_file: /etc/prometheus/pitlane-alerts}
 
 inhibit_rules:
-  - source_matchers: ['alertname="NodeInMaintenance"']
-    target_matchers: ['alertname=~"NodeDown|TargetDown|CephOSDHostDown"']
+  # What a node raises that is switched off or unplugged. Add the names of your own such alerts to both lists.
+  - source_matchers: ['alertname="NodeInMaintenance"', 'cluster=""']
+    target_matchers: ['alertname=~"NodeDown|TargetDown|InstanceDown|BmcSilent|CephMgrPrometheusModuleInactive"']
     equal: [node]
+  # Where clusters have names, only that cluster's node is meant.
+  - source_matchers: ['alertname="NodeInMaintenance"']
+    target_matchers: ['alertname=~"NodeDown|TargetDown|InstanceDown|BmcSilent|CephMgrPrometheusModuleInactive"']
+    equal: [cluster, node]
+  # Ceph's own rules (ceph-mixin). They name no host, and notify as soon as a daemon of another node is down, too.
+  - source_matchers: ['alertname="CephInMaintenance"']
+    target_matchers: ['alertname=~"CephOSDHostDown|CephOSDDown|CephOSDDownHigh|CephMonDown|CephMonDownQuorumAtRisk|CephPGsUnclean"']
+    equal: [cluster]
+  - source_matchers: ['alertname="CephHealthInMaintenance"']
+    target_matchers: ['alertname="CephHealthWarning"']
+    equal: [cluster]

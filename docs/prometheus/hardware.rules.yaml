@@ -15,8 +15,9 @@ groups:
         annotations: {summary: "fan {{ or $labels.name $labels.sensor $labels.fan }} of {{ $labels.node }} is in state {{ $value }}"}
 
       - alert: FanFlaps
+        # The range keeps it firing, too: it ends at most 40 minutes after the last change.
         expr: changes(ipmi_fan_speed_state[30m]) > 3
-        keep_firing_for: 30m
+        keep_firing_for: 10m
         labels: {alarm_class: fan, severity: warning}
         annotations: {summary: "fan {{ $labels.name }} of {{ $labels.node }} changed its state {{ $value }} times"}
 
@@ -88,7 +89,8 @@ groups:
         annotations: {summary: "the BMC of {{ $labels.node }} does not answer"}
 
       - alert: NodeDown
-        expr: pve_up{id=~"node/.+"} == 0
+        # prometheus-pve-exporter reports every member. The target's own label `node` is the member that was asked.
+        expr: label_replace(max without (node) (pve_up{id=~"node/.+"} == 0), "node", "$1", "id", "node/(.+)")
         for: 2m
         labels: {alarm_class: node-down, severity: critical}
         annotations: {summary: "{{ $labels.id }} is gone"}

@@ -53,3 +53,23 @@ tests:
         exp_alerts:
           - exp_labels: {alarm_class: zfs, severity: warning, node: pve1, zpool: rpool, state: degraded}
             exp_annotations: {summary: "ZFS pool rpool of pve1 is degraded"}
+
+  # Proxmox's exporter is asked on pve1, and reports that pve2 is gone.
+  - interval: 1m
+    input_series:
+      - {series: 'pve_up{id="node/pve1", node="pve1"}', values: '1x10'}
+      - {series: 'pve_up{id="node/pve2", node="pve1"}', values: '0x10'}
+      - {series: 'pve_up{id="qemu/100", node="pve1"}', values: '0x10'}
+    alert_rule_test:
+      - alertname: NodeDown
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {alarm_class: node-down, severity: critical, node: pve2, id: node/pve2}
+            exp_annotations: {summary: "node/pve2 is gone"}
+
+  # A fan that flapped until it was replaced: 40 minutes later the alert is over.
+  - interval: 1m
+    input_series:
+      - {series: 'ipmi_fan_speed_state{node="pve2", name="FAN3"}', values: '0 2 0 2 0 2 0 2 0 2 0x60'}
+    alert_rule_test:
+      - {alertname: FanFlaps, eval_time: 50m, exp_alerts: []}

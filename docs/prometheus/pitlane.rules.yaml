@@ -102,6 +102,15 @@ groups:
             See that the directory in store.backup can be written and has room; the log names the error. pitlane store backup FILE makes
             a copy at once.
 
+      - alert: PitlaneCertificatePinEnds
+        # Only with proxmox.fingerprints. Proxmox renews a certificate from ACME 30 days before it expires.
+        expr: pitlane_pinned_certificate_expiry_timestamp_seconds - time() < 45 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "the pinned certificate of {{ $labels.node }} is renewed soon, or was; pitlane cannot ask that member afterwards"
+          action: "pitlane status has the date, or the new fingerprint. Trust the certificate's authority, or pin the new one."
+
       - alert: PitlaneCannotNotify
         expr: pitlane_channels_silent > 0
         for: 5m

@@ -23,6 +23,7 @@ tests:
       - {series: 'pitlane_unplaced_alerts{job="pitlane", instance="a", why="no_node"}', values: '0x600'}
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '1x600'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a"}', values: '0+60x600'}
+      - {series: 'pitlane_pinned_certificate_expiry_timestamp_seconds{job="pitlane", instance="a", node="pve1"}', values: '4000000x600'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a"}', values: '0x600'}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[10h])
@@ -47,6 +48,7 @@ tests:
       - {series: 'pitlane_unplaced_alerts{job="pitlane", instance="a", cluster="astray", why="no_node"}', values: '3x3000'}
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '0x3000'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a", cluster="uncopied"}', values: '60x3000'}
+      - {series: 'pitlane_pinned_certificate_expiry_timestamp_seconds{job="pitlane", instance="a", cluster="pinned", node="pve1"}', values: '4000000x3000'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a", cluster="mute"}', values: '1x3000'}
       - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="risky", colour="red"}', values: '2x3000'}
       - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a", cluster="unread"}', values: '60x3000'}
@@ -69,6 +71,7 @@ tests:
           - {value: 1, labels: '{alertname="PitlaneAlertsUnplaced", cluster="astray", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneReloadRefused", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneBackupOld", cluster="uncopied", instance="a", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneCertificatePinEnds", cluster="pinned", instance="a", node="pve1", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCannotNotify", cluster="mute", instance="a", severity="critical"}'}
           - {value: 1, labels: '{alertname="PitlaneRedCards", cluster="risky", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCardsOld", cluster="unread", instance="a", severity="warning"}'}

@@ -19,6 +19,8 @@ fn a_drain_notifies_nobody_and_an_alarm_reaches_people_and_pitlane() {
     amtool(&["check-config", "alertmanager.yaml"]);
     for (labels, receivers) in [
         (&["alertname=NodeInMaintenance", "severity=none", "node=pve1"][..], "nobody"),
+        (&["alertname=CephInMaintenance", "severity=none"], "nobody"),
+        (&["alertname=CephHealthInMaintenance", "severity=none"], "nobody"),
         (&["alertname=FanFails", "alarm_class=fan", "node=pve1"], "pitlane,people"),
         (&["alertname=Other"], "people"),
     ] {

@@ -21,8 +21,7 @@ pub(super) fn promtool(dir: &Path, args: &[&str]) {
 
 #[test]
 fn the_rules_that_operators_copy_are_right_and_do_what_they_say() {
-    promtool(&documents(), &["check", "rules", "maintenance.rules.yaml"]);
-    for name in ["hardware", "pitlane"] {
+    for name in ["hardware", "maintenance", "pitlane"] {
         promtool(&documents(), &["check", "rules", &format!("{name}.rules.yaml")]);
         promtool(&documents(), &["test", "rules", &format!("{name}.test.yaml")]);
     }
@@ -158,6 +157,32 @@ fn what_was_not_read_is_neither_good_nor_bad() {
     std::fs::write(dir.path().join("readings.yaml"), readings).expect("writable");
     std::fs::write(dir.path().join("not-read.yaml"), test).expect("writable");
     promtool(dir.path(), &["test", "rules", "not-read.yaml"]);
+}
+
+/// The errors of the old module are less than an hour old when the technician says "done".
+#[test]
+fn memory_reads_good_once_a_reboot_has_reset_the_count_of_corrected_errors() {
+    let policies = policy::load(None, &mut Mistakes::default());
+    let memory =
+        policies.iter().find(|policy| policy.name.as_str() == "ecc-correctable").expect("it is shipped");
+    let queries =
+        memory.sensor.iter().flat_map(|sensor| &sensor.promql).filter(|query| query.contains("edac"));
+    let labels = r#"{node="pve1",controller="0"}"#;
+    let mut tests = Vec::new();
+    for query in queries.map(|query| query.replace("{{ node }}", "pve1").replace("{{ component }}", "0")) {
+        for (at, good) in [("9m", 0), ("15m", 1), ("25m", 0)] {
+            let samples = [serde_json::json!({"labels": labels, "value": good})];
+            tests.push(serde_json::json!({"expr": query, "eval_time": at, "exp_samples": samples}));
+        }
+    }
+    assert_eq!(tests.len(), 6);
+    let series = format!("node_edac_correctable_errors_total{labels}");
+    let input = [serde_json::json!({"series": series, "values": "0+3x10 0x10 1x10"})];
+    let file =
+        serde_json::json!({"tests": [{"interval": "1m", "input_series": input, "promql_expr_test": tests}]});
+    let dir = tempfile::tempdir().expect("a directory");
+    std::fs::write(dir.path().join("memory.yaml"), file.to_string()).expect("writable");
+    promtool(dir.path(), &["test", "rules", "memory.yaml"]);
 }
 
 /// A class without a rule would be an alarm that nobody raises.

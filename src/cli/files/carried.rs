@@ -29,11 +29,12 @@ macro_rules! docs {
     ($($path:literal),+ $(,)?) => { [$(($path, include_str!(concat!("../../../docs/", $path)))),+] };
 }
 
-const PROMETHEUS: [(&str, &str); 6] = docs!(
+const PROMETHEUS: [(&str, &str); 7] = docs!(
     "prometheus/alertmanager.yaml",
     "prometheus/hardware.rules.yaml",
     "prometheus/hardware.test.yaml",
     "prometheus/maintenance.rules.yaml",
+    "prometheus/maintenance.test.yaml",
     "prometheus/pitlane.rules.yaml",
     "prometheus/pitlane.test.yaml",
 );

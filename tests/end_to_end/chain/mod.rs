@@ -11,6 +11,7 @@ mod memory;
 mod pager;
 mod prometheus;
 mod room;
+mod shipped_files;
 mod silences;
 mod supplies;
 mod two_nodes;
