@@ -301,6 +301,7 @@ components:
         led_by: {type: string}
         members: {type: array, items: {type: string}}
         not_asked: {type: object, additionalProperties: {type: string}}
+        pin_warnings: {type: array, items: {type: string}}
         token:
           type: [object, "null"]
           properties:

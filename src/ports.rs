@@ -16,6 +16,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 use crate::model::alert::{Episode, EpisodeKey, Episodes, Listed};
+use crate::model::certificate_pin::PinState;
 use crate::model::fault::FaultKey;
 use crate::model::ids::{CaseId, GuestId, HostName, NodeName, OsdId, RequestId, TicketRef, Upid};
 use crate::model::note::Note;
@@ -65,6 +66,11 @@ pub trait Pve: Send + Sync {
 
     /// Seconds by which each member that answers in time is ahead of our clock. One call each, to a few members.
     async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64>;
+
+    /// What the members with a pinned certificate showed last. Does not wait, and makes no API call.
+    fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
+        BTreeMap::new()
+    }
 
     /// Disks, network cards, memory and processors of a node, as its running system sees them. Slow; ask seldom.
     /// `avoid`: nodes never to be asked through.

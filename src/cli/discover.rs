@@ -3,7 +3,7 @@
 //! It writes nothing and asks nothing but what the token may see. What cannot be found out (the helper's key, Ceph's
 //! key, the people's tokens) stands there as a comment that says where it is made.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use serde_json::json;
@@ -53,6 +53,10 @@ pub struct Ready {
     pub policies: bool,
     /// Of members whose certificate the cluster's authority does not vouch for.
     pub fingerprints: BTreeMap<String, String>,
+    /// Member → URL, where the system's authorities vouch for all of them.
+    pub urls: BTreeMap<String, String>,
+    /// The members' DNS domains.
+    pub domains: BTreeSet<String>,
     /// Where pitlane itself runs.
     pub runs_on: Declared,
 }
@@ -102,7 +106,10 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
     }
     line("");
     line("proxmox:");
-    line("  endpoints:                  # one is enough: the other members are found through it");
+    line(match args.api_ca_file.is_none() && args.fingerprint.is_none() {
+        true => "  endpoints:                  # every member that may be asked",
+        false => "  endpoints:                  # one is enough: the other members are found through it",
+    });
     line(&format!("    - {{node: {}, url: {:?}}}", found.member, args.endpoint));
     for (node, url) in more_endpoints(found, args, ready) {
         line(&format!("    - {{node: {node}, url: {url:?}}}"));
@@ -112,7 +119,10 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
         (Some(file), _) => line(&format!("  ca_file: {:?}", file.display().to_string())),
         (None, Some(pin)) => {
             line("  fingerprints:               # a member without one is not asked:");
-            line("  # openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256");
+            line("  # openssl x509 -in /etc/pve/local/pveproxy-ssl.pem -noout -fingerprint -sha256");
+            line(
+                "  # (pve-ssl.pem where that file is missing). A pin ends when its certificate is renewed; pitlane doctor says when.",
+            );
             line(&format!("    {}: [{pin:?}]", found.member));
             for node in found.nodes.keys().filter(|node| **node != found.member) {
                 line(&match ready.fingerprints.get(node.as_str()) {
@@ -121,8 +131,19 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
                 });
             }
         }
+        (None, None) if !ready.urls.is_empty() => {
+            line("  # The system's certificate authorities vouch for these names.")
+        }
         (None, None) => line("  # ca_file: pve-root-ca.pem  # without it only named endpoints are asked"),
     }
+    line("");
+    line(
+        "# Alerts may name a member with these domains. One from another domain drains no node without approval.",
+    );
+    line(&match ready.domains.is_empty() {
+        true => "# mapping: {domains: [example.org]}".to_owned(),
+        false => format!("mapping: {{domains: {}}}", json!(ready.domains)),
+    });
     line("");
     let off = if ready.helper { "" } else { "# " };
     line("# The root helper does what the API cannot: HA maintenance.");
@@ -157,6 +178,11 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
 /// Two more, so that the service finds its cluster also while the first member is down. Only where their certificates are
 /// known, and where the first one shows that nothing stands between the members and us.
 fn more_endpoints(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> Vec<(NodeName, String)> {
+    // The system's authorities vouch for no member that is found through the cluster, so all are named.
+    if !ready.urls.is_empty() {
+        let others = ready.urls.iter().filter(|(node, _)| *node != found.member.as_str());
+        return others.map(|(node, url)| (node.as_str().into(), url.clone())).collect();
+    }
     let direct = |address: &String| match address.contains(':') {
         true => format!("https://[{address}]:8006"),
         false => format!("https://{address}:8006"),

@@ -1,6 +1,8 @@
 //! `doctor`: is everything still there that pitlane needs? What is missing, what may be taken away, and what could be added,
 //! also since the last version. It only asks; `config check --send` also sends a notice to each channel.
 
+mod privileges;
+
 use std::path::Path;
 
 use serde::Serialize;
@@ -11,6 +13,7 @@ use super::{Global, Local, Say, local, unit};
 use crate::cli::ConfigCommand;
 use crate::config::{self, Config, shipped};
 use crate::model::shown::Status;
+use crate::model::time::Time;
 use crate::model::words::list;
 
 /// Each a sentence with its remedy.
@@ -18,6 +21,8 @@ use crate::model::words::list;
 struct Findings {
     works: Vec<String>,
     missing: Vec<String>,
+    /// Pinned certificates whose renewal is not imminent.
+    expiring: Vec<String>,
     too_much: Vec<String>,
     could_be_added: Vec<String>,
 }
@@ -83,23 +88,32 @@ async fn running(global: &Global) -> Vec<String> {
 
 /// Everybody whom the configuration names.
 async fn outside(config: &Config, here: &dyn Local, findings: &mut Findings) {
-    let (rights, ceph, helpers, sensors, tickets, answers) = tokio::join!(
+    let (rights, ceph, helpers, sensors, tickets, answers, granted, pins, unrouted) = tokio::join!(
         here.test_rights(config),
         here.test_ceph_rights(config),
         here.test_helpers(config),
         here.test_sensors(config),
         here.test_tickets(config),
         here.test_answers(config),
+        here.test_privileges(config),
+        here.test_pins(config),
+        here.test_alert_route(config),
     );
-    let Findings { works, missing, too_much, could_be_added } = findings;
+    let Findings { works, missing, expiring, too_much, could_be_added } = findings;
     match rights {
-        Some(Ok(found)) => {
-            let also = found.also_lacks.iter().map(|right| format!("the token of Proxmox lacks {right}"));
-            could_be_added.extend(also);
-            if found.lacks.is_empty() {
+        Some(Ok(mut found)) => {
+            let lacking = granted.map(|granted| privileges::lacking(config, &granted));
+            if found.lacks.is_empty() && lacking.as_ref().is_some_and(|all| !all.iter().any(|one| one.needed))
+            {
                 works.push("Proxmox answers, and the token may do all that is needed".to_owned());
             }
             missing.extend(found.lacks_lines());
+            for privilege in lacking.into_iter().flatten() {
+                if privilege.needed { &mut *missing } else { &mut *could_be_added }.push(privilege.text);
+            }
+            if privileges::requires_backups(config) {
+                found.keep_backup_privileges();
+            }
             too_much.extend(found.too_much_lines());
         }
         Some(Err(why)) => missing.push(format!("proxmox: what the token may do cannot be seen: {why}")),
@@ -137,6 +151,17 @@ async fn outside(config: &Config, here: &dyn Local, findings: &mut Findings) {
             works.push(format!("{section} answers"));
         }
         missing.extend(answer.err().map(|why| format!("{section}: {why}")));
+    }
+    if !unrouted.is_empty() {
+        missing.push(format!(
+            "alertmanager: alerts about the members fire ({}), and none is routed to the receiver in alertmanager.receiver; \
+             correct that name, or add the route of docs/prometheus/alertmanager.yaml",
+            list(unrouted.iter().take(5))
+        ));
+    }
+    for (server, pin) in pins {
+        if pin.ends_access_soon(Time::now()) { &mut *missing } else { &mut *expiring }
+            .push(pin.describe(&server));
     }
     missing.extend(tickets.into_iter().flat_map(|found| found.lacks).map(|line| format!("tickets: {line}")));
     match sensors {
@@ -180,6 +205,7 @@ impl Findings {
         let parts = [
             ("Works", &self.works),
             ("Missing", &self.missing),
+            ("Will end", &self.expiring),
             ("May be taken away", &self.too_much),
             ("Could be added", &self.could_be_added),
         ];

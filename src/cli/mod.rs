@@ -41,7 +41,7 @@ mod vendor;
 mod verdict;
 mod whole_file;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -62,10 +62,11 @@ pub use news::SiteCopy;
 pub use round::RoundCommand;
 
 use crate::config::{self, Config, Whereabouts};
+use crate::model::certificate_pin::PinState;
 use crate::model::coverage::Coverage;
 use crate::model::ids::{CaseId, GuestId, NodeName};
 use crate::model::notice::ChannelName;
-use crate::model::observed::HelperVersion;
+use crate::model::observed::{HelperVersion, Privileges};
 use crate::model::plain::{deceives, printable};
 use crate::model::recovery::{RecoveryQuery, RecoveryView};
 use crate::model::report::{PostMortem, Report, Reports};
@@ -121,6 +122,18 @@ pub trait Local: Send + Sync {
 
     /// Whether every BMC and Alertmanager answers, by the section of the configuration that names them.
     async fn test_answers(&self, config: &Config) -> BTreeMap<String, Result<(), Trouble>>;
+
+    /// The token's privileges on each path. `None`: no cluster answers.
+    async fn test_privileges(&self, config: &Config) -> Option<Privileges>;
+
+    /// What each server with a pinned certificate shows, by the member's name or the key of the configuration.
+    async fn test_pins(&self, config: &Config) -> BTreeMap<String, PinState>;
+
+    /// Alerts about the members that fire while the configured receiver gets none.
+    async fn test_alert_route(&self, config: &Config) -> BTreeSet<String>;
+
+    /// Whether every Alertmanager answers and has the receiver. `None`: none is configured.
+    async fn test_alertmanager(&self, config: &Config) -> Option<Result<(), Trouble>>;
 
     /// Which nodes the policies' sensors see. `None`: no Prometheus is configured.
     async fn test_sensors(&self, config: &Config) -> Option<Result<Coverage, Trouble>>;

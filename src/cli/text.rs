@@ -118,6 +118,7 @@ pub fn status(status: &Status) -> String {
     for (node, why) in &status.not_asked {
         out.push_str(&format!("{node} is not asked: {why}.\n"));
     }
+    out.extend(status.pin_warnings.iter().map(|line| format!("CERTIFICATE: {line}.\n")));
     for line in status.token.iter().flat_map(|found| found.lines()) {
         out.push_str(&format!("TOKEN: {line}.\n"));
     }

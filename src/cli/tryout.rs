@@ -23,13 +23,14 @@ pub async fn send(global: &Global, here: &dyn Local, say: Say) -> Ended {
         return local::configuration(&ConfigCommand::Check { send: false }, global, say);
     };
     let good = service.cluster(global.cluster.as_deref()).map_err(|text| Stop::new(Exit::Usage, text))?;
-    let (told, tickets, rights, ceph, helpers, sensors) = tokio::join!(
+    let (told, tickets, rights, ceph, helpers, sensors, alertmanager) = tokio::join!(
         here.test_channels(good),
         here.test_tickets(good),
         here.test_rights(good),
         here.test_ceph_rights(good),
         here.test_helpers(good),
-        here.test_sensors(good)
+        here.test_sensors(good),
+        here.test_alertmanager(good)
     );
     let all: Vec<_> = told
         .iter()
@@ -38,6 +39,7 @@ pub async fn send(global: &Global, here: &dyn Local, say: Say) -> Ended {
     let failed = told.iter().any(|(_, sent)| sent.is_err())
         || tickets.as_ref().is_some_and(|tickets| !tickets.lacks.is_empty())
         || matches!(&rights, Some(Ok(found)) if !found.lacks.is_empty())
+        || matches!(&alertmanager, Some(Err(Trouble::Refused(_))))
         || match &ceph {
             Some(Ok(found)) => !found.lacks.is_empty(),
             // Ceph does not know the key.
@@ -52,6 +54,7 @@ pub async fn send(global: &Global, here: &dyn Local, say: Say) -> Ended {
         "ceph": found_or_error(ceph.as_ref()),
         "helpers": helpers.iter().map(helper_json).collect::<Vec<_>>(),
         "sensors": found_or_error(sensors.as_ref()),
+        "alertmanager": alertmanager.as_ref().map(|answer| json!({"error": answer.as_ref().err().map(ToString::to_string)})),
     });
     say.print(&answer, || {
         channels(&told)
@@ -60,6 +63,7 @@ pub async fn send(global: &Global, here: &dyn Local, say: Say) -> Ended {
             + &of_ceph(ceph.as_ref())
             + &of_helpers(&helpers)
             + &of_sensors(sensors.as_ref())
+            + &of_alertmanager(alertmanager.as_ref())
     });
     Ok(if failed { Exit::Failed } else { Exit::Done })
 }
@@ -102,6 +106,14 @@ fn of_rights(asked: Option<&Result<TokenRights, Trouble>>) -> String {
             let hints = found.also_lacks.iter().map(|right| format!("token: it lacks {right}.\n"));
             found.good().then(|| good.to_owned()).into_iter().chain(bad).chain(hints).collect()
         }
+    }
+}
+
+fn of_alertmanager(asked: Option<&Result<(), Trouble>>) -> String {
+    match asked {
+        None => String::new(),
+        Some(Ok(())) => "alertmanager: it answers.\n".to_owned(),
+        Some(Err(why)) => format!("alertmanager: {why}.\n"),
     }
 }
 

@@ -6,6 +6,7 @@ pub mod alert;
 pub mod calendar;
 pub mod case;
 pub mod ceph_codes;
+pub mod certificate_pin;
 pub mod clock;
 pub mod coverage;
 pub mod customers;

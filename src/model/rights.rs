@@ -81,6 +81,13 @@ impl TokenRights {
         }
     }
 
+    /// Where backups must be listed, the two privileges for that are not too much.
+    pub fn keep_backup_privileges(&mut self) {
+        let is_for_backups =
+            |line: &str| matches!(line.split(' ').next(), Some("VM.Backup" | "Datastore.AllocateSpace"));
+        self.too_much.retain(|line| !is_for_backups(line));
+    }
+
     /// A drain can use it, and a thief could destroy nothing with it.
     pub fn good(&self) -> bool {
         self.lacks.is_empty() && self.too_much.is_empty()

@@ -14,6 +14,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::case::{Case, PhaseName};
+use super::certificate_pin::PinState;
 use super::fault::{Fault, Unplaced};
 use super::give_back;
 use super::ids::{CaseId, NodeName, RequestId};
@@ -57,6 +58,8 @@ pub struct Shown {
     pub failing: Option<String>,
     /// Members that are known and not asked, with the reason.
     pub not_asked: BTreeMap<NodeName, String>,
+    /// What the members with a pinned certificate showed last.
+    pub pins: BTreeMap<NodeName, PinState>,
     /// Another instance looks after the cluster: there was no turn here, and only what is stored is shown. `None`: this one does.
     pub led_by: Option<String>,
     /// While the cluster cannot be seen: how it was.
@@ -79,6 +82,12 @@ impl Shown {
         self.observed.pve.privileges.any_age().map(|privileges| TokenRights::of(privileges, needed))
     }
 
+    /// A sentence for each member whose pinned certificate was replaced, or will be soon.
+    pub fn pin_warnings(&self) -> Vec<String> {
+        let ending = self.pins.iter().filter(|(_, pin)| pin.needs_attention(self.turn_at));
+        ending.map(|(node, pin)| pin.describe(node.as_str())).collect()
+    }
+
     /// Before the first turn: nothing is known, and the service is not ready.
     pub fn nothing() -> Self {
         Self {
@@ -89,6 +98,7 @@ impl Shown {
             pace: Period::secs(0),
             failing: None,
             not_asked: BTreeMap::new(),
+            pins: BTreeMap::new(),
             led_by: None,
             last_seen: None,
         }
@@ -187,6 +197,9 @@ pub struct Status {
     pub members: Vec<NodeName>,
     /// Members that are known and not asked, with the reason.
     pub not_asked: BTreeMap<NodeName, String>,
+    /// Pinned certificates of members that were replaced or will be soon, each with what to do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pin_warnings: Vec<String>,
     /// What our token at Proxmox lacks, and what it could destroy; `None`: that was not seen yet.
     pub token: Option<TokenRights>,
     /// Unreadable deliveries, kept for people; `None`: the store could not be read.

@@ -242,8 +242,19 @@ impl Reconciler {
         let state = self.memory.state(world).await.unwrap_or(state);
         let (turn_at, not_asked) = (world.clock.now(), world.pve.not_asked());
         let last_seen = before.remembered(&observed);
-        let shown =
-            Shown { state, observed, show, turn_at, pace, failing: None, not_asked, led_by: None, last_seen };
+        let pins = world.pve.certificate_pins();
+        let shown = Shown {
+            state,
+            observed,
+            show,
+            turn_at,
+            pace,
+            failing: None,
+            not_asked,
+            pins,
+            led_by: None,
+            last_seen,
+        };
         world.meter.turn(began.elapsed(), &shown);
         *self.quick_look.lock().await = QuickLook::of(&shown);
         self.shown.send_replace(Arc::new(shown));

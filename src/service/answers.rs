@@ -19,16 +19,9 @@ pub type Answers = BTreeMap<String, Result<(), Trouble>>;
 
 pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Answers {
     let unfit = |stop: Stop| Err(Trouble::NotConfigured(stop.text));
-    let alertmanager = async {
-        let answer = match outside::alarms(config, clock.clone()) {
-            Ok(alarms) => outcome(alarms?.poll().await),
-            Err(stop) => unfit(stop),
-        };
-        Some(("alertmanager".to_owned(), answer))
-    };
-    let (alertmanager, bmcs) = tokio::join!(alertmanager, bmcs(config, clock.clone()));
+    let (alertmanager, bmcs) = tokio::join!(alertmanager(config, clock.clone()), bmcs(config, clock.clone()));
     let mut answers: Answers = bmcs.unwrap_or_else(|stop| [("bmc".to_owned(), unfit(stop))].into());
-    answers.extend(alertmanager);
+    answers.extend(alertmanager.map(|answer| ("alertmanager".to_owned(), answer)));
     if let Some(source) = ListSource::of(config).transpose() {
         let answer = match source {
             Ok(source) => source.list().await.map(drop),
@@ -37,6 +30,18 @@ pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Answers {
         answers.insert("customers".to_owned(), answer);
     }
     answers
+}
+
+pub async fn alertmanager(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<(), Trouble>> {
+    let alertmanagers = match outside::alarms(config, clock) {
+        Ok(alertmanagers) => alertmanagers?,
+        Err(stop) => return Some(Err(Trouble::NotConfigured(stop.text))),
+    };
+    Some(match alertmanagers.poll().await {
+        // One of a pair is enough for a poll, but no alert ends until all answer.
+        Seen::Known { value, .. } if !value.whole => Err(Trouble::Unreachable(value.silent.join("; "))),
+        seen => outcome(seen),
+    })
 }
 
 async fn bmcs(config: &Config, clock: Arc<dyn Clock>) -> Result<Answers, Stop> {

@@ -7,6 +7,7 @@ mod customers;
 mod discover;
 mod fleet;
 mod helpers;
+mod inspection;
 mod keep;
 mod lead;
 mod leadership;
@@ -159,6 +160,22 @@ impl Local for LocalState {
 
     async fn test_answers(&self, config: &Config) -> BTreeMap<String, Result<(), Trouble>> {
         answers::ask(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_privileges(&self, config: &Config) -> Option<crate::model::observed::Privileges> {
+        inspection::privileges(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_pins(&self, config: &Config) -> BTreeMap<String, crate::model::certificate_pin::PinState> {
+        inspection::certificate_pins(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_alert_route(&self, config: &Config) -> std::collections::BTreeSet<String> {
+        inspection::unrouted_alerts(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_alertmanager(&self, config: &Config) -> Option<Result<(), Trouble>> {
+        answers::alertmanager(config, Arc::new(SystemClock)).await
     }
 
     async fn test_sensors(&self, config: &Config) -> Option<Result<Coverage, Trouble>> {

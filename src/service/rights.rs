@@ -12,10 +12,16 @@ use crate::model::seen::Trouble;
 use crate::model::shown::Shown;
 use crate::ports::Clock;
 
-/// Logs what is missing or too much, once for each thing that is found.
+/// Logs what is missing or too much, and pinned certificates that end, once for each thing that is found.
 pub async fn watch(mut shown: watch::Receiver<Arc<Shown>>, stop: CancellationToken) {
     let mut lines = TokenRights::default();
+    let mut pins_logged = Vec::new();
     loop {
+        let pins = shown.borrow().pin_warnings();
+        for line in pins.iter().filter(|line| !pins_logged.contains(*line)) {
+            tracing::warn!("{line}");
+        }
+        pins_logged = pins;
         let found = shown.borrow_and_update().token_rights(&NEEDED_PRIVILEGES);
         if let Some(found) = found.filter(|found| *found != lines) {
             for line in found.lines() {

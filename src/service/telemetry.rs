@@ -5,6 +5,7 @@
 
 mod backups;
 mod lines;
+mod pins;
 mod recovery;
 #[cfg(test)]
 mod tests;
@@ -69,6 +70,7 @@ pub struct Metrics {
     config_good: IntGauge,
     config_read: Gauge,
     config_restart: IntGauge,
+    pins: pins::PinMetrics,
     recovery: recovery::Recovery,
 }
 
@@ -195,6 +197,7 @@ impl Metrics {
                 "pitlane_config_last_reload_successful",
                 "0 while the configuration on disk is wrong and the one from before counts.",
             )?,
+            pins: pins::PinMetrics::new(&registry)?,
             recovery: recovery::Recovery::new(&registry)?,
             config_read,
             config_restart: gauge(
@@ -267,6 +270,7 @@ impl Metrics {
         refill(&self.waits, waits.iter().map(|(wait, n)| (wait.as_str(), *n)));
         refill(&self.owed, owed);
         self.overdue.set(overdue);
+        self.pins.show(shown);
         self.recovery.show(&shown.state);
         let mut unplaced = [("no_policy", 0), ("no_node", 0), ("conflict", 0), ("unseen", 0)];
         for (kind, count) in &mut unplaced {

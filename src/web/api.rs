@@ -77,6 +77,7 @@ pub async fn status_of(shared: &Shared, who: &Who) -> Status {
         led_by: shown.led_by.clone(),
         members: shown.members(),
         not_asked: shown.not_asked.clone(),
+        pin_warnings: shown.pin_warnings(),
         token: shown.token_rights(shared.needed_rights),
         // A store that does not answer must not hide what the last turn knew.
         unreadable: shared.archive.unreadable(0).await.ok().map(|all| all.count),

@@ -227,7 +227,10 @@ async fn it_asks_for_everything_that_is_routed_to_us() {
         let receiver = Some("team.pitlane".to_owned());
         let seen = poll(AlertmanagersConfig { login, receiver, ..config(&[&member]) }, PATIENCE).await;
         assert!(matches!(seen, Seen::Known { .. }), "{seen:?}");
-        let (path, authorization) = member.asked.lock().expect("whole").pop().expect("asked");
+        let mut asked = std::mem::take(&mut *member.asked.lock().expect("whole"));
+        asked.sort();
+        assert_eq!(asked.pop(), Some(("/prefix/api/v2/receivers".to_owned(), expected.to_owned())));
+        let (path, authorization) = asked.pop().expect("asked");
         assert_eq!(authorization, expected);
         assert_eq!(
             path,

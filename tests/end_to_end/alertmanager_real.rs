@@ -19,6 +19,7 @@ use pitlane::ports::{Alarms, EndSilence};
 use serde_json::{Value, json};
 
 use crate::end_to_end::lab::{Now, until};
+use crate::end_to_end::site::{Site, small};
 
 /// It starts in a second; a busy machine takes longer.
 const SOON: Duration = Duration::from_secs(60);
@@ -130,12 +131,12 @@ async fn a_pair_is_asked_and_forgets() {
     let fan = &view.listed[0];
     assert_eq!(&fan.episode.labels["alarm_class"], "fan");
     assert!(fan.updated_at >= fan.episode.starts_at, "{fan:?}");
-    assert_eq!(
-        counts(&poll(&[&one, &two], "pitlan").await),
-        Some((true, 0, 0)),
-        "a receiver is a whole name"
-    );
-    assert_eq!(counts(&poll(&[&one, &two], "pit.*").await), Some((true, 0, 0)), "and no pattern");
+    // A receiver is a whole name, and no pattern.
+    for wrong in ["pitlan", "pit.*"] {
+        let seen = poll(&[&one, &two], wrong).await;
+        let words = format!("it has no receiver {wrong}, ");
+        assert!(matches!(&seen, Seen::Unknown { why } if why.to_string().contains(&words)), "{seen:?}");
+    }
 
     let ends = after(now, Duration::from_secs(3600));
     let silence = json!({
@@ -214,4 +215,35 @@ async fn our_silence_keeps_its_id_until_a_person_changes_it() {
     pitlane.end_silence(&EndSilence::Of(mark)).await.expect("ended twice is ended");
     let active: Vec<String> = listed().await.into_iter().filter(|s| s.active).map(|s| s.id).collect();
     assert_eq!((active.len(), &active[0]), (1, &theirs.id));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_and_status_name_a_receiver_that_does_not_exist_or_gets_no_alarm() {
+    let mut site = Site::open(small(1), 1.0).await;
+    let member = Member::start(&site.path("alertmanager-data"));
+    let mut fan = alert("fan", Time::now());
+    fan["labels"]["severity"] = json!("warning");
+    member.post("/api/v2/alerts", json!([fan])).await;
+    let config = |receiver: &str| {
+        let alertmanager = format!("alertmanager: {{urls: [\"{}\"], receiver: {receiver}}}", member.url);
+        format!("mode: observe\nceph: {{setup: none}}\n{alertmanager}\n")
+    };
+    site.configure(&config("pitlane-webhook"));
+    site.start().await;
+    for (command, code) in
+        [(&["doctor"][..], 1), (&["config", "check", "--send"], 1), (&["alerts"], 4), (&["status"], 0)]
+    {
+        let said = site.said("alice", command).await;
+        assert!(
+            said.out.contains("no receiver pitlane-webhook") && said.code == code,
+            "{command:?}: {said:?}"
+        );
+    }
+
+    site.configure(&config("others"));
+    let said = site.said("alice", &["doctor"]).await;
+    assert!(said.code == 1 && said.out.contains("fire (FanBad), and none is routed"), "{said:?}");
+    site.configure(&config("pitlane"));
+    let said = site.said("alice", &["doctor"]).await;
+    assert!(said.out.contains("alertmanager answers") && !said.out.contains("alertmanager:"), "{said:?}");
 }

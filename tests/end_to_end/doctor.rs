@@ -4,6 +4,12 @@ use std::collections::BTreeSet;
 
 use super::site::{MANUAL, Site, small};
 
+const CUSTOMERS: &str = "\
+public: {provider: Example Hosting, url: 'http://127.0.0.1:9691', listen: '127.0.0.1:9691', mail: help@example.org}
+notify: {channels: {relay: {smtp: {host: 127.0.0.1, tls: none, from: help@example.org, to: [ops@example.org]}}}}
+customers: {file: customers.csv, mail: [relay]}
+";
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_doctor_names_what_is_missing_what_is_too_much_and_what_could_be_added() {
     let mut site = Site::open(small(1), 1.0).await;
@@ -45,4 +51,36 @@ async fn the_doctor_names_what_is_missing_what_is_too_much_and_what_could_be_add
     let said = site.said("alice", &["--json", "doctor"]).await;
     let found: serde_json::Value = serde_json::from_str(&said.out).expect("JSON");
     assert!(said.code == 1 && found["missing"].to_string().contains("VM.Migrate on /vms"), "{found}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_privilege_is_missing_where_a_configured_feature_needs_it() {
+    let site = Site::open(small(1), 1.0).await;
+    site.put("customers.csv", "id,name,mail\ndora,Dora,dora@example.org\n");
+    let all = "Sys.Audit VM.Audit Datastore.Audit SDN.Audit Pool.Audit VM.Migrate VM.PowerMgmt VM.Backup \
+               Datastore.AllocateSpace";
+    let (backups, required) =
+        (&["VM.Backup", "Datastore.AllocateSpace"][..], "limits: {require_backup: true}\n");
+    for (without, config, list) in [
+        (&["Pool.Audit"][..], CUSTOMERS, "missing"),
+        (&["Pool.Audit"], "", "could_be_added"),
+        (&["SDN.Audit"], "", "missing"),
+        (backups, required, "missing"),
+        (backups, "", "could_be_added"),
+        (&["VM.Backup"], "", "missing"),
+    ] {
+        site.configure(&format!("mode: observe\nceph: {{setup: none}}\n{config}"));
+        let granted = all.split(' ').filter(|one| !without.contains(one)).map(str::to_owned).collect();
+        site.world.lock().expect("unhurt").token = [("/".to_owned(), granted)].into();
+        let said = site.said("alice", &["--json", "doctor"]).await;
+        let found: serde_json::Value = serde_json::from_str(&said.out).expect("JSON");
+        for privilege in without {
+            assert!(
+                found[list].to_string().contains(&format!("lacks {privilege} on")),
+                "{without:?}: {found}"
+            );
+        }
+        let is_content = found["works"].to_string().contains("may do all that is needed");
+        assert_eq!(is_content, list != "missing", "{without:?}: {found}");
+    }
 }

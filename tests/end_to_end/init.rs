@@ -26,11 +26,12 @@ pub fn member(root: &Path, authority: &str) {
         ("etc/ssh/ssh_host_ed25519_key.pub", "ssh-ed25519 AAAAHOST root@pve1\n"),
         ("bin/pveum", PVEUM),
         ("bin/pvesh", PVESH),
+        ("bin/hostname", "#!/bin/sh\necho Berlin.example.org\n"),
     ];
     for (name, text) in files {
         fs::write(root.join(name), text).expect("ours");
     }
-    for program in ["bin/pveum", "bin/pvesh"] {
+    for program in ["bin/pveum", "bin/pvesh", "bin/hostname"] {
         fs::set_permissions(root.join(program), PermissionsExt::from_mode(0o755)).expect("ours");
     }
 }
@@ -52,6 +53,8 @@ fn run_script(root: &Path, script: &str) -> Output {
 async fn init_of(site: &Site, words: &[&str]) -> (Option<i32>, String, String) {
     let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_pitlane"));
     command.args(["--config", "new/pitlane.yaml", "init"]).args(words);
+    // The authorities of the system are those in this file, if a test wrote it.
+    command.env("SSL_CERT_FILE", site.path("system.pem")).env_remove("SSL_CERT_DIR");
     let out =
         command.current_dir(site.path("")).env("HOME", site.path("")).output().await.expect("it starts");
     let text = |bytes| String::from_utf8(bytes).expect("text");
@@ -111,7 +114,8 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
         assert_eq!(mode & 0o077, 0, "{secret}");
     }
 
-    // Again: the token stays, and so does the configuration that a person may have changed.
+    // Again: the token stays, and so do a privilege that was added and the configuration that a person may have changed.
+    site.put("member/role.PitlaneDrain", "VM.Audit,VM.Backup\n");
     let (_, again, _) = init(&["--print"]).await;
     assert!(again.contains("\nTOKEN=\n"), "{}", &again[..2_000]);
     site.put("answer", &on_member(&root, &again));
@@ -122,6 +126,13 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     );
     let file = fs::read_to_string(site.path("new/pitlane.yaml")).expect("there");
     assert!(file.contains("\nself: {node: pve3}\n"), "{file}");
+    assert!(file.contains("\nmapping: {domains: [\"berlin.example.org\"]}\n"), "{file}");
+    let role = fs::read_to_string(root.join("role.PitlaneDrain")).expect("there");
+    assert!(["VM.Backup", "Pool.Audit", "VM.Migrate"].iter().all(|one| role.contains(one)), "{role}");
+    site.put("new/pitlane.yaml", &file.replace("\nmapping:", "\n# mapping:"));
+    let (_, _, err) = init(&["--answer", "answer"]).await;
+    assert!(err.contains("It differs in mapping.domains."), "{err}");
+    fs::remove_file(site.path("new/pitlane.yaml.new")).expect("it was offered");
     site.put("new/pitlane.yaml", &format!("# Ours.\n{file}"));
     let (code, _, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(0) && !site.path("new/pitlane.yaml.new").exists(), "{err}");
@@ -179,5 +190,65 @@ async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
         let said = String::from_utf8(run_script(&root, &script).stderr).expect("text");
         let named = said.split_once("WARNING: in Ceph ").and_then(|(_, rest)| rest.split(" any key").next());
         assert_eq!(named, warned, "{said}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_all_of_them() {
+    let mut world = small(1);
+    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+    let site = Site::open(world, 1.0).await;
+    let (mut members, mut pins, mut urls) = (String::new(), String::new(), String::new());
+    for (node, url) in &site.api.endpoints {
+        members += &format!("{node} 127.0.0.9\n");
+        pins += &format!("{node} {}\n", site.api.fingerprints[node]);
+        urls += &format!("{node} {url}\n");
+    }
+    let token = "--- proxmox\npitlane@pve!ctl=secret\n";
+    let answer = |urls: &str| {
+        format!("{token}--- members\n{members}--- fingerprints\n{pins}--- urls\n{urls}--- end\n")
+    };
+    let config = || fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written");
+    let url = |node: &str| site.api.endpoints[&NodeName::from(node)].as_str();
+
+    // The system does not know the authority; or it does, and one name leads to another member.
+    for (authority, urls) in
+        [("", urls.clone()), (site.api.ca_pem.as_str(), urls.replace(url("pve3"), url("pve2")))]
+    {
+        site.put("system.pem", authority);
+        site.put("answer", &answer(&urls));
+        let (code, _, err) = init_of(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
+        assert!(
+            code == Some(0) && err.contains("WARNING: the pinned certificate of pve1 expires on "),
+            "{err}"
+        );
+        assert!(config().contains("  fingerprints:"), "{}", config());
+        fs::remove_file(site.path("new/pitlane.yaml")).expect("ours");
+    }
+
+    site.put("answer", &answer(&urls));
+    let (code, out, err) = init_of(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
+    assert!(code == Some(0) && out.contains("pve3") && !err.contains("pinned"), "{out}{err}");
+    assert!(!config().contains("fingerprints") && config().contains(url("pve3")), "{}", config());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_script_finds_the_members_name_in_its_certificate() {
+    let site = Site::open(small(1), 1.0).await;
+    let root = site.path("member");
+    member(&root, &site.api.ca_pem);
+    let (_, script, _) = init_of(&site, &["--print"]).await;
+    let node = fs::read_to_string("/proc/sys/kernel/hostname").expect("Linux").trim().to_owned();
+    let own = format!("{node}.example.org");
+    for (names, expected) in [
+        (&["cluster.example.org", &own][..], own.as_str()),
+        (&["*.example.org"], &own),
+        (&["rack7.example.org"], "rack7.example.org"),
+    ] {
+        let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+        let certificate = rcgen::generate_simple_self_signed(names).expect("made").cert.pem();
+        site.put(&format!("member/etc/pve/nodes/{node}/pveproxy-ssl.pem"), &certificate);
+        let answer = on_member(&root, &script);
+        assert!(answer.contains(&format!("--- urls\n{node} https://{expected}:8006\n")), "{answer}");
     }
 }

@@ -8,6 +8,7 @@ mod bmc_real;
 mod ceph_key;
 mod ceph_real;
 mod ceph_verdict;
+mod certificate_pins;
 mod chain;
 mod customers;
 mod disk;

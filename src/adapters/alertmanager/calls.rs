@@ -9,6 +9,8 @@ use crate::model::reach::{Call, Effect, System};
 pub enum ApiCall<'a> {
     /// What fires.
     Alerts,
+    /// The names of the configured receivers.
+    Receivers,
     Silences,
     /// Sets a silence, or lengthens ours.
     Silence,
@@ -19,7 +21,7 @@ pub enum ApiCall<'a> {
 impl ApiCall<'_> {
     pub fn method(self) -> Method {
         match self {
-            Self::Alerts | Self::Silences => Method::GET,
+            Self::Alerts | Self::Receivers | Self::Silences => Method::GET,
             Self::Silence => Method::POST,
             Self::End(_) => Method::DELETE,
         }
@@ -29,6 +31,7 @@ impl ApiCall<'_> {
     pub fn url(self, api: &Url) -> Option<Url> {
         match self {
             Self::Alerts => api.join("alerts").ok(),
+            Self::Receivers => api.join("receivers").ok(),
             Self::Silences | Self::Silence => api.join("silences").ok(),
             // An id is a UUID; what is not plain could lead to another path.
             Self::End(id) if id.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') => {
@@ -50,6 +53,8 @@ impl ApiCall<'_> {
             };
             Call::new(System::Alertmanager, call.method(), path, effect, needs)
         };
-        [ApiCall::Alerts, ApiCall::Silences, ApiCall::Silence, ApiCall::End("ID")].map(describe).into()
+        [ApiCall::Alerts, ApiCall::Receivers, ApiCall::Silences, ApiCall::Silence, ApiCall::End("ID")]
+            .map(describe)
+            .into()
     }
 }

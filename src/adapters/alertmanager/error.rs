@@ -21,6 +21,10 @@ pub enum PollError {
     Refused { status: StatusCode, text: String },
     #[error("it is not at work ({0})")]
     NotAtWork(StatusCode),
+    #[error(
+        "it has no receiver {wanted}, so no alarm leads to a drain; write one of {known} as alertmanager.receiver"
+    )]
+    NoReceiver { wanted: String, known: String },
     #[error("its answer: {0}")]
     Garbled(String),
 }
@@ -32,7 +36,9 @@ impl From<PollError> for Trouble {
             PollError::Url(_) | PollError::Nobody | PollError::Setup(_) => Self::NotConfigured(text),
             PollError::Call(failure) => failure.trouble(text),
             PollError::NotAtWork(_) => Self::Unreachable(text),
-            PollError::Unauthorised(_) | PollError::Refused { .. } => Self::Refused(text),
+            PollError::Unauthorised(_) | PollError::Refused { .. } | PollError::NoReceiver { .. } => {
+                Self::Refused(text)
+            }
             PollError::Garbled(_) => Self::Nonsense(text),
         }
     }

@@ -60,6 +60,7 @@ pub struct AlertmanagersConfig {
 pub struct Alertmanagers {
     pub(super) client: Client,
     pub(super) members: Vec<Member>,
+    pub(super) receiver: Option<String>,
     wanted: Wanted,
     pub(super) clock: Arc<dyn Clock>,
 }
@@ -91,7 +92,7 @@ impl Alertmanagers {
             idle: Duration::from_secs(90),
             ..Settings::default()
         })?;
-        Ok(Self { client, members, wanted: config.wanted, clock })
+        Ok(Self { client, members, receiver: config.receiver, wanted: config.wanted, clock })
     }
 
     /// For tests that cannot wait ten seconds.
@@ -103,7 +104,9 @@ impl Alertmanagers {
 
     async fn ask(&self, member: &Member, at: Time) -> Result<Listing, PollError> {
         let limit = self.client.deadline;
-        let answer = tokio::time::timeout(limit, self.fetch(member, at)).await;
+        let (answer, receiver) =
+            tokio::join!(tokio::time::timeout(limit, self.fetch(member, at)), self.check_receiver(member));
+        receiver?;
         answer.unwrap_or(Err(Failure::TooSlow(limit).into()))
     }
 

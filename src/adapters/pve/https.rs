@@ -10,6 +10,7 @@ use bytes::Bytes;
 
 use super::endpoint::Endpoint;
 use super::error::PveError;
+use super::pins::PinWatch;
 use super::transport::{HttpTransport, TransportError};
 use crate::net::http::{self, Client, Failure};
 use crate::net::tls::Trust;
@@ -44,6 +45,7 @@ struct Found {
 pub struct Https {
     clients: RwLock<BTreeMap<String, Found>>,
     limits: ConnectionLimits,
+    pub(super) pins: PinWatch,
 }
 
 impl Https {
@@ -54,11 +56,13 @@ impl Https {
         limits: ConnectionLimits,
     ) -> Result<Https, PveError> {
         let mut clients = BTreeMap::new();
+        let pins = PinWatch::default();
         for (endpoint, trust) in endpoints {
+            pins.add(endpoint, None, trust);
             let client = built(endpoint, None, trust, limits)?;
             clients.insert(endpoint.base.clone(), Found { client, at: None });
         }
-        Ok(Https { clients: RwLock::new(clients), limits })
+        Ok(Https { clients: RwLock::new(clients), limits, pins })
     }
 
     /// One more endpoint, whose name is not looked up: it listens at `at`. The same one again changes nothing.
@@ -76,6 +80,7 @@ impl Https {
             return Ok(());
         }
         let client = built(endpoint, Some(at), trust, self.limits)?;
+        self.pins.add(endpoint, Some(at), trust);
         let mut clients = self.clients.write().unwrap_or_else(PoisonError::into_inner);
         clients.insert(endpoint.base.clone(), Found { client, at: Some((at, trust.clone())) });
         Ok(())

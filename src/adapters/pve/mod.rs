@@ -27,6 +27,7 @@ mod look;
 mod look_closer;
 pub mod manager;
 pub mod opinion;
+mod pins;
 mod proxmox;
 pub mod request;
 mod requirements;

@@ -15,11 +15,13 @@ use super::{
     endpoint::Endpoint,
     error::PveError,
     https::{ConnectionLimits, Https},
+    pins::PinWatch,
     request::ApiToken,
     transport::HttpTransport,
     views,
     wire::ClusterStatus,
 };
+use crate::model::certificate_pin::PinState;
 use crate::model::ids::{GuestId, NodeName, Upid};
 use crate::model::observed::layout::{Addresses, ClusterLayout};
 use crate::model::observed::{
@@ -76,6 +78,7 @@ pub struct Proxmox {
     /// Node → its clock minus ours in seconds, as last seen: tasks are dated by the node's clock.
     pub(super) clocks_ahead: Mutex<BTreeMap<NodeName, i64>>,
     others: Option<Others>,
+    pins: PinWatch,
 }
 
 impl Proxmox {
@@ -90,7 +93,8 @@ impl Proxmox {
             Arc::new(Https::new(with_trust.iter().map(|(e, trust)| (e, *trust)), settings.connection)?);
         let configured: Vec<Endpoint> = settings.members.iter().map(endpoint).collect();
         let others = Others::new(https.clone(), settings.others.clone(), &configured);
-        Ok(Proxmox { others: Some(others), ..Proxmox::through(https, settings, clock) })
+        let pins = https.pins.clone();
+        Ok(Proxmox { others: Some(others), pins, ..Proxmox::through(https, settings, clock) })
     }
 
     /// Over any transport.
@@ -103,7 +107,16 @@ impl Proxmox {
             look_within: settings.look_within,
             clocks_ahead: Mutex::default(),
             others: None,
+            pins: PinWatch::default(),
         }
+    }
+
+    /// What each member with a pinned certificate shows now, including the members that are found through the cluster's list.
+    pub async fn read_certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
+        if let Ok(status) = self.client.run(&calls::cluster_status(), &Route::default()).await {
+            self.meet(&status.value);
+        }
+        self.pins.read().await
     }
 
     /// Hears who the members are.
@@ -135,6 +148,10 @@ impl Pve for Proxmox {
 
     async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
         super::clocks::clocks_ahead(self, avoid, within).await
+    }
+
+    fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
+        self.pins.latest()
     }
 
     async fn inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<Inventory> {

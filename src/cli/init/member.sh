@@ -14,10 +14,11 @@
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
 set -eu
-AUDIT=Sys.Audit,VM.Audit,Datastore.Audit,SDN.Audit
+AUDIT=Sys.Audit,VM.Audit,Datastore.Audit,SDN.Audit,Pool.Audit
 
 say "roles PitlaneAudit and PitlaneDrain, user pitlane@pve"
-role() { pveum role add "$1" --privs "$2" 2>/dev/null || pveum role modify "$1" --privs "$2"; }
+# Privileges that somebody added to a role stay.
+role() { pveum role add "$1" --privs "$2" 2>/dev/null || pveum role modify "$1" --privs "$2" --append 1; }
 role PitlaneAudit "$AUDIT"
 role PitlaneDrain "$AUDIT,VM.Migrate,VM.PowerMgmt"
 pveum user list --output-format json | grep -q '"pitlane@pve"' || pveum user add pitlane@pve --comment "node maintenance"
@@ -78,10 +79,13 @@ install_here="umask 022 && cat >$ROOT/usr/local/sbin/pitlane-hand.new && chmod 7
 members=$(members)
 printf '%s\n' "$members" | answer members
 hosts=
+domains=
 while read -r node address; do
     say "helper on $node"
     if key=$(printf '%s\n' "$HELPER" | on "$node" "$address" "$install_here"); then
         hosts="$hosts$address $key
+"
+        domains="$domains$node $(on "$node" "$address" 'hostname -d' </dev/null 2>/dev/null || :)
 "
     else
         say "WARNING: $node ($address) could not be reached; run pitlane init again when it can"
@@ -90,15 +94,31 @@ done <<LIST
 $members
 LIST
 printf '%s' "$hosts" | answer known_hosts
+printf '%s' "$domains" | answer domains
+# The name in a certificate by which this node may be reached: one that begins with the node's name, else the first.
+certificate_name() { # node file
+    openssl x509 -in "$2" -noout -ext subjectAltName 2>/dev/null | perl -e '
+        my $node = shift;
+        my @names = map { s/^\*(?=\.)/$node/r } do { local $/; <STDIN> // "" } =~ /DNS:([\w.*-]+)/g;
+        print +(grep({ /^\Q$node\E\./i } @names), @names, "")[0]' "$1"
+}
 # Where a member shows a certificate of its own, the cluster's authority does not vouch for it.
 for own in "$PVE"/nodes/*/pveproxy-ssl.pem; do
     [ -e "$own" ] || break
     for node in "$PVE"/nodes/*; do
         shown=$node/pveproxy-ssl.pem
         [ -e "$shown" ] || shown=$node/pve-ssl.pem
+        # The directory of a member that was removed stays behind, and may be empty.
+        [ -e "$shown" ] || continue
         print=$(openssl x509 -in "$shown" -noout -fingerprint -sha256)
         printf '%s %s\n' "${node##*/}" "${print#*=}"
     done | answer fingerprints
+    while read -r node address; do
+        name=$(certificate_name "$node" "$PVE/nodes/$node/pveproxy-ssl.pem")
+        [ -z "$name" ] || printf '%s https://%s:8006\n' "$node" "$name"
+    done <<LIST | answer urls
+$members
+LIST
     break
 done
 echo '--- end'

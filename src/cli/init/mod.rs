@@ -3,6 +3,7 @@
 //! interrupted goes on.
 
 mod answer;
+mod names;
 mod news;
 mod person;
 mod place;
@@ -26,6 +27,7 @@ use super::exit::{Ended, Exit, Stop};
 use super::files::HELPER;
 use super::{Global, Local, Say, input, unit};
 use crate::config::shipped;
+use crate::model::certificate_pin::PinState;
 use place::Place;
 
 const MEMBER_SCRIPT: &str = include_str!("member.sh");
@@ -101,7 +103,14 @@ async fn make(global: &Global, args: &InitArgs, place: &Place, local: &dyn Local
     })?;
     keep(place, &parts)?;
     let token = person::admit(place)?;
-    let asked = ask(place, &parts, args)?;
+    let mut urls = names::trusted_urls(place, &parts, local).await;
+    if args.endpoint.as_ref().is_some_and(|given| !urls.values().any(|url| url == given)) {
+        urls.clear();
+    }
+    let asked = match urls.values().next() {
+        Some(url) => names::by_name(place, url),
+        None => ask(place, &parts, args)?,
+    };
     let found = match local.discover(&asked).await {
         // Somebody removed it there, and nobody else has use for its secret.
         Err(stop) if stop.text.contains("not authenticated") && !parts.contains_key("proxmox") => {
@@ -124,12 +133,15 @@ async fn make(global: &Global, args: &InitArgs, place: &Place, local: &dyn Local
         tokens: place.has("tokens.yaml"),
         policies: true,
         fingerprints: pairs(&parts, "fingerprints"),
+        urls,
+        domains: names::domains(&parts),
         runs_on: runs_on::find(global, args, &found.nodes.keys().collect::<Vec<_>>()).await?,
     };
     let written = written::configuration(global, place, &yaml(&found, &in_file, &ready))?;
     say.hint(&format!("\n{}\n", written.text));
     let question = Question { node: None, all: false, standalone: true };
     let global = Global { config: written.file, ..global.clone() };
+    warn_of_pins(&global, local, say).await;
     check::run(&global, &question, local, say).await?;
     if let Some(token) = token {
         say.hint(&format!("\nYour token for the service is in {}.", token.display()));
@@ -142,6 +154,20 @@ async fn make(global: &Global, args: &InitArgs, place: &Place, local: &dyn Local
         unit::how_to_start()
     ));
     Ok(Exit::Done)
+}
+
+/// Says when the first of the pinned certificates expires.
+async fn warn_of_pins(global: &Global, local: &dyn Local, say: Say) {
+    let Ok(service) = crate::config::serve(&global.config) else { return };
+    let Ok(config) = service.cluster(global.cluster.as_deref()) else { return };
+    let pins = local.test_pins(config).await;
+    let first = pins.iter().min_by_key(|(_, pin)| match pin {
+        PinState::Matches { expires_at, .. } => Some(*expires_at),
+        PinState::Replaced { .. } => None,
+    });
+    if let Some((server, pin)) = first {
+        say.hint(&format!("WARNING: {}\n", pin.describe(server)));
+    }
 }
 
 /// `root@192.0.2.11`, or an address alone.
@@ -320,7 +346,8 @@ mod tests {
             let by_hand = format!("--privs \"{}\"", role.join(","));
             assert!(include_str!("../../../docs/ACCESS.md").contains(&by_hand), "ACCESS.md lacks {by_hand}");
         }
-        for privilege in &drain {
+        // `doctor` names Pool.Audit; a drain does not depend on it.
+        for privilege in drain.iter().filter(|one| **one != "Pool.Audit") {
             let without = |all: &[&'static str]| -> Vec<&str> {
                 all.iter().copied().filter(|one| one != privilege).collect()
             };

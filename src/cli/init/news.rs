@@ -27,6 +27,11 @@ pub fn keys(existing: &str, found: &str) -> Vec<&'static str> {
     if new_endpoint(at(&existing, key), at(&found, key)) {
         keys.push(key);
     }
+    // Whoever wrote domains knows better than `hostname -d` which ones the alerts use.
+    let key = "mapping.domains";
+    if at(&existing, key).is_null() && !at(&found, key).is_null() {
+        keys.push(key);
+    }
     keys
 }
 

@@ -17,7 +17,7 @@ const SECRETS: [&str; 4] =
     ["secrets/proxmox", "secrets/ceph.client.pitlane.keyring", "secrets/hand", "secrets/hand.pub"];
 
 const QUESTION: &str = "as root, pitlane will remove:
-  the user pitlane@pve with its API tokens, and its two roles
+  the user pitlane@pve with its API tokens, and its roles
   the Ceph key client.pitlane
   the SSH keys of the helper, and /usr/local/sbin/pitlane-hand on every member
 If pitlane also runs on another machine, it loses its access, too.

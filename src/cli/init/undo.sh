@@ -1,16 +1,21 @@
 #!/bin/sh
 # Takes back what `pitlane init` made on this Proxmox VE cluster. Run it as root on one member. Run twice, it changes nothing more.
 #
-# It removes the user pitlane@pve with its API tokens, its two roles, the Ceph key client.pitlane, the SSH keys that may run the
+# It removes the user pitlane@pve with its API tokens, its roles, the Ceph key client.pitlane, the SSH keys that may run the
 # helper and pitlane-work, and both scripts on every member.
 set -eu
 left=
 
 if pveum user list --output-format json | grep -q '"pitlane@pve"'; then
     say "user pitlane@pve and its API tokens"
+    # Deleting the user alone leaves the secrets of its tokens in /etc/pve/priv/token.cfg.
+    tokens=$(pveum user token list pitlane@pve --output-format json) || fail "pveum does not list the tokens of pitlane@pve"
+    for token in $(printf '%s' "$tokens" | perl -MJSON::PP -e 'print "$_->{tokenid}\n" for @{ decode_json(do { local $/; <STDIN> }) }'); do
+        pveum user token remove pitlane@pve "$token" >/dev/null
+    done
     pveum user delete pitlane@pve
 fi
-for role in PitlaneAudit PitlaneDrain; do
+for role in PitlaneAudit PitlaneDrain PitlaneBackups; do
     pveum role list --output-format json | grep -q "\"$role\"" || continue
     if pveum acl list --output-format json | grep -q "\"$role\""; then
         say "the role $role stays: somebody else has it"

@@ -3,6 +3,7 @@
 //! There is deliberately no way to switch verification off.
 
 mod believed;
+mod expiry;
 mod pins;
 mod reason;
 mod verifier;
@@ -19,6 +20,7 @@ use rustls::{ClientConfig, RootCertStore};
 
 use crate::model::encoding::unmarked;
 use believed::{Believed, Names};
+pub use expiry::pin_state;
 pub use pins::{BadFingerprint, Fingerprint, NotPinned};
 pub use reason::reason;
 use verifier::{Judge, Verifier};

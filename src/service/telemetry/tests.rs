@@ -123,6 +123,9 @@ fn every_metric_that_operators_are_shown_exists() {
     let mut shown = noon(Wait::Paused { by: "alice".into() });
     shown.observed.helper = helper(shown.turn_at);
     std::sync::Arc::make_mut(&mut shown.state).card_counts.read_at = Some(shown.turn_at);
+    shown
+        .pins
+        .insert("pve1".into(), crate::model::certificate_pin::PinState::Replaced { sha256: String::new() });
     metrics.turn(Duration::from_millis(20), &shown);
     metrics.look(Source::Ceph, Ok(()));
     metrics.notice(&Ok(()));

@@ -253,6 +253,12 @@ fn oddities(status: &Status) -> Markup {
     if status.token.as_ref().is_some_and(|found| !found.lacks.is_empty()) {
         lines.push(("The token lacks rights at Proxmox.".to_owned(), "pitlane status"));
     }
+    if !status.pin_warnings.is_empty() {
+        lines.push((
+            "A member's pinned certificate expires soon, or was replaced.".to_owned(),
+            "pitlane status",
+        ));
+    }
     if unplaced > 0 {
         lines.push((format!("{} lead nowhere.", count(unplaced, "alert")), "pitlane alerts"));
     }

@@ -218,14 +218,18 @@ fn asked_of_pveum() -> String {
 /// What `pveum` was asked to allow: path → privileges.
 fn rights(asked: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut roles = BTreeMap::<&str, BTreeSet<String>>::new();
-    let mut rights = BTreeMap::new();
+    let mut rights = BTreeMap::<String, BTreeSet<String>>::new();
     for line in asked.lines() {
         match line.split(' ').collect::<Vec<_>>()[..] {
             ["role", "add" | "modify", role, "--privs", privileges] => {
                 roles.insert(role, privileges.split(',').map(str::to_owned).collect());
             }
+            ["role", "modify", role, "--privs", privileges, "--append", "1"] => {
+                roles.entry(role).or_default().extend(privileges.split(',').map(str::to_owned));
+            }
             ["acl", "modify", path, "--users", "pitlane@pve", "--roles", role] => {
-                rights.insert(path.to_owned(), roles.get(role).expect("a role that was added").clone());
+                let privileges = roles.get(role).expect("a role that was added").clone();
+                rights.entry(path.to_owned()).or_default().extend(privileges);
             }
             ["user", "delete", "pitlane@pve"] => rights.clear(),
             _ => {}

@@ -1,0 +1,93 @@
+//! Reads the certificate of a server that is trusted by its fingerprint. Only the TLS handshake is made; no request is sent.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use rustls::CertificateError;
+use rustls::pki_types::ServerName;
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+use super::{NotPinned, Trust};
+use crate::model::certificate_pin::PinState;
+use crate::model::time::Time;
+
+const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
+
+/// Tags of DER.
+const EXPLICIT_VERSION: u8 = 0xA0;
+const UTC_TIME: u8 = 0x17;
+
+/// `at`: where the server listens, if the URL's name is not to be looked up. `None`: nothing is pinned, or it does not answer.
+pub async fn pin_state(url: &str, at: Option<SocketAddr>, trust: &Trust) -> Option<PinState> {
+    let url: http::Uri = url.parse().ok()?;
+    if !matches!(trust, Trust::Pinned(_)) || url.scheme_str() != Some("https") {
+        return None;
+    }
+    let host = url.host()?.trim_matches(['[', ']']);
+    let name = ServerName::try_from(host.to_owned()).ok()?;
+    let connector = TlsConnector::from(Arc::new(trust.client_config(None).ok()?));
+    let handshake = async {
+        let stream = match at {
+            Some(at) => TcpStream::connect(at).await?,
+            None => TcpStream::connect((host, url.port_u16().unwrap_or(443))).await?,
+        };
+        let mut stream = connector.connect(name, stream).await?;
+        let state = stream.get_ref().1.peer_certificates().and_then(|chain| state_of(chain.first()?));
+        let _ = stream.shutdown().await;
+        Ok::<_, std::io::Error>(state)
+    };
+    tokio::time::timeout(HANDSHAKE_MAX, handshake).await.ok()?.unwrap_or_else(|error| replaced(&error))
+}
+
+fn replaced(error: &std::io::Error) -> Option<PinState> {
+    let rustls::Error::InvalidCertificate(CertificateError::Other(other)) =
+        error.get_ref()?.downcast_ref()?
+    else {
+        return None;
+    };
+    Some(PinState::Replaced { sha256: other.0.downcast_ref::<NotPinned>()?.observed.to_string() })
+}
+
+/// The fields are those of `TBSCertificate` in RFC 5280, section 4.1.
+fn state_of(mut certificate: &[u8]) -> Option<PinState> {
+    let (_, mut signed) = next_element(&mut certificate)?;
+    let (_, mut fields) = next_element(&mut signed)?;
+    if fields.first() == Some(&EXPLICIT_VERSION) {
+        next_element(&mut fields)?;
+    }
+    let [_serial, _algorithm, issuer, validity, subject] = std::array::from_fn(|_| next_element(&mut fields));
+    let (_, mut validity) = validity?;
+    let _not_before = next_element(&mut validity)?;
+    let (tag, not_after) = next_element(&mut validity)?;
+    Some(PinState::Matches { expires_at: date(tag, not_after)?, self_signed: issuer? == subject? })
+}
+
+/// Takes one element off the front: its tag and contents.
+fn next_element<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+    let (&[tag, first], rest) = der.split_first_chunk()?;
+    let (length, rest) = match first {
+        0..=0x7F => (usize::from(first), rest),
+        0x81..=0x83 => {
+            let (bytes, rest) = rest.split_at_checked(usize::from(first & 0x7F))?;
+            (bytes.iter().fold(0, |length, byte| (length << 8) | usize::from(*byte)), rest)
+        }
+        _ => return None,
+    };
+    let (contents, rest) = rest.split_at_checked(length)?;
+    *der = rest;
+    Some((tag, contents))
+}
+
+/// `YYMMDDhhmmssZ` until 2049, `YYYYMMDDhhmmssZ` afterwards. The day is exact enough.
+fn date(tag: u8, text: &[u8]) -> Option<Time> {
+    let century = match (tag, text.first()?) {
+        (UTC_TIME, b'5'..=b'9') => "19",
+        (UTC_TIME, _) => "20",
+        _ => "",
+    };
+    let digits = format!("{century}{}", std::str::from_utf8(text).ok()?);
+    format!("{}-{}-{}T00:00:00Z", digits.get(..4)?, digits.get(4..6)?, digits.get(6..8)?).parse().ok()
+}

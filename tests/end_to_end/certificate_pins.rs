@@ -1,0 +1,97 @@
+//! A pinned certificate that will be renewed, or was: `doctor`, `status`, the log and the metrics say so while the cluster can
+//! still be seen. No turn asks the members in question.
+
+use std::sync::Arc;
+
+use jiff::ToSpan as _;
+use pitlane::model::ids::NodeName;
+use pitlane::net::tls::Fingerprint;
+use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
+use rustls::ServerConfig;
+use rustls::pki_types::PrivateKeyDer;
+use serde_json::Value;
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
+
+use super::site::{SOON, Site, small};
+
+/// Completes TLS handshakes with a certificate of its own.
+struct Server {
+    url: String,
+    pin: String,
+    /// `2027-01-31`.
+    expires_on: String,
+}
+
+async fn server(days: i32, self_signed: bool) -> Server {
+    let day = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date() + days.days();
+    let mut params = CertificateParams::new(["pve.example.org".to_owned()]).expect("a name");
+    params.distinguished_name.push(DnType::CommonName, "pve.example.org");
+    params.not_after =
+        rcgen::date_time_ymd(day.year().into(), day.month().unsigned_abs(), day.day().unsigned_abs());
+    let key = KeyPair::generate().expect("a key");
+    let authority = Issuer::new(CertificateParams::default(), KeyPair::generate().expect("a key"));
+    let certificate = if self_signed { params.self_signed(&key) } else { params.signed_by(&key, &authority) };
+    let certificate = certificate.expect("it is signed").der().clone();
+    let pin = Fingerprint::of(&certificate).to_string();
+    let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
+    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
+    let acceptor = TlsAcceptor::from(Arc::new(config.expect("the key fits")));
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
+    let url = format!("https://{}", listener.local_addr().expect("it is bound"));
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let _ = acceptor.accept(stream).await;
+        }
+    });
+    Server { url, pin, expires_on: day.to_string() }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pin_that_ends_soon_or_has_ended_is_named_by_doctor_and_by_the_service() {
+    let mut site = Site::open(small(1), 1.0).await;
+    let (soon, later, own, renewed) =
+        (server(40, false).await, server(60, false).await, server(10, true).await, server(90, false).await);
+    let first = NodeName::from("pve1");
+    let members = [
+        ("pve1", &site.api.endpoints[&first], &site.api.fingerprints[&first]),
+        ("soon", &soon.url, &soon.pin),
+        ("later", &later.url, &later.pin),
+        ("own", &own.url, &own.pin),
+        ("renewed", &renewed.url, &soon.pin),
+    ];
+    let endpoints = members.map(|(node, url, _)| format!("{{node: {node}, url: \"{url}\"}}")).join(", ");
+    let pins = members.map(|(node, _, pin)| format!("{node}: [\"{pin}\"]")).join(", ");
+    site.configure("mode: observe\nceph: {setup: none}\n");
+    let pinned =
+        format!("proxmox: {{token_file: pve, endpoints: [{endpoints}], fingerprints: {{{pins}}}}}\n");
+    let config = std::fs::read_to_string(site.path("pitlane.yaml")).expect("it was written");
+    site.put("pitlane.yaml", &config.replace(&site.reached(), &pinned));
+    site.start().await;
+
+    let expires = |name: &str, server: &Server| format!("of {name} expires on {}", server.expires_on);
+    let replaced = format!("renewed shows a certificate that is not pinned, SHA-256 {}", renewed.pin);
+    let found: Value =
+        serde_json::from_str(&site.said("alice", &["--json", "doctor"]).await.out).expect("JSON");
+    for (list, words) in [
+        ("missing", expires("soon", &soon)),
+        ("missing", replaced.clone()),
+        ("expiring", expires("later", &later)),
+        ("expiring", expires("own", &own)),
+    ] {
+        assert!(found[list].to_string().contains(&words), "{words} is not in {list}: {found}");
+    }
+
+    // The readings are shown from the next turn on, which a request brings about.
+    let status = async || {
+        site.said("alice", &["resume"]).await;
+        site.said("bob", &["status"]).await.out
+    };
+    let said = site.until("the status warns", SOON, status, |said| said.contains(&replaced)).await;
+    assert!(said.contains(&expires("soon", &soon)) && !said.contains("of later"), "{said}");
+    let log = async || std::fs::read_to_string(site.path("log")).expect("it is written");
+    site.until("the log warns", SOON, log, |log| log.contains(&expires("soon", &soon))).await;
+    let metrics = site.get("/metrics").await.expect("an answer");
+    let series = "pitlane_pinned_certificate_expiry_timestamp_seconds{node=\"renewed\"} 0";
+    assert!(metrics.as_str().is_some_and(|text| text.contains(series)), "{metrics}");
+}
