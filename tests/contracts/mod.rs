@@ -51,6 +51,7 @@ mod sim_manners;
 mod sim_recordings;
 mod sim_refusals;
 mod sim_schema;
+mod sim_served_storage;
 mod sim_shape;
 mod sim_shell;
 mod sim_views;

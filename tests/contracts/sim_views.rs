@@ -19,7 +19,7 @@ use crate::contracts::sim_world::{Lab, SECRET, recorded_world};
 use crate::stories::{script, setting::setting};
 
 /// pitlane's client, with the members' leaves pinned, asked from `pve2` on: `pve1` is the one in service.
-fn through_tls(lab: &Lab) -> Proxmox {
+pub fn through_tls(lab: &Lab) -> Proxmox {
     let member = |name: &str| {
         let node = NodeName::from(name);
         let pin = lab.api.fingerprints[&node].parse().expect("a fingerprint");

@@ -80,7 +80,9 @@ pub fn waits_for(line: &PlanLine, other: &PlanLine, facts: &Facts) -> bool {
         |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.will.guest);
     let order = |line: &PlanLine| line.will.setup.start_order.unwrap_or(u32::MAX);
     facts.rules.first.contains(&other.will.guest)
-        || matches!(&line.way.way, Way::Restore { from, .. } if serves(from))
-        || line.will.setup.disks.iter().any(|disk| serves(disk.storage()))
+        || match &line.way.way {
+            Way::Restore { from, to, .. } => serves(from) || serves(to),
+            _ => line.will.setup.disks.iter().any(|disk| serves(disk.storage())),
+        }
         || (line.will.owner == other.will.owner && order(other) < order(line))
 }

@@ -30,7 +30,7 @@ pub fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &Facts) {
     let Some(cluster) = minority(facts.view).filter(is_missing) else { return };
     let at = all.iter().position(|outage| &outage.node == node && !outage.is_past()).unwrap_or(all.len());
     if at == all.len() {
-        all.push(Outage::new(node.clone(), facts.view.now));
+        all.push(Outage::new(node.clone(), facts.view.seen.blind_since.unwrap_or(facts.view.now)));
     }
     let outage = &mut all[at];
     outage.seen_at = facts.view.now;

@@ -10,7 +10,7 @@ use crate::decide::cluster_needs::replicated_storage::may_be_on_members;
 use crate::decide::cluster_needs::storage_servers::Server;
 use crate::model::ids::NodeName;
 use crate::model::recovery::{Advice, Finding, FindingKind as Kind, Will};
-use crate::model::words::{guests, list, upper};
+use crate::model::words::{guests, list};
 
 const ADD_A_VOTE: &str =
     "add a quorum device (pvecm qdevice setup) or a member, or bring back the votes that are missing";
@@ -52,7 +52,7 @@ fn ceph(will: &Will, facts: &Facts) -> Option<Finding> {
     let nodes: Vec<_> = nodes.collect();
     let which = match nodes.as_slice() {
         [one] => one.to_string(),
-        several => format!("one of {}", list(several)),
+        several => format!("any of {}", list(several)),
     };
     let remedy = match stop {
         CephStop::Monitors { .. } => "run three monitors, each on a node of its own",
@@ -75,17 +75,16 @@ fn explain(stop: &CephStop) -> String {
     }
 }
 
-/// What the guest's own node serves is lost with that node, and the way back shows it.
 fn server(will: &Will, facts: &Facts) -> Option<Finding> {
     will.setup.disks.iter().map(|disk| disk.storage()).find_map(|storage| {
         let server = match facts.losses.servers.get(storage)? {
-            Server::Node(node) if node != &will.node => node.to_string(),
+            Server::Node(node) => node.to_string(),
             Server::Guest(id) if *id != will.guest => format!("guest {}", facts.wills.get(id)?.label()),
-            _ => return None,
+            Server::Guest(_) => return None,
         };
         finding(
             Kind::NeedsAnotherMachine,
-            format!("it stops with {server}, which serves storage {storage}"),
+            format!("its disks go down with {server}, which serves storage {storage}"),
             "keep a backup on another machine, or move its disks to a storage that needs no single node",
         )
     })
@@ -135,9 +134,9 @@ fn users_elsewhere(storage: &str, loss: &Loss, facts: &Facts) -> Option<Advice> 
         facts.servers.get(storage).map_or(loss.node.to_string(), |will| format!("guest {}", will.label()));
     let ids: Vec<_> = users.iter().map(|will| will.guest).collect();
     let text = format!(
-        "{} serves storage {storage}, and {} on other nodes cannot run without it.",
-        upper(&server),
-        guests(&ids)
+        "Storage {storage} stops with {server}, which stops {} on {}, too.",
+        guests(&ids),
+        list(&nodes)
     );
     Some(if loss.storages.contains(storage) {
         let begin = nodes.iter().map(|node| format!("pitlane recovery begin {node} --storage {storage}"));

@@ -152,6 +152,7 @@ pub fn plan(turn: &mut RoundTurn) -> Result<(), Wait> {
         let of_verdict = std::mem::take(&mut own.warnings);
         if !own.idle {
             warnings.add(node, of_verdict);
+            refusals.add(node, std::mem::take(&mut own.refusals));
             plan.downtime.0.extend(&own.downtime.0);
         }
     }
@@ -178,8 +179,14 @@ fn of_its_guests(node: &NodeName, view: &View) -> Result<NodePlan, Wait> {
         Wait::DrainsToday { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
         _ => true,
     };
-    let reasons =
-        verdict.reasons().into_iter().filter(counts).map(|reason| format!("could not leave now, {reason}"));
+    // These do not pass by themselves, and the round would wait at this node without end.
+    let (lasting, reasons): (Vec<_>, Vec<_>) =
+        verdict.reasons().into_iter().filter(counts).partition(|reason| {
+            matches!(reason, Wait::NodeServesStorage { .. } | Wait::GuestServesStorage { .. })
+        });
+    let reasons = reasons.into_iter().map(|reason| format!("could not leave now, {reason}"));
+    let refusals =
+        lasting.iter().map(|reason| format!("{reason}; {}; or write except: [{node}]", reason.remedy()));
     let starts = |id: &GuestId| {
         cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
             && view.guest(*id).is_ok_and(|detail| detail.onboot)
@@ -192,6 +199,7 @@ fn of_its_guests(node: &NodeName, view: &View) -> Result<NodePlan, Wait> {
         needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
         warnings: reasons.chain(plan.warnings.iter().map(Wait::to_string)).collect(),
+        refusals: refusals.collect(),
         ..NodePlan::default()
     })
 }

@@ -48,6 +48,8 @@ pub struct CephStorage {
 impl From<&GuestSetup> for GuestStorages {
     fn from(setup: &GuestSetup) -> Self {
         let cd_images = setup.discs.values().map(|image| storage_of(image).to_owned()).collect();
-        Self { disks: setup.storages(), cd_images }
+        let mut disks = setup.storages();
+        disks.extend(setup.cloudinit.iter().map(|(_, volume)| storage_of(volume).to_owned()));
+        Self { disks, cd_images }
     }
 }

@@ -32,7 +32,7 @@ pub enum FindingKind {
     TooSlow,
     BackupsUnseen,
     BackupDoubtful,
-    /// It also stops when another node or guest dies.
+    /// It depends on one node or guest, for its storage or for quorum.
     NeedsAnotherMachine,
     CopiesUnknown,
     MayNotStart,

@@ -57,6 +57,9 @@ pub struct NodePlan {
     pub start_at_boot: Vec<GuestId>,
     /// What its verdict warns of or refuses today.
     pub warnings: Vec<String>,
+    /// Why the round must not begin with this node in it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<String>,
     /// Packages that are installed or removed.
     pub packages: usize,
     /// Why it is rebooted, if it is.

@@ -1,19 +1,19 @@
 //! Storage that the members themselves provide.
 
 use crate::model::ids::GuestId;
-use crate::model::words::guests;
+use crate::model::words::{guests, list};
 
 macro_rules! storage {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*
 
     /// `disks` and `cd_images`: the running guests, on any node, that have one on it.
     NodeServesStorage { node: NodeName, storage: String, disks: Vec<GuestId>, cd_images: Vec<GuestId> }
-        about("{storage}")
+        about("{storage}/{}", storage::users(disks, cd_images))
         says("{node} serves storage {storage}, which holds {}", storage::contents(disks, cd_images))
-        help("{}; leave {node} out of a round with except", storage::release(disks, cd_images));
+        help("{}", storage::release(disks, cd_images));
     /// The server is shut down, or restarts to move.
     GuestServesStorage { guest: GuestId, storage: String, disks: Vec<GuestId>, cd_images: Vec<GuestId> }
-        about("{storage}")
+        about("{storage}/{}", storage::users(disks, cd_images))
         says(
             "guest {guest} cannot move without stopping, and it serves storage {storage}, which holds {}",
             storage::contents(disks, cd_images)
@@ -47,10 +47,14 @@ macro_rules! storage {
     } };
 }
 
+pub(super) fn users(disks: &[GuestId], cd_images: &[GuestId]) -> String {
+    list(disks.iter().chain(cd_images))
+}
+
 pub(super) fn contents(disks: &[GuestId], cd_images: &[GuestId]) -> String {
     let parts = [("disks", disks), ("CD images", cd_images)].into_iter().filter(|(_, ids)| !ids.is_empty());
     let parts: Vec<_> = parts.map(|(what, ids)| format!("{what} of running {}", guests(ids))).collect();
-    parts.join(" and ")
+    parts.join(", and ")
 }
 
 pub(super) fn release(disks: &[GuestId], cd_images: &[GuestId]) -> &'static str {
