@@ -1,7 +1,8 @@
 //! The volumes that a recovered guest has left behind: those that hold data which is nowhere else, and those that are outdated.
 //!
-//! People delete what is called left over, and a new disk may get the name of an old one. So this needs the configuration from the
-//! guest's present node, and leaves out what that uses.
+//! People delete what is called left over, and a new disk may get the name of an old one. So that list needs the configuration from the
+//! guest's present node, and leaves out what that uses. What is to be kept is also named while that is not read yet: a way home
+//! that is empty for a moment is forgotten.
 
 use super::{has_left, left_disks};
 use crate::decide::recovery::facts::Facts;
@@ -16,7 +17,7 @@ use crate::model::wait::Wait;
 use crate::model::words::{list, size};
 
 pub fn advice(line: &PlanLine, row: &Guest, facts: &Facts) -> Vec<Advice> {
-    let now = facts.wills.get(&line.will.guest).filter(|now| now.node == row.node);
+    let now = facts.wills.get(&line.will.guest);
     let Some(now) = now.filter(|_| has_left(line) && line.back_at().is_some()) else { return Vec::new() };
     let guest = Recovered { line, old: &line.will, now, facts };
     let is_old = |disk: &&Disk| guest.is_restored() || line.way.without.contains(&disk.key);
@@ -24,7 +25,7 @@ pub fn advice(line: &PlanLine, row: &Guest, facts: &Facts) -> Vec<Advice> {
     let (only_copies, outdated): (Vec<&Disk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
     let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.only_copy(disk)).collect();
     all.extend(guest.unused());
-    all.extend(guest.left_over(&outdated));
+    all.extend(guest.left_over(&outdated).filter(|_| now.node == row.node));
     all
 }
 
@@ -106,10 +107,13 @@ impl Recovered<'_> {
             return Some(Advice::new(text, []));
         }
         let (node, when) = match self.is_shared(volume) {
-            true => (&self.now.node, "its storage works"),
+            true => (&self.now.node, "that storage works"),
             false => (&old.node, "the guest is home"),
         };
-        text.push_str(&format!(" When {when}, attach it as root on {node}, and restart the guest:"));
+        text.push_str(&format!(
+            " When {when}, shut down {} and attach the disk, as root on {node}:",
+            old.guest
+        ));
         let attached = format!(
             "{} config {} | grep -v ^unused | grep -F {}",
             old.kind.program(),
