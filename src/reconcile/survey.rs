@@ -18,7 +18,7 @@ use super::{Reconciler, World};
 
 /// A backup that ended a moment ago is seen after this time.
 const REREAD_AFTER: Duration = Duration::from_secs(300);
-/// The same where something could not be read.
+/// The same where something could not be read, or a storage is down: a drain may be waiting for it.
 const REREAD_UNREAD_AFTER: Duration = Duration::from_secs(60);
 
 impl Reconciler {
@@ -57,7 +57,7 @@ fn complete(survey: &Survey) -> bool {
     let known = |store: &crate::model::observed::Store| !matches!(store.backups, Seen::Unknown { .. });
     survey.replicas.any_age().is_some()
         && survey.stores.any_age().is_some_and(|stores| stores.values().all(known))
-        && survey.machines.values().all(|machine| machine.any_age().is_some())
+        && survey.machines.values().all(|machine| machine.any_age().is_some_and(|seen| seen.storages_down.is_empty()))
 }
 
 fn blind(at: crate::model::time::Time, limit: Duration) -> Survey {

@@ -36,7 +36,7 @@ pub fn in_rules(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<(
             rules.recovery.served_by_node.insert((*storage).into(), (*node).into());
         }
         ["served", storage, "by", "guest", guest] => {
-            drop(rules.recovery.served_by.insert((*storage).into(), id(guest)?))
+            _ = rules.recovery.served_by.insert((*storage).into(), id(guest)?)
         }
         ["served", storage, "outside"] => {
             rules.recovery.served_outside.insert((*storage).into());

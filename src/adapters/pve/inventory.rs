@@ -29,12 +29,17 @@ async fn read(pve: &Proxmox, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Res
     let name = node.as_str();
     let (disks, network, status) =
         (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
-    let (disks, network, status) = tokio::try_join!(
-        pve.client.run(&disks, &route),
-        pve.client.run(&network, &route),
-        pve.client.run(&status, &route),
-    )?;
-    Ok(parts(&disks.value, &network.value, &status.value))
+    let lists = async {
+        tokio::try_join!(pve.client.run(&disks, &route), pve.client.run(&network, &route), pve.client.run(&status, &route))
+    };
+    // A storage that hangs must not hide the parts.
+    let storages = calls::node_storages(name);
+    let storages = tokio::time::timeout(pve.look_within / 2, pve.client.run(&storages, &route));
+    let (lists, storages) = tokio::join!(lists, storages);
+    let (disks, network, status) = lists?;
+    let storages = storages.into_iter().flatten().flat_map(|answer| answer.value);
+    let storages_down = wire::StorageStatus::names_of_inactive(storages);
+    Ok(Inventory { storages_down, ..parts(&disks.value, &network.value, &status.value) })
 }
 
 /// From Proxmox's words to the model's.

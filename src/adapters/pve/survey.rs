@@ -196,12 +196,11 @@ impl Surveyor<'_> {
             self.run(&bridges, self.listed_until),
             self.run(&storages, self.listed_until),
         );
-        let inactive = storages.into_iter().flatten().filter(|row| row.active == Some(wire::Flag(false)));
         // What a version or a token does not show is empty, and judged by nobody.
         let machine = status.map(|status| Machine {
             revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
             bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
-            storages_down: inactive.map(|row| row.storage.0).collect(),
+            storages_down: wire::StorageStatus::names_of_inactive(storages.into_iter().flatten()),
             ..machine(&status)
         });
         (name.clone(), seen(machine, at))

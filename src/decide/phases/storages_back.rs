@@ -8,7 +8,9 @@ use crate::model::wait::Wait;
 /// Called as the node begins to leave. A second beginning of the same case keeps what the first one found.
 pub(super) fn record_active_storages(turn: &mut Turn) -> Result<(), Wait> {
     let row = turn.view.cluster()?.nodes.get(&turn.case.node);
-    turn.case.parts.storages.extend(row.into_iter().flat_map(active_on).map(str::to_owned));
+    let active = row.into_iter().flat_map(active_on).filter(|name| !is_down_by_its_own_word(turn, name));
+    let active: Vec<String> = active.map(str::to_owned).collect();
+    turn.case.parts.storages.extend(active);
     Ok(())
 }
 
@@ -23,7 +25,7 @@ pub(super) fn lost_storages<'t>(turn: &'t Turn) -> Result<Vec<&'t String>, Wait>
             others.filter_map(|(_, row)| row.storages.get(name)).filter(|one| one.shared).peekable();
         listed.peek().is_some() && listed.all(|one| one.inactive)
     };
-    let is_inactive = |name: &String| own.storages.get(name).is_some_and(|one| one.inactive);
+    let is_inactive = |name: &String| own.storages.get(name).is_some_and(|one| one.inactive || is_down_by_its_own_word(turn, name));
     Ok(turn
         .case
         .parts
@@ -31,4 +33,10 @@ pub(super) fn lost_storages<'t>(turn: &'t Turn) -> Result<Vec<&'t String>, Wait>
         .iter()
         .filter(|name| is_inactive(name) && !has_failed_everywhere(name))
         .collect())
+}
+
+/// After a quick reboot the cluster's list still shows the report from before it.
+fn is_down_by_its_own_word(turn: &Turn, storage: &str) -> bool {
+    let inventory = turn.view.seen.inventory.get(&turn.case.node).and_then(|seen| seen.proxmox.any_age());
+    inventory.is_some_and(|inventory| inventory.storages_down.contains(storage))
 }

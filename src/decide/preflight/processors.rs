@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use super::question::{CheckResult, Question};
 use crate::decide::placement::host_processor::{self, missing_features, sees_host_processor};
+use crate::decide::placement::proxmox_version;
 use crate::decide::way::Targets;
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::Machine;
+use crate::model::observed::{GuestKind, Machine};
 use crate::model::plan::{How, Plan};
 use crate::model::verdict::{Check, CheckName};
 use crate::model::wait::Wait;
@@ -53,7 +54,24 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     if !stranded.is_empty() {
         result.warn(Wait::NoWayHome { guests: stranded.into_iter().collect() });
     }
+    // A rolling update upgrades the node before its guests return.
+    let upgraded_meanwhile = q.case.is_some_and(|case| case.work.is_some());
+    let on_newer = go_to_newer_proxmox(q, plan);
+    if !upgraded_meanwhile && !on_newer.is_empty() {
+        result.warn(Wait::HomeIsOlder { node: q.node.clone(), guests: on_newer });
+    }
     Ok(result)
+}
+
+/// Our running virtual machines whose target has a newer Proxmox than this node: pitlane does not migrate them back.
+fn go_to_newer_proxmox(q: &Question, plan: &Plan) -> Vec<GuestId> {
+    let is_newer = |node| {
+        let both = processor(q, node).zip(processor(q, q.node));
+        both.is_some_and(|(there, home)| proxmox_version::reason_against(there, home).is_some())
+    };
+    let live = plan.moves.iter().filter(|step| step.kind == GuestKind::Qemu && step.how != How::Offline);
+    let guests: BTreeSet<GuestId> = live.filter(|step| step.from.is_none() && is_newer(&step.to)).map(|step| step.guest).collect();
+    guests.into_iter().collect()
 }
 
 /// Guests that may go where a processor has more than this one: whatever begins there counts on it, so while they run they

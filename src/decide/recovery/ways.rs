@@ -11,7 +11,7 @@ use super::rooms::Rooms;
 use super::{commands, ha_restarts, jobs};
 use crate::decide::placement::{Arrival, GuestNeeds, Unmet};
 use crate::model::ids::NodeName;
-use crate::model::observed::{Disk, storage_of};
+use crate::model::observed::storage_of;
 use crate::model::recovery::{DataState, Doubt, RestoreTime, Way, WayBack, Will};
 use crate::model::time::{Period, Time};
 use crate::model::words::{list, size};

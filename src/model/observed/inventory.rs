@@ -39,6 +39,9 @@ pub struct Inventory {
     /// Kinds of which the source could not read all, and why: one that is not listed is unknown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unseen: BTreeMap<PartKind, String>,
+    /// Storages that the node itself called inactive. The cluster's list says so only five minutes later.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub storages_down: BTreeSet<String>,
     /// Serial numbers of the machine as a whole, which belong to no part: the system's, and Dell's service tag.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub system_serials: BTreeSet<String>,

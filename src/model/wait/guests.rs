@@ -88,6 +88,11 @@ macro_rules! guests {
             words::guests(guests)
         )
         help("know the risk, or give them a named processor model (qm set ID --cpu)");
+    /// `node`: their home.
+    HomeIsOlder { node: NodeName, guests: Vec<GuestId> }
+        about("{guests:?}")
+        says("{} will run on a newer Proxmox, and cannot come back to {node} while running", words::guests(guests))
+        help("upgrade {node} during the work, or know that they stay where they are");
     /// Where they go has processor features that their home lacks.
     NoWayHome { guests: Vec<GuestId> }
         about("{guests:?}")

@@ -73,7 +73,8 @@ impl Pve for SimulatedPorts {
         self.part(Call::PveInventory, |world| {
             let via = way_in(world, |name| avoid.contains(name))?;
             world.audit(&format!("/nodes/{node}"))?;
-            world.parts_inside(via, node)
+            let storages_down = world.machine_of(node).storages_down;
+            world.parts_inside(via, node).map(|parts| Inventory { storages_down, ..parts })
         })
     }
 

@@ -95,7 +95,7 @@ fn heed_warnings(story: &mut Story, verdict: &Verdict) -> Result<BTreeSet<GuestI
                     story.add_events(&format!("at 1s give {guest} hookscript on {}", nodes.join(" ")))?;
                 }
             }
-            Wait::NoWayHome { guests } => may_stay_away.extend(guests),
+            Wait::NoWayHome { guests } | Wait::HomeIsOlder { guests, .. } => may_stay_away.extend(guests),
             _ => {}
         }
     }

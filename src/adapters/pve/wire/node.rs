@@ -60,6 +60,12 @@ pub struct StorageStatus {
     pub active: Option<Flag>,
 }
 
+impl StorageStatus {
+    pub fn names_of_inactive(rows: impl Iterator<Item = Self>) -> std::collections::BTreeSet<String> {
+        rows.filter(|row| row.active == Some(Flag(false))).map(|row| row.storage.0).collect()
+    }
+}
+
 /// A row of `/storage`: the configuration of a storage, the same on all nodes.
 #[derive(Debug, Clone, Deserialize)]
 pub struct StorageConfig {
