@@ -136,6 +136,34 @@ fn may_be_open(store: &Store) -> bool {
     store.holds_disks() || store.content.contains("iso")
 }
 
+/// Those of `stores` whose server is the node itself.
+pub fn storages_served_by(
+    node: &NodeName,
+    stores: &BTreeMap<String, Store>,
+    cluster: &Opinion,
+    view: &View,
+) -> BTreeSet<String> {
+    let addresses = member_addresses(&view.seen.storage);
+    let finder = ServerFinder {
+        stores,
+        rules: &view.rules.recovery,
+        nodes: &cluster.nodes,
+        addresses,
+        guests: Vec::new(),
+    };
+    let own = finder
+        .find_all()
+        .into_iter()
+        .filter(|(_, server)| matches!(server, Server::Node(server) if server == node));
+    own.map(|(name, _)| name.to_owned()).collect()
+}
+
+fn member_addresses(readings: &StorageReadings) -> Vec<(&NodeName, &String)> {
+    let links = readings.layout.any_age().into_iter().flat_map(|layout| &layout.links);
+    let interfaces = readings.interfaces.iter().filter_map(|(node, seen)| Some((node, seen.any_age()?)));
+    links.chain(interfaces).flat_map(|(node, all)| all.iter().map(move |one| (node, one))).collect()
+}
+
 fn find_served<'a>(
     node: &NodeName,
     pve: &'a PveView,
@@ -151,14 +179,11 @@ fn find_served<'a>(
             pve.guests.get(id).and_then(Seen::any_age).into_iter().flat_map(|detail| &detail.addresses);
         Candidate { id: *id, name: &guest.name, addresses: addresses.map(String::as_str).collect() }
     });
-    let interfaces = readings.interfaces.iter().filter_map(|(node, seen)| Some((node, seen.any_age()?)));
-    let addresses =
-        layout.links.iter().chain(interfaces).flat_map(|(node, all)| all.iter().map(move |one| (node, one)));
     let finder = ServerFinder {
         stores: &layout.stores,
         rules: &rules.recovery,
         nodes: &cluster.nodes,
-        addresses: addresses.collect(),
+        addresses: member_addresses(readings),
         guests: candidates.collect(),
     };
     let here = finder.find_all().into_iter().filter_map(|(name, server)| {

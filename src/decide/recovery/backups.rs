@@ -16,7 +16,8 @@ use crate::model::time::{Period, Time, age};
 /// A node with all its own storages, and these shared ones.
 pub struct Loss {
     pub node: NodeName,
-    pub address: Option<String>,
+    /// Shared storages whose server is that node.
+    pub served: BTreeSet<String>,
     pub storages: BTreeSet<String>,
 }
 
@@ -187,16 +188,14 @@ impl BackupStores<'_> {
 
     /// Why what lies on this storage is lost with the guest.
     pub fn risk(&self, name: &str, loss: &Loss) -> Option<String> {
-        let (store, Loss { node, address, storages }) = (self.stores.get(name)?, loss);
+        let (store, Loss { node, served, storages }) = (self.stores.get(name)?, loss);
         if !store.shared {
             return store.is_on(node).then(|| format!("that lies on {node} itself"));
         }
         if storages.contains(name) {
             return Some("the guest's disks lie there, too".to_owned());
         }
-        if store.server.as_ref().is_some_and(|server| {
-            server.split('.').next() == Some(node.as_str()) || Some(server) == address.as_ref()
-        }) {
+        if served.contains(name) {
             return Some(format!("its server is {node} itself"));
         }
         let base = store.base.as_ref()?;

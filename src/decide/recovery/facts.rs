@@ -43,8 +43,8 @@ impl<'a> Facts<'a> {
     }
 
     pub fn loss_of(&self, node: &NodeName, storages: BTreeSet<String>) -> Loss {
-        let address = self.nodes.get(node).and_then(|row| row.address.clone());
-        Loss { node: node.clone(), address, storages }
+        let served = self.losses.servers.keys().filter(|name| self.losses.is_served_by(name, node));
+        Loss { node: node.clone(), served: served.map(|name| (*name).to_owned()).collect(), storages }
     }
 
     /// A shared storage that other nodes still use is not lost: only this node's path to it is.

@@ -60,7 +60,8 @@ fn not_before(will: &Will) -> Option<Time> {
 
 /// Succeeds if the backup's configuration has the guest's UUID, or else one of its MAC addresses.
 fn identity_check(will: &Will, backup: &str) -> Option<String> {
-    let values = will.setup.identity.unique_values();
+    let mut values = will.setup.identity.unique_values();
+    values.extend(&will.history.former_macs);
     let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), word(value)]).collect();
     (!values.is_empty()).then(|| format!("pvesm extractconfig \"{backup}\" | grep -iF{patterns}"))
 }

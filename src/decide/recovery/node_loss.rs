@@ -137,10 +137,14 @@ pub fn add_served_storages(loss: &mut Loss, facts: &Facts) {
 pub fn loses_its_data(server: &Will, loss: &Loss, facts: &Facts) -> bool {
     let is_hit = server.node == loss.node || server.lies_on(&loss.storages);
     let has_replica = server.replicas.iter().any(|job| job.current());
-    let lost = facts.lost_disks(server, loss);
+    let mut lost = facts.lost_disks(server, loss);
+    lost.retain(|disk| !disk.is_firmware_state());
+    // A disk controller holds its data on the node, mapped or not.
+    let is_tied =
+        |key: &String| key.starts_with("hostpci") || !server.setup.requirements.mappings.contains_key(key);
     let all_replicated =
         lost.iter().all(|disk| has_replica && disk.replicated && !facts.cluster.is_shared(disk.storage()));
-    is_hit && (!server.setup.devices.is_empty() || !all_replicated)
+    is_hit && (server.setup.devices.iter().any(is_tied) || !all_replicated)
 }
 
 /// The guests of the same node that serve this guest's disks.

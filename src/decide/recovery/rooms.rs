@@ -111,12 +111,12 @@ impl<'a> Rooms<'a> {
         needs
     }
 
-    /// Why the guest would not start there from a replica or a backup, for which the caller has found the storage.
+    /// Why the guest would not start there from a backup, for which the caller has found the storage.
     pub fn obstacle(&self, will: &Will, node: &NodeName) -> Option<Unmet> {
-        self.obstacle_to(will, &self.needs_of_copy(will), node)
+        self.obstacle_to(will, &self.needs_after_restore(will), node)
     }
 
-    pub fn needs_of_copy<'w>(&self, will: &'w Will) -> GuestNeeds<'w>
+    pub fn needs_after_restore<'w>(&self, will: &'w Will) -> GuestNeeds<'w>
     where
         'a: 'w,
     {

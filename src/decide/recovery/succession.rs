@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::model::ids::GuestId;
-use crate::model::observed::{GuestSetup, Opinion};
+use crate::model::observed::{GuestKind, GuestSetup, Opinion};
 use crate::model::recovery::{ClusterSetup, GuestHistory, KnownGuest, Will, Wills};
 use crate::model::time::{Time, age};
 
@@ -22,6 +22,10 @@ pub fn trace(id: GuestId, current: &mut KnownGuest, wills: &Wills, now: Time) ->
         names.insert(0, earlier.name.clone());
         names.retain(|name| *name != current.name);
         names.truncate(FORMER_NAMES_KEPT);
+        let macs = &mut current.history.former_macs;
+        macs.splice(..0, earlier.identity.macs.iter().cloned());
+        macs.retain(|mac| current.identity.uuid.is_none() && !current.identity.macs.contains(mac));
+        macs.truncate(FORMER_NAMES_KEPT);
         return known.is_some();
     }
     // The guests of the first reading have been there for an unknown time.
@@ -39,6 +43,11 @@ pub fn trace(id: GuestId, current: &mut KnownGuest, wills: &Wills, now: Time) ->
 /// While an ID stays listed, it takes evidence to see another guest in it. After it was free, it takes evidence to see the same.
 fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     let same = earlier.identity.is_same_guest(&current.identity);
+    // `pct set --net0` without `hwaddr` gives a container a new MAC address.
+    let is_container = earlier.kind == GuestKind::Lxc && current.kind == GuestKind::Lxc;
+    if is_container && earlier.gone_at.is_none() && earlier.name == current.name {
+        return Some(true);
+    }
     if earlier.kind != current.kind || same == Some(false) {
         return Some(false);
     }

@@ -10,6 +10,7 @@ use super::ownership::BackupOwner;
 use super::rates::restore_time;
 use super::succession;
 use crate::decide::cluster_needs::served_storage::served_on;
+use crate::decide::cluster_needs::served_storage::storages_served_by;
 use crate::decide::view::View;
 use crate::model::ids::{GuestId, NodeName};
 use crate::model::observed::{Guest, GuestDetail, Replica, Store};
@@ -32,7 +33,11 @@ const SLOW_LIST_FRESH: Duration = Duration::from_secs(20 * 60);
 pub fn cards(node: &NodeName, view: &View) -> Result<Vec<Card>, Wait> {
     let (survey, cluster, limits) = (view.survey(node)?, view.cluster()?, &view.rules.limits.recovery);
     let privileges = view.fresh(Source::Privileges, &view.seen.pve.privileges)?;
-    let address = cluster.nodes.get(node).and_then(|row| row.address.clone());
+    let served = survey
+        .stores
+        .any_age()
+        .map(|stores| storages_served_by(node, stores, cluster, view))
+        .unwrap_or_default();
     let slow = survey.stores.any_age().and_then(|stores| SlowLists::of(stores, view));
     let served = served_on(node, view).unwrap_or_default();
     let on_the_node = |copy: &BackupCopy| {
@@ -42,7 +47,7 @@ pub fn cards(node: &NodeName, view: &View) -> Result<Vec<Card>, Wait> {
     let mut cards = Vec::new();
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest(*id)?;
-        let loss = Loss { node: node.clone(), address: address.clone(), storages: detail.storages.clone() };
+        let loss = Loss { node: node.clone(), served: served.clone(), storages: detail.storages.clone() };
         let backup = match known(&survey.stores) {
             Ok(stores) => {
                 let (stores, mut copies) =

@@ -83,9 +83,9 @@ impl WayFinder<'_> {
         }
     }
 
-    /// For a replica or a restore.
+    /// For a restore.
     fn on(&self, node: &NodeName, way: WayBack) -> WayBack {
-        self.start_on(node, &self.rooms.needs_of_copy(self.will), way)
+        self.start_on(node, &self.rooms.needs_after_restore(self.will), way)
     }
 
     fn start_on(&self, node: &NodeName, needs: &GuestNeeds, way: WayBack) -> WayBack {
@@ -107,9 +107,6 @@ impl WayFinder<'_> {
     fn veto(&self, store: &str, copy: &String) -> Option<String> {
         if self.failed.contains(copy) {
             return Some("its restore failed".to_owned());
-        }
-        if self.facts.losses.is_served_by(store, &self.loss.node) {
-            return Some(format!("its server is {} itself", self.loss.node));
         }
         let server = self.facts.servers.get(store)?;
         let lost = super::node_loss::loses_its_data(server, self.loss, self.facts);

@@ -167,7 +167,8 @@ fn will(id: GuestId, row: &Guest, wills: &Wills, readings: &mut Readings, view: 
 
 /// Of a node that reports. When its status daemon hangs, all its rows are unknown, and that says nothing about a storage.
 pub fn inactive_storages(node: &NodeName, cluster: &Opinion) -> BTreeSet<String> {
-    let reporting = cluster.nodes.get(node).filter(|row| row.online && row.capacity.is_some());
+    let reporting =
+        cluster.nodes.get(node).filter(|row| crate::decide::placement::storages::is_reporting(row));
     reporting
         .iter()
         .flat_map(|row| &row.storages)

@@ -14,6 +14,9 @@ pub struct GuestHistory {
     /// Newest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
+    /// Of a guest without a UUID, newest first: its older backups have them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_macs: Vec<String>,
     /// The last reading at which its ID was free or another guest's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub absent_at: Option<Time>,

@@ -2,6 +2,7 @@
 //! neither a replica nor a surviving disk has.
 
 use super::{BY_HAND, WayFinder};
+use crate::decide::placement::Arrival;
 use crate::model::ids::NodeName;
 use crate::model::observed::Disk;
 use crate::model::recovery::{DataState, Finding, FindingKind, Way, WayBack, Will};
@@ -31,7 +32,7 @@ impl WayFinder<'_> {
         WayBack { without, ..moved }
     }
 
-    /// The newest one, however old. Jobs leave out shared disks, too.
+    /// A current one on a node that can run the guest; else the newest, however old. Jobs leave out shared disks, too.
     pub(super) fn replica(&self, lost: &[&Disk]) -> Option<WayBack> {
         let (copied, left_out): (Vec<&Disk>, Vec<_>) =
             lost.iter().partition(|disk| disk.replicated && !self.facts.cluster.is_shared(disk.storage()));
@@ -44,16 +45,22 @@ impl WayFinder<'_> {
                 && copied.iter().all(|disk| self.rooms.space(node, disk.storage()).is_some())
         };
         let jobs = self.will.replicas.iter().filter(|job| !self.failed.contains(&job.job));
+        let without = keys(&left_out);
+        let reduced = self.will.without_disks(&without);
+        let needs = self.rooms.needs(&reduced, Arrival::StartByHand);
+        let max_lag = self.facts.view.rules.limits.recovery.replication_max_lag.0;
         let (synced, node, job) = jobs
             .filter_map(|job| Some((job.synced?, job.target.as_ref().filter(|node| usable(node))?, &job.job)))
-            .max()?;
+            .max_by_key(|(synced, node, job)| {
+                let can_start = self.rooms.obstacle_to(&reduced, &needs, node).is_none();
+                (can_start && age(self.at, *synced) <= max_lag, *synced, *node, *job)
+            })?;
         let way = WayBack {
-            without: keys(&left_out),
+            without,
             notes: left_out.iter().map(|disk| loss_note(disk, "was never replicated")).collect(),
             ..WayBack::new(Way::Replica { job: job.clone() }, Some(BY_HAND), DataState::AsOf(synced))
         };
-        let reduced = self.will.without_disks(&way.without);
-        Some(WayFinder { will: &reduced, ..*self }.on(node, way))
+        Some(self.start_on(node, &needs, way))
     }
 
     /// The replica, unless a backup has disks that it lacks, or is newer than a replica that is late.

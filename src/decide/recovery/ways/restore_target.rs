@@ -18,20 +18,24 @@ impl WayFinder<'_> {
             stores.get(*name).is_some_and(|one| one.content.contains(content))
                 && !self.loss.storages.contains(*name)
         };
+        // Some tokens see a backup storage only in the configuration, and not in the nodes' lists.
+        let reaches_backup = |node: &&NodeName| {
+            let is_listed =
+                self.facts.nodes.get(*node).is_some_and(|row| row.storages.contains_key(storage_of(store)));
+            source.is_on(node) && (!is_listed || has_storage(node, storage_of(store), self.loss, self.facts))
+        };
         let places =
-            self.rooms.beside(&self.loss.node).into_iter().filter(|node| source.is_on(node)).filter_map(
-                |node| {
-                    let names = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks);
-                    let roomy = names.filter_map(|name| {
-                        Some((
-                            before.contains(name),
-                            self.rooms.space(node, name).filter(|free| *free >= bytes)?,
-                            name,
-                        ))
-                    });
-                    roomy.max().map(|(.., name)| (node, name))
-                },
-            );
+            self.rooms.beside(&self.loss.node).into_iter().filter(reaches_backup).filter_map(|node| {
+                let names = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks);
+                let roomy = names.filter_map(|name| {
+                    Some((
+                        before.contains(name),
+                        self.rooms.space(node, name).filter(|free| *free >= bytes)?,
+                        name,
+                    ))
+                });
+                roomy.max().map(|(.., name)| (node, name))
+            });
         places.min_by_key(|(node, name)| {
             (self.rooms.obstacle(self.will, node).is_some(), !before.contains(*name))
         })
