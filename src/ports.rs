@@ -95,6 +95,13 @@ pub trait Pve: Send + Sync {
     async fn replication(&self, node: &NodeName, avoid: &BTreeSet<NodeName>)
     -> Result<Vec<Replica>, Trouble>;
 
+    /// The storages that this node cannot use, as it finds at this moment.
+    async fn storages_down(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<String>, Trouble>;
+
     async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, Trouble>;
 
     async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble>;

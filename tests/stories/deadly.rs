@@ -148,6 +148,14 @@ impl Pve for Deadly {
         self.ports.replication(node, avoid).await
     }
 
+    async fn storages_down(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<String>, Trouble> {
+        self.ports.storages_down(node, avoid).await
+    }
+
     async fn ha_rules(
         &self,
         avoid: &BTreeSet<NodeName>,

@@ -141,6 +141,11 @@ pub fn guests(node: &str, kind: GuestKind) -> Call<Vec<GuestRow>> {
 
 // --- A guest ---
 
+/// What a running guest was started with.
+pub fn guest_running_config(at: GuestAt<'_>) -> Call<GuestConfig> {
+    guest_config(at).with("current", "1")
+}
+/// With the pending changes, which the guest's next start applies.
 pub fn guest_config(at: GuestAt<'_>) -> Call<GuestConfig> {
     at.call(Method::GET, &["config"])
 }

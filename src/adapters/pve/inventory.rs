@@ -30,7 +30,11 @@ async fn read(pve: &Proxmox, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Res
     let (disks, network, status) =
         (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
     let lists = async {
-        tokio::try_join!(pve.client.run(&disks, &route), pve.client.run(&network, &route), pve.client.run(&status, &route))
+        tokio::try_join!(
+            pve.client.run(&disks, &route),
+            pve.client.run(&network, &route),
+            pve.client.run(&status, &route)
+        )
     };
     // A storage that hangs must not hide the parts.
     let storages = calls::node_storages(name);

@@ -153,7 +153,12 @@ impl Round<'_> {
         offline(&guest.node, before.opinion)?;
         let at_node = GuestAt { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
         let at = self.pve.clock.now();
-        let config = self.ask(calls::guest_config(at_node), &self.route).await?.value;
+        // A live migration keeps the hardware that the guest was started with, whatever was set since.
+        let migrates_live =
+            guest.kind == GuestKind::Qemu && guest.power != crate::model::observed::Power::Stopped;
+        let config =
+            if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
+        let config = self.ask(config, &self.route).await?.value;
         let preconditions = self.preconditions(at_node).await?;
         let live = match live {
             // The list does not say whether a locked machine runs, or stands still since its migration broke off.

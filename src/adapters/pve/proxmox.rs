@@ -195,6 +195,16 @@ impl Pve for Proxmox {
         Ok(rows.iter().filter_map(super::survey::replica).collect())
     }
 
+    async fn storages_down(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<String>, Trouble> {
+        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.run(&calls::node_storages(node.as_str()), &route).await?.value;
+        Ok(super::wire::StorageStatus::names_of_inactive(rows.into_iter()))
+    }
+
     async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<crate::model::observed::HaRules, Trouble> {
         super::look::read_ha_rules(self, avoid).await
     }

@@ -86,6 +86,7 @@ pub fn all(newest: Newest) -> Vec<Plain> {
         migrate_qemu(NODE, VMID, &live),
         migrate_lxc(NODE, VMID, &restart),
         preconditions(qemu),
+        guest_running_config(qemu),
     ];
     for at in [qemu, lxc] {
         all.extend(plain![
@@ -122,7 +123,7 @@ pub fn needs(name: &str) -> &'static str {
         "node_status" | "node_time" | "node_services" => "Sys.Audit on /nodes/NODE",
         "node_disks" => "Sys.Audit on / or on /nodes/NODE",
         "replication_jobs" | "guests" => "anybody; VM.Audit on /vms/VMID, or the row is missing",
-        "guest_config" | "guest_current" => "VM.Audit on /vms/VMID",
+        "guest_config" | "guest_running_config" | "guest_current" => "VM.Audit on /vms/VMID",
         "preconditions" | "migrate_qemu" | "migrate_lxc" => "VM.Migrate on /vms/VMID",
         "start" | "resume" | "shutdown" => "VM.PowerMgmt on /vms/VMID",
         "tasks" | "task_log" => "anybody for its own; Sys.Audit on /nodes/NODE for those of others",

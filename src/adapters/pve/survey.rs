@@ -197,11 +197,16 @@ impl Surveyor<'_> {
             self.run(&storages, self.listed_until),
         );
         // What a version or a token does not show is empty, and judged by nobody.
-        let machine = status.map(|status| Machine {
-            revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
-            bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
-            storages_down: wire::StorageStatus::names_of_inactive(storages.into_iter().flatten()),
-            ..machine(&status)
+        let machine = status.map(|status| {
+            let mut machine = Machine {
+                revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
+                bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
+                ..machine(&status)
+            };
+            machine.update_storages(
+                storages.map(|rows| wire::StorageStatus::names_of_inactive(rows.into_iter())),
+            );
+            machine
         });
         (name.clone(), seen(machine, at))
     }

@@ -25,7 +25,9 @@ pub(super) fn lost_storages<'t>(turn: &'t Turn) -> Result<Vec<&'t String>, Wait>
             others.filter_map(|(_, row)| row.storages.get(name)).filter(|one| one.shared).peekable();
         listed.peek().is_some() && listed.all(|one| one.inactive)
     };
-    let is_inactive = |name: &String| own.storages.get(name).is_some_and(|one| one.inactive || is_down_by_its_own_word(turn, name));
+    let is_inactive = |name: &String| {
+        own.storages.get(name).is_some_and(|one| one.inactive || is_down_by_its_own_word(turn, name))
+    };
     Ok(turn
         .case
         .parts

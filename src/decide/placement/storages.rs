@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{GuestNeeds, NodeOffer, Unmet};
+use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
 use crate::model::observed::NodeRow;
 
 pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
@@ -11,7 +11,7 @@ pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
         return None;
     }
     let name = node.name;
-    guest.storages.iter().find_map(|storage| {
+    let unusable = guest.storages.iter().find_map(|storage| {
         if !node.row.storages.contains_key(*storage) {
             let remedy =
                 format!("enable storage {storage} on {name}, or move what guest {} has there", guest.id);
@@ -20,6 +20,17 @@ pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
         is_down(node, storage).then(|| {
             let remedy = format!("bring storage {storage} back on {name} (pvesm status shows it)");
             Unmet::certain(format!("has lost storage {storage}"), remedy)
+        })
+    });
+    let hangs = !guest.storages.is_empty() && node.machine.is_some_and(|machine| machine.storages_hang);
+    unusable.or_else(|| {
+        hangs.then(|| Unmet {
+            reason: "does not say in time whether its storages are active".to_owned(),
+            remedy: format!(
+                "see whether pvesm status hangs on {name}, and repair or disable the storage that makes it"
+            ),
+            // A live migration that fails leaves the guest running where it is.
+            is_certain: guest.arrival != Arrival::LiveMigration,
         })
     })
 }

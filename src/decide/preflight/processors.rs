@@ -70,7 +70,8 @@ fn go_to_newer_proxmox(q: &Question, plan: &Plan) -> Vec<GuestId> {
         both.is_some_and(|(there, home)| proxmox_version::reason_against(there, home).is_some())
     };
     let live = plan.moves.iter().filter(|step| step.kind == GuestKind::Qemu && step.how != How::Offline);
-    let guests: BTreeSet<GuestId> = live.filter(|step| step.from.is_none() && is_newer(&step.to)).map(|step| step.guest).collect();
+    let guests: BTreeSet<GuestId> =
+        live.filter(|step| step.from.is_none() && is_newer(&step.to)).map(|step| step.guest).collect();
     guests.into_iter().collect()
 }
 

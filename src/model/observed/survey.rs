@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::GuestKind;
 use crate::model::ids::{GuestId, NodeName};
-use crate::model::seen::Seen;
+use crate::model::seen::{Seen, Trouble};
 use crate::model::time::Time;
 
 /// One survey for one node.
@@ -152,4 +152,17 @@ pub struct Machine {
     /// Storages that the node itself called inactive.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub storages_down: BTreeSet<String>,
+    /// It did not say so in time, as happens with a mount that hangs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub storages_hang: bool,
+}
+
+impl Machine {
+    /// A token or a version that cannot list storages leaves what was known.
+    pub fn update_storages(&mut self, down: Result<BTreeSet<String>, Trouble>) {
+        self.storages_hang = matches!(down, Err(Trouble::TooSlow(_)));
+        if let Ok(down) = down {
+            self.storages_down = down;
+        }
+    }
 }

@@ -186,6 +186,7 @@ impl ClusterSetup {
             bridges: newest(&seen.bridges, &known.bridges),
             revisions: newest(&seen.revisions, &known.revisions),
             storages_down: BTreeSet::new(),
+            storages_hang: false,
             ..seen.clone()
         };
     }

@@ -123,6 +123,16 @@ impl Pve for SimulatedPorts {
         })
     }
 
+    async fn storages_down(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<String>, Trouble> {
+        let world = self.world();
+        world.proxy(way_in(&world, |name| avoid.contains(name))?, node)?;
+        Ok(world.machine_of(node).storages_down)
+    }
+
     async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<observed::HaRules, Trouble> {
         self.ask(Call::PveSurvey, |world| {
             way_in(world, |name| avoid.contains(name))?;
