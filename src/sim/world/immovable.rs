@@ -28,6 +28,9 @@ impl World {
             with_local_disks: true,
             restart: true,
         };
+        if let Some(refusal) = self.refuse_replicated(&call).err().filter(|_| !self.ha.manages(id)) {
+            return Some(refusal.text);
+        }
         self.binding_refusal(guest, &call, guest.aboard()).or_else(|| {
             match self.will_fail(Actor::Human, &call)? {
                 (None, IllMove::Aborted(error)) => Some(error),

@@ -17,7 +17,9 @@ const PASTE_EVERY_SECS: u64 = 30;
 
 pub fn try_death(cluster: &Cluster) -> Result<Outcome, Failure> {
     let node = &cluster.subject;
-    trial::run(format!("{}recovery rate pbs 100\n", cluster.text()), async |story| {
+    // Cards follow the cluster's list, which shows a failed storage five minutes late. Here it failed longer ago.
+    let setting = cluster.text().replace(" fails on ", " dies on ");
+    trial::run(format!("{setting}recovery rate pbs 100\n"), async |story| {
         story.run_for(30).await?;
         let before = story.world();
         let cards = story.teller.recovery(None).await?.cards;

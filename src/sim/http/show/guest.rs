@@ -10,7 +10,7 @@ use crate::sim::http::answer::Answer;
 use crate::sim::http::call::{Call, CallResult};
 use crate::sim::world::backups::mac;
 use crate::sim::world::build::{CD_DRIVE, USUAL_BRIDGE, USUAL_CPU};
-use crate::sim::world::{Guest, Refusal};
+use crate::sim::world::{Guest, Refusal, World};
 
 /// Where the generated drive of a cloud image lies.
 const CLOUDINIT_DRIVE: &str = "ide3";
@@ -101,6 +101,7 @@ impl Call<'_> {
             GuestKind::Qemu => qemu_config(id, guest, self.volumes(id, guest)),
             GuestKind::Lxc => lxc_config(id, guest, self.volumes(id, guest)),
         };
+        add_hardware(&mut config, guest, self.world);
         self.add_address_and_image(id, &mut config);
         let identity = self.world.identity_of(id, guest);
         if let Some((uuid, ctime)) = identity.uuid.zip(identity.ctime) {
@@ -212,11 +213,11 @@ fn qemu_config(id: GuestId, guest: &Guest, volumes: Vec<String>) -> Value {
         let key = device.split_whitespace().next().unwrap_or(device);
         config[key] = json!(if key.starts_with("usb") { "host=0951:1666" } else { "0000:01:00.0" });
     }
-    add_hardware(&mut config, guest);
     config
 }
 
-fn add_hardware(config: &mut Value, guest: &Guest) {
+/// A device that can move live is a mediated one, as a vGPU is.
+fn add_hardware(config: &mut Value, guest: &Guest, world: &World) {
     let hardware = &guest.hardware;
     if let Some((sockets, cores)) = hardware.topology {
         (config["sockets"], config["cores"]) = (json!(sockets), json!(cores));
@@ -231,8 +232,12 @@ fn add_hardware(config: &mut Value, guest: &Guest) {
         config["vga"] = json!("std,clipboard=vnc");
     }
     for (key, name) in &hardware.mapped {
-        config[key] =
-            json!(if key.starts_with("virtiofs") { name.clone() } else { format!("mapping={name}") });
+        let mediated = if world.is_mapping_live(name) { ",mdev=nvidia-660" } else { "" };
+        config[key] = json!(if key.starts_with("virtiofs") {
+            name.clone()
+        } else {
+            format!("mapping={name}{mediated}")
+        });
     }
 }
 
