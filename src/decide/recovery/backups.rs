@@ -59,7 +59,8 @@ impl Choice<'_> {
         let passed_over =
             self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
         let doubt = self.best.zip(self.doubt.as_ref());
-        let doubt = doubt.map(|(copy, why)| format!("{} may be another guest's: {why}", copy.backup.volume));
+        let doubt = doubt
+            .map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
         passed_over.chain(doubt).collect()
     }
 }
