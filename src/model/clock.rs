@@ -82,6 +82,8 @@ impl ClockCorrection {
         let passed = SignedDuration::try_from(steady.saturating_sub(steady_before)).unwrap_or_default();
         let step = machine.duration_since(machine_before).saturating_sub(passed);
         if step.unsigned_abs() >= STEP_MIN {
+            // Whole milliseconds, like the machine's clock.
+            let step = SignedDuration::new(step.as_secs(), step.subsec_millis() * 1_000_000);
             self.machine_ahead = without_noise(self.machine_ahead.saturating_add(step));
             self.in_doubt_since = self.in_doubt_since.or(Some(self.now()));
             self.is_asked = false;

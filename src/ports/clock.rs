@@ -41,9 +41,7 @@ impl CorrectedClock {
 
 impl Clock for CorrectedClock {
     fn now(&self) -> Time {
-        let now = self.read().0;
-        // The steady clock brings nanoseconds into a correction.
-        Time::from_millisecond(now.as_millisecond()).unwrap_or(now)
+        self.read().0
     }
 
     fn ran(&self) -> Duration {

@@ -36,7 +36,7 @@ fn assert_plan_of_the_outage(dir: &Path) {
     let (code, out, err) = offline(dir, &["plan", "pve2"]);
     assert!(code == 0 && out.starts_with("pve2 is offline: 1 guest down"), "{code} {out} {err}");
     assert!(out.contains("without the service"), "{out}");
-    let restore = out.lines().find(|line| line.contains(RESTORE) && line.contains("restore "));
+    let restore = out.lines().find(|line| line.contains("qmrestore"));
     assert!(restore.is_some_and(|line| line.trim().starts_with('#')), "a comment, without quorum: {out}");
 }
 

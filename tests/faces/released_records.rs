@@ -143,9 +143,20 @@ async fn read_records<R: Record>(store: &dyn Records, lost: &mut Vec<String>) ->
         let record: R = serde_json::from_str(document).expect(R::KIND);
         let (then, now) = (serde_json::from_str(document), serde_json::to_value(&record));
         let name = format!("{} {}", R::KIND, record.key());
-        compare(&then.expect("JSON"), &now.expect("JSON"), &name, &[], lost);
+        compare(&with_present_names(R::KIND, then.expect("JSON")), &now.expect("JSON"), &name, &[], lost);
     }
     (!documents.is_empty()).then(|| format!("{} {}", R::KIND, documents.len()))
+}
+
+/// Moves what a record keeps in another place than the release did.
+fn with_present_names(kind: &str, mut record: Value) -> Value {
+    let fields = record.as_object_mut().filter(|_| kind == ClusterSetup::KIND);
+    if let Some(Value::Object(bridges)) = fields.and_then(|fields| fields.remove("bridges")) {
+        for (node, bridges) in bridges {
+            record["machines"][&node]["bridges"] = bridges;
+        }
+    }
+    record
 }
 
 /// Every key of `then` is still there with the same value. New keys and reworded sentences are no loss.
@@ -160,7 +171,11 @@ fn compare(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut V
             }
         }
         (Value::Array(then), Value::Array(now)) if now.len() >= then.len() => {
-            for (index, (then, now)) in then.iter().zip(now).enumerate() {
+            for (index, (then, in_place)) in then.iter().zip(now).enumerate() {
+                // Cards are sorted by how harmful they are judged to be.
+                let same_card =
+                    now.iter().find(|card| path.ends_with(".cards") && card["guest"] == then["guest"]);
+                let now = same_card.unwrap_or(in_place);
                 compare(then, now, &format!("{path}[{index}]"), ignored, lost);
             }
         }

@@ -452,7 +452,7 @@ impl Teller {
         let technician = matches!(ask, Ask::Done { .. });
         let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
         self.asked += 1;
-        let request = Request { id: RequestId(format!("ask-{}", self.asked)), by, at: self.now(), ask };
+        let request = Request { id: RequestId(format!("ask-{}", self.asked)), by, at: self.ports.now(), ask };
         match &request.ask {
             Ask::Pause { .. } => self.ports.world().kill_switch = true,
             Ask::Resume => self.ports.world().kill_switch = false,
