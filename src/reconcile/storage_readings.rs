@@ -35,6 +35,16 @@ pub(super) async fn with(
     let (pve, layout) = tokio::join!(look, reader.renew(Some(&before.layout), world.pve.layout(&wish.avoid)));
     let mut readings = StorageReadings { layout, ..StorageReadings::default() };
     let Some(cluster) = pve.first.any_age() else { return (pve, readings) };
+    // The look went through the last member that is online, although its case waits.
+    let nobody = BTreeSet::new();
+    let reader = match wish.avoid.contains(&cluster.member) {
+        true => {
+            let reader = Reader { avoid: &nobody, ..reader };
+            readings.layout = reader.renew(Some(&before.layout), world.pve.layout(&nobody)).await;
+            reader
+        }
+        false => reader,
+    };
     if readings.layout.any_age().is_some_and(has_storage_server) {
         let online: Vec<_> = wish.nodes.iter().filter(|node| cluster.online(node)).collect();
         let reads: Vec<_> = online.into_iter().map(|node| reader.interfaces(node)).collect();
