@@ -17,6 +17,7 @@ use crate::model::rates::{STREAM_DEFAULT, WIRE_DEFAULT};
 use crate::model::rules::NPlusOne;
 use crate::model::wait::Wait;
 
+use super::real_use::{most_arriving, worth_moving};
 use super::room::{demand, disks};
 use super::{Closed, Departure, Live, PlacementRequest, Room, Rooms, kind, room_at_home, rooms, under_way};
 
@@ -61,8 +62,10 @@ impl Live {
         };
         let (open, closed) = open(request, view)?;
         live.closed = closed;
+        let most_arriving =
+            request.leaving.as_ref().map(|_| most_arriving(request, cluster, &view.rules.packing));
         for name in live.nodes.clone() {
-            live.node(&name, request, open.get(&name), view)?;
+            live.node(&name, request, open.get(&name), most_arriving, view)?;
         }
         let request = &PlacementRequest { residents: worth_moving(request, &open, view)?, ..request.clone() };
         live.rooms = open;
@@ -94,6 +97,7 @@ impl Live {
         name: &NodeName,
         request: &PlacementRequest,
         room: Option<&Room>,
+        most_arriving: Option<u64>,
         view: &View,
     ) -> Result<(), Wait> {
         let row = &view.cluster()?.nodes[name];
@@ -106,9 +110,11 @@ impl Live {
         // Of a node that takes no guests only its own guests count, and they count wherever they are.
         let of_closed = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
         // The planner knows one limit. On the way back real use is checked before each move instead: it changes as guests leave.
-        let short_by_use =
-            |room: &Room| if request.leaving.is_some() { room.memory.unused().min(0) } else { 0 };
-        let memory = room.map_or(i128::from(of_closed), |room| room.memory.limit() + short_by_use(room));
+        let memory = match (room, most_arriving) {
+            (None, _) => i128::from(of_closed),
+            (Some(room), Some(most)) => room.memory.limit_for_plan(most),
+            (Some(room), None) => room.memory.limit(),
+        };
         let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
         let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.cpu_overcommit);
         let coming = request.promised.iter().filter(|(_, to)| *to == name);
@@ -320,32 +326,6 @@ fn moved(going: Option<&Departure>, row: &Guest, moving: bool) -> Way {
         Some(Departure::Ha(_)) => live,
         Some(Departure::Down | Departure::Stuck) | None => Way::No,
     }
-}
-
-/// Residents whose leaving frees as much as the planner counts on. On a node whose real use is the lower limit, a guest frees only
-/// what it uses.
-fn worth_moving(
-    request: &PlacementRequest,
-    open: &Rooms,
-    view: &View,
-) -> Result<BTreeMap<GuestId, How>, Wait> {
-    let (guests, packing) = (&view.cluster()?.guests, &view.rules.packing);
-    let mut slack: BTreeMap<&NodeName, i128> =
-        open.iter().map(|(node, room)| (node, room.memory.unused().max(0))).collect();
-    let mut residents = request.residents.clone();
-    residents.retain(|id, _| {
-        let Some(guest) = guests.get(id) else { return false };
-        // One that an earlier plan has chosen keeps its part in it.
-        let Some(slack) = slack.get_mut(&guest.node).filter(|_| !request.keep.contains_key(id)) else {
-            return true;
-        };
-        let idle = i128::from(demand(guest, packing).by_size)
-            - i128::from(packing.cost(guest.kind, guest.memory_used));
-        let frees_enough = idle <= *slack;
-        *slack -= if frees_enough { idle } else { 0 };
-        frees_enough
-    });
-    Ok(residents)
 }
 
 /// Nodes that can take guests, and the others with the reason.

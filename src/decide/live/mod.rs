@@ -5,6 +5,7 @@
 //! whose details were not read does not move.
 
 mod instance;
+mod real_use;
 mod room;
 mod words;
 

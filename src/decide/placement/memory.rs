@@ -7,7 +7,7 @@ use crate::model::observed::{Capacity, Guest, GuestKind, MemoryUse};
 use crate::model::rules::Packing;
 use crate::model::words::size;
 
-/// This part of a node's memory stays free whatever arrives, for the page cache and for growth between two looks.
+/// This part of a node's memory stays free, for the page cache and for growth between two looks.
 const HEADROOM_PARTS: u64 = 100;
 /// A guest's use is rounded up to such parts of its size, so that a plan does not change with each reading.
 const USE_PARTS: u64 = 8;
@@ -59,12 +59,21 @@ impl MemoryRoom {
     /// Before the shares of its guests are counted with [`MemoryRoom::count_resident`].
     pub fn new(capacity: Capacity, measured: Option<&MemoryUse>, packing: &Packing) -> Self {
         let reported = MemoryUse::as_reported(capacity);
-        let MemoryUse { bytes, steady, .. } = *measured.unwrap_or(&reported);
+        let MemoryUse { bytes, steady, host, .. } = *measured.unwrap_or(&reported);
         let held = bytes.saturating_sub(packing.reclaimable_memory);
+        // Without overcommit, the limit by size alone protects a node whose own use is within its reserve.
+        let beyond_reserve =
+            host.saturating_sub_unsigned(packing.node_reserve.saturating_add(packing.reclaimable_memory));
+        let at_risk = if packing.memory_overcommit > 1.0 {
+            u64::MAX
+        } else {
+            u64::try_from(beyond_reserve).unwrap_or(0)
+        };
+        let headroom = at_risk.min(capacity.memory / HEADROOM_PARTS);
         let limit = i128::from(capacity.memory.saturating_sub(packing.node_reserve));
         Self {
             by_size: limit,
-            by_use: i128::from(capacity.memory - capacity.memory / HEADROOM_PARTS) - i128::from(held),
+            by_use: i128::from(capacity.memory - headroom) - i128::from(held),
             rounding: i128::from(steady) - i128::from(bytes),
             limit,
             total: capacity.memory,
@@ -101,7 +110,15 @@ impl MemoryRoom {
 
     /// How much more is really free than the limit by size allows. Negative where real use is the lower limit.
     pub fn unused(&self) -> i128 {
-        self.by_use - self.rounding - self.by_size
+        let exact = self.by_use - self.by_size;
+        if exact < 0 { exact - self.rounding } else { (exact - self.rounding).max(0) }
+    }
+
+    /// What the planner may fill this node up to, where no more than `most_arriving` bytes can come. Real use counts only if it can
+    /// matter: on a roomy cluster the plan then follows from the configuration alone, and is the same at every look.
+    pub fn limit_for_plan(&self, most_arriving: u64) -> i128 {
+        let has_room_for_all = self.by_use - self.rounding >= i128::from(most_arriving);
+        self.limit + if has_room_for_all { 0 } else { self.unused().min(0) }
     }
 
     /// Bytes that are missing for this guest at this moment.

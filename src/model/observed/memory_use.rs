@@ -24,7 +24,7 @@ pub struct MemoryUse {
     /// The same rounded up, and unchanged by small movements. Plans use it, so that an approval outlives the next reading.
     pub steady: u64,
     /// What is not the guests'. Negative where guests share pages (KSM).
-    host: i64,
+    pub host: i64,
     /// The guests' sum at the recent looks, the newest last.
     recent_guest_sums: Vec<(Time, i64)>,
 }
