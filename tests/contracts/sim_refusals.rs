@@ -22,9 +22,10 @@ const STARTS: [(&str, &str); 8] = [
 ];
 
 /// The same for a live migration to pve2. `None`: it succeeds.
-const MIGRATIONS: [(&str, Option<&str>); 12] = [
+const MIGRATIONS: [(&str, Option<&str>); 13] = [
     ("storage ceph-vm dies on pve2", Some("[pve2] storage 'ceph-vm' is not online")),
     ("disk 101 gib 1; storage local-lvm dies on pve2", Some("storage 'local-lvm' is not online")),
+    ("vm 101 on pve1 cloudinit; storage local-lvm dies on pve2", Some("storage 'local-lvm' is not online")),
     ("give 101 volume-of 9999", Some("owned by other VM (owner = VM 9999)")),
     ("mapping gpu live on pve1 pve2; give 101 hostpci0 mapping gpu", None),
     ("mapping gpu live on pve1; give 101 hostpci0 mapping gpu", Some("missing mapped devices hostpci0")),

@@ -110,7 +110,8 @@ impl World {
             return scan(volume, &why);
         }
         let storages = &self.nodes.get(&call.target)?.storages;
-        let mut copied_to = guest.local_disks.keys().filter_map(|volume| Some(volume.split_once(':')?.0));
+        let copied = guest.local_disks.keys().chain(&guest.cloudinit);
+        let mut copied_to = copied.filter_map(|volume| Some(volume.split_once(':')?.0));
         if let Some(down) = copied_to.find(|name| storages.get(*name).is_some_and(|storage| storage.inactive))
         {
             return Some((None, format!("storage '{down}' is not online")));

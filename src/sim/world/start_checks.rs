@@ -88,7 +88,9 @@ impl World {
             return Some(format!("storage '{storage}' is not available on node '{name}'"));
         }
         let is_down = |storage: &String| node.storages.get(storage).is_some_and(|has| has.inactive);
-        let down = self.storages_under(guest).into_iter().find(is_down)?;
+        let drive =
+            guest.cloudinit_drive().and_then(|(_, volume)| Some(volume.split_once(':')?.0.to_owned()));
+        let down = self.storages_under(guest).into_iter().chain(drive).find(is_down)?;
         Some(format!("storage '{down}' is not online"))
     }
 

@@ -88,10 +88,14 @@ struct Drain<'a> {
 
 impl Drain<'_> {
     /// Proxmox refuses the move, the guest would not run there, or Proxmox does not support the way back to an older release.
+    /// A replicated container goes only to its replica: elsewhere it would be down while its disks are copied.
     fn is_closed(&self, id: GuestId, node: &NodeName) -> bool {
         let (world, guest) = (self.world, &self.world.guests[&id]);
         let is_downgrade = world.nodes[node].is_version_8() && !world.nodes[&guest.node].is_version_8();
+        let mut jobs = world.backups.jobs.iter().filter(|job| job.guest == id).peekable();
+        let lacks_replica = jobs.peek().is_some() && jobs.all(|job| job.target.as_ref() != Some(node));
         world.migration_refusal(id, node).is_some()
+            || guest.kind == GuestKind::Lxc && !world.ha.manages(id) && lacks_replica
             || world.feature_lost_on(id, node).is_some()
             || if guest.aboard() {
                 guest.kind == GuestKind::Qemu && is_downgrade
