@@ -1,8 +1,8 @@
 //! The volumes that a recovered guest has left behind: those that hold data which is nowhere else, and those that are outdated.
 //!
 //! People delete what is called left over, and a new disk may get the name of an old one. So that list needs the configuration from the
-//! guest's present node, and leaves out what that uses. What is to be kept is also named while that is not read yet: a way home
-//! that is empty for a moment is forgotten.
+//! guest's present node, and leaves out what that uses. What is to be kept is also named while that is not read yet, or people
+//! would take the list for done and close it.
 
 use super::{has_left, left_disks};
 use crate::decide::recovery::facts::Facts;
