@@ -9,7 +9,6 @@ use super::backups::{BackupStores, Loss};
 use super::ownership::BackupOwner;
 use super::rates::restore_time;
 use super::succession;
-use crate::decide::cluster_needs::served_storage::served_on;
 use crate::decide::cluster_needs::served_storage::storages_served_by;
 use crate::decide::view::View;
 use crate::model::ids::{GuestId, NodeName};
@@ -39,11 +38,6 @@ pub fn cards(node: &NodeName, view: &View) -> Result<Vec<Card>, Wait> {
         .map(|stores| storages_served_by(node, stores, cluster, view))
         .unwrap_or_default();
     let slow = survey.stores.any_age().and_then(|stores| SlowLists::of(stores, view));
-    let served = served_on(node, view).unwrap_or_default();
-    let on_the_node = |copy: &BackupCopy| {
-        let is_served = served.iter().any(|one| one.guest.is_none() && one.name == copy.store);
-        is_served.then(|| format!("its server is {node} itself"))
-    };
     let mut cards = Vec::new();
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest(*id)?;
@@ -55,7 +49,7 @@ pub fn cards(node: &NodeName, view: &View) -> Result<Vec<Card>, Wait> {
                 copies.extend(listed_copies(*id, stores));
                 let stores = BackupStores { stores, privileges, limits };
                 let choice =
-                    stores.choose(&owner(*id, guest, detail, view), &copies, &loss, view.now, on_the_node);
+                    stores.choose(&owner(*id, guest, detail, view), &copies, &loss, view.now, |_| None);
                 stores.last_backup(*id, &choice, &loss, view.now)
             }
             Err(why) => {
