@@ -103,6 +103,10 @@ impl MemoryRoom {
         self.limit
     }
 
+    pub fn left_by_size(&self) -> i128 {
+        self.by_size
+    }
+
     /// What a plan may hand out.
     pub fn left(&self) -> i128 {
         self.by_size + self.unused().min(0)

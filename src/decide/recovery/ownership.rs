@@ -86,11 +86,12 @@ impl BackupOwner {
         }
     }
 
-    /// A smaller backup says nothing: archives are compressed, and disks grow.
+    /// A smaller backup says nothing: archives are compressed, and disks grow. A somewhat larger one may have a disk that
+    /// was removed since.
     fn excess(&self, backup: &Backup) -> Option<String> {
         let bytes = self.bytes?;
         let largest = match self.guest.kind {
-            GuestKind::Qemu => bytes.saturating_add(bytes / 4),
+            GuestKind::Qemu => bytes.saturating_add(bytes / 3 * 2),
             GuestKind::Lxc => bytes.saturating_mul(COMPRESSION_MAX),
         };
         (backup.bytes > largest.saturating_add(OVERHEAD_BYTES))

@@ -53,10 +53,11 @@ impl<'a> Rooms<'a> {
         rooms
     }
 
-    /// The nodes that could take a guest of this one, those with the most memory first.
+    /// The nodes that could take a guest of this one, those with the most unassigned memory first. Real use has no part in the
+    /// order, or the targets would change with each reading.
     pub fn beside(&self, node: &NodeName) -> Vec<&'a NodeName> {
         let others = self.memory.iter().filter(|(other, _)| **other != node);
-        let mut others: Vec<_> = others.map(|(other, room)| (-room.left(), *other)).collect();
+        let mut others: Vec<_> = others.map(|(other, room)| (-room.left_by_size(), *other)).collect();
         others.sort();
         others.into_iter().map(|(_, other)| other).collect()
     }
