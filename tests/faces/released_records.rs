@@ -170,6 +170,12 @@ fn compare(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut V
                 }
             }
         }
+        // A block may gain commands, which moves the later ones down.
+        (Value::Array(then), Value::Array(now)) if path.ends_with(".commands") => {
+            let mut rest = now.iter();
+            let gone = then.iter().filter(|command| !rest.any(|other| other == *command));
+            lost.extend(gone.map(|command| format!("{path} has lost {command}")));
+        }
         (Value::Array(then), Value::Array(now)) if now.len() >= then.len() => {
             for (index, (then, in_place)) in then.iter().zip(now).enumerate() {
                 // Cards are sorted by how harmful they are judged to be.
