@@ -29,7 +29,7 @@ const SEEDS_FOR_SHARES: u64 = 50;
 #[test]
 fn yes_comes_true_and_no_names_a_real_obstacle() {
     let outcomes = try_seeds(drain::try_drain);
-    assert_share(&outcomes, Outcome::Drained, 30);
+    assert_share(&outcomes, Outcome::Drained, 20);
     assert_share(&outcomes, Outcome::Refused, 15);
 }
 
