@@ -58,6 +58,9 @@ impl BackupOwner {
         }
         doubts.extend((named == Named::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
         doubts.extend(self.excess(backup));
+        if guest.history.macs_changed_at.is_some_and(|at| backup.at < at) {
+            doubts.push("the container had another MAC address then".to_owned());
+        }
         match doubts.len() {
             0 => Ownership::Own,
             1 => Ownership::Doubtful(doubts.concat()),

@@ -22,6 +22,9 @@ pub fn trace(id: GuestId, current: &mut KnownGuest, wills: &Wills, now: Time) ->
         names.insert(0, earlier.name.clone());
         names.retain(|name| *name != current.name);
         names.truncate(FORMER_NAMES_KEPT);
+        if earlier.identity.is_same_guest(&current.identity) == Some(false) {
+            current.history.macs_changed_at = Some(now);
+        }
         let macs = &mut current.history.former_macs;
         macs.splice(..0, earlier.identity.macs.iter().cloned());
         macs.retain(|mac| current.identity.uuid.is_none() && !current.identity.macs.contains(mac));
@@ -43,7 +46,7 @@ pub fn trace(id: GuestId, current: &mut KnownGuest, wills: &Wills, now: Time) ->
 /// While an ID stays listed, it takes evidence to see another guest in it. After it was free, it takes evidence to see the same.
 fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     let same = earlier.identity.is_same_guest(&current.identity);
-    // `pct set --net0` without `hwaddr` gives a container a new MAC address.
+    // `pct set --net0` without `hwaddr` gives a container a new MAC address. Its earlier backups become doubtful.
     let is_container = earlier.kind == GuestKind::Lxc && current.kind == GuestKind::Lxc;
     if is_container && earlier.gone_at.is_none() && earlier.name == current.name {
         return Some(true);

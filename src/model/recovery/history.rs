@@ -17,6 +17,9 @@ pub struct GuestHistory {
     /// Of a guest without a UUID, newest first: its older backups have them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_macs: Vec<String>,
+    /// When a container was first seen with none of its MAC addresses. It may have been made anew under its old name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub macs_changed_at: Option<Time>,
     /// The last reading at which its ID was free or another guest's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub absent_at: Option<Time>,
