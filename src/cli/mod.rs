@@ -265,7 +265,7 @@ async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Sa
                 client()?.get(&format!("/api/v1/nodes/{}/verdict", self::node(node)?)).await?;
             let judged =
                 if matches!(command, Command::Plan { .. }) { &judged } else { judged.of_manual_drain() };
-            say.print(judged, || text::plan(judged));
+            say.print(judged, || text::plan(judged) + &text::obstacles_to_plan(judged));
             Ok(if judged.plan.is_some() { Exit::Done } else { ask::exit_of(&judged.verdict) })
         }
         Command::Drain(args) => match args.date.at {

@@ -29,6 +29,16 @@ pub fn plan(judged: &Judged) -> String {
     drain(judged)
 }
 
+/// A plan is shown also while the verdict is no. Read alone, it would pass for a yes.
+pub fn obstacles_to_plan(judged: &Judged) -> String {
+    let Judged { verdict, plan, .. } = judged.in_place.as_deref().unwrap_or(judged);
+    if plan.is_none() || verdict.clear() {
+        return String::new();
+    }
+    let reasons: String = verdict.reasons().iter().map(|reason| format!("- {reason}\n")).collect();
+    format!("It cannot begin now (pitlane check {} says what helps):\n{reasons}", verdict.node)
+}
+
 fn drain(judged: &Judged) -> String {
     let Some(plan) = &judged.plan else {
         let why: Vec<String> = judged.verdict.reasons().iter().map(ToString::to_string).collect();

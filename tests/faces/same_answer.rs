@@ -25,6 +25,13 @@ async fn a_node_that_is_handed_over_counts_everywhere_until_hands_are_off() {
         );
     }
 
+    let plan = site.said("alice", &["plan", "pve2"]).await;
+    assert!(
+        plan.out.contains("It cannot begin now") && plan.out.contains("- already out: pve1"),
+        "{}",
+        plan.out
+    );
+
     let aborted = site.said("alice", &["abort", "pve1", "--reason", "not today"]).await;
     let expected = "Accepted: case 1.\n\
         Not everything goes back yet: called off; the technician has to leave the machine first.\n\
