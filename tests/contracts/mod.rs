@@ -44,6 +44,7 @@ mod pve_server;
 mod pve_timelines;
 mod pve_told;
 mod reach;
+mod refusal_recordings;
 mod rt_recordings;
 mod served;
 mod sim_ceph;

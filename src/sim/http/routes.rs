@@ -141,9 +141,18 @@ pub(super) static ROUTES: &[Route] = &[
         Anybody,
         |call| call.node_machines(),
     ),
-    get("/nodes/{node}/storage", &[may("content", Text), may("enabled", Bool)], Anybody, |call| {
-        call.node_storages()
-    }),
+    get(
+        "/nodes/{node}/storage",
+        &[
+            may("content", Text),
+            may("enabled", Bool),
+            may("format", Bool),
+            may("storage", Text),
+            may("target", Node),
+        ],
+        Anybody,
+        |call| call.node_storages(),
+    ),
     get(
         "/nodes/{node}/storage/{storage}/content",
         &[may("content", Text), may("vmid", Vmid)],
