@@ -170,11 +170,11 @@ fn compare(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut V
                 }
             }
         }
-        // A block may gain commands, which moves the later ones down.
-        (Value::Array(then), Value::Array(now)) if path.ends_with(".commands") => {
-            let mut rest = now.iter();
-            let gone = then.iter().filter(|command| !rest.any(|other| other == *command));
-            lost.extend(gone.map(|command| format!("{path} has lost {command}")));
+        // A block may gain commands, which moves its closing line down.
+        (Value::Array(then), Value::Array(now)) if path.ends_with(".commands") && now.len() >= then.len() => {
+            if let Some((then, now)) = then.last().zip(now.last()) {
+                compare(then, now, &format!("{path}[last]"), ignored, lost);
+            }
         }
         (Value::Array(then), Value::Array(now)) if now.len() >= then.len() => {
             for (index, (then, in_place)) in then.iter().zip(now).enumerate() {
