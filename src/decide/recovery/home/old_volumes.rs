@@ -25,7 +25,16 @@ pub fn advice(line: &PlanLine, row: &Guest, facts: &Facts) -> Vec<Advice> {
     let (only_copies, outdated): (Vec<&Disk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
     let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.only_copy(disk)).collect();
     all.extend(guest.unused());
-    all.extend(guest.left_over(&outdated).filter(|_| now.node == row.node));
+    all.extend(guest.left_over(&outdated).map(|list| {
+        if now.node == row.node {
+            return list;
+        }
+        let text = format!(
+            "{} has just moved. What is left over of it is listed again in a minute, when its configuration is read.",
+            now.label()
+        );
+        Advice::new(text, [])
+    }));
     all
 }
 
