@@ -773,6 +773,11 @@ components:
         basis: {type: [string, "null"]}
         data: {anyOf: [{enum: [whole, unknown]}, {type: object, properties: {as-of: {$ref: "#/components/schemas/Time"}}}]}
         obstacle: {type: [string, "null"]}
+        remedy: {type: string, description: What removes the obstacle. Absent where the usual advice holds.}
+        doubts:
+          description: What the start needs and pitlane cannot see or predict.
+          type: array
+          items: {type: object, properties: {reason: {type: string}, remedy: {type: string}}}
         notes: {type: array, items: {type: string}}
     Finding:
       type: object
