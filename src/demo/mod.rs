@@ -219,8 +219,8 @@ impl Stage {
             if let Some(case) = case.as_ref().filter(|case| !case.open()) {
                 return self.end(teller, case);
             }
-            let leap =
-                people.act(case.as_ref(), &self.ports, &self.reconciler.shown().borrow(), teller).await?;
+            let shown = self.reconciler.shown().borrow().clone();
+            let leap = people.act(case.as_ref(), &self.ports, &shown, teller).await?;
             if put_away.elapsed() > PUT_AWAY {
                 self.put_away()?;
                 put_away = Instant::now();

@@ -222,25 +222,15 @@ async fn with_story(shared: &Shared, id: CaseId, story: Vec<(u64, Note)>) -> Res
         Phase::Draining { .. } | Phase::GivingBack { .. } => moves(&case, here, true),
         _ => Vec::new(),
     };
+    // One copy, and no guard: a second `borrow()` beside a first waits for ever if a turn publishes between them.
+    let (shown, latest) = (shared.shown.borrow().clone(), shared.clock.latest_possible_now());
     Ok(CaseView {
         now,
         progress: Progress::of(&case),
-        time_box: shared.shown.borrow().show.time_boxes.get(&id).copied().filter(|_| case.open()),
-        proof: shared
-            .shown
-            .borrow()
-            .show
-            .proofs
-            .get(&id)
-            .cloned()
-            .filter(|_| case.open())
-            .unwrap_or_default(),
-        safe_to_power_off: safe(&shared.shown.borrow(), &case, shared.clock.latest_possible_now()),
-        safe_to_pull: shared
-            .shown
-            .borrow()
-            .safe_to_pull(id, shared.clock.latest_possible_now())
-            .filter(|_| case.open()),
+        time_box: shown.show.time_boxes.get(&id).copied().filter(|_| case.open()),
+        proof: shown.show.proofs.get(&id).cloned().filter(|_| case.open()).unwrap_or_default(),
+        safe_to_power_off: safe(&shown, &case, latest),
+        safe_to_pull: shown.safe_to_pull(id, latest).filter(|_| case.open()),
         moves,
         story,
         case,
