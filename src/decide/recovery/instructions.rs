@@ -320,7 +320,7 @@ impl Reader<'_> {
 
 /// `rest`: the steps of its block that come after the move or the restore, where there are more than the start.
 fn under_way(line: &PlanLine, row: &Guest, rest: Option<Vec<String>>) -> Advice {
-    let (id, node, restored) = (line.will.guest, &row.node, matches!(line.way.way, Way::Restore { .. }));
+    let (id, node, restored) = (line.will.guest, &row.node, line.is_restore());
     if line.running_since.is_some() {
         return Advice::new(format!("It is on {node}; pitlane looks once more."), []);
     } else if restored && row.lock.is_some() {

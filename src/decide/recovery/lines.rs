@@ -142,7 +142,7 @@ fn follow<'c>(line: &mut PlanLine, hit: bool, cluster: &'c Opinion, facts: &Fact
         return None;
     }
     let restoring = row.is_some_and(|row| row.lock.as_deref() == Some("create"));
-    if restoring && !matches!(line.way.way, Way::Restore { .. }) {
+    if restoring && !line.is_restore() {
         line.way.data = DataState::Unknown;
     }
     if let Some(row) = row.filter(|row| row.ha || row.node == line.will.node) {
@@ -161,7 +161,7 @@ fn follow<'c>(line: &mut PlanLine, hit: bool, cluster: &'c Opinion, facts: &Fact
                 && (!row.ha || ha_state(id, facts) == Some("started"))
         }
         // A restore that fails leaves a stopped guest, too: a person has to mark that line.
-        false => !at_home && !matches!(line.way.way, Way::Restore { .. }),
+        false => !at_home && !line.is_restore(),
     };
     let row = row.filter(|row| cluster.online(&row.node) && !restoring).filter(works);
     line.running_since = row.and(line.running_since.or(Some(now)));
@@ -180,7 +180,7 @@ fn refresh(line: &mut PlanLine, managed: bool, facts: &Facts) {
     if let Some(newer) = facts.wills.get(&line.will.guest).filter(|newer| newer.backups != line.will.backups)
     {
         line.will.backups.clone_from(&newer.backups);
-        if matches!(line.way.way, Way::Restore { .. }) {
+        if line.is_restore() {
             line.forget_way();
         }
     }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, LineEnd, PlanLine, Way, Will};
+use super::{DataState, LineEnd, PlanLine, Will};
 use crate::model::observed::Disk;
 use crate::model::words::{list, size};
 
@@ -39,7 +39,7 @@ impl PlanLine {
         let lost = self.will.setup.disks.iter().filter(|disk| self.way.without.contains(&disk.key));
         RecoveryLosses {
             disks: lost.map(|disk| LostDisk { key: disk.key.clone(), bytes: disk.bytes }).collect(),
-            settings_reverted: matches!(self.way.way, Way::Restore { .. }),
+            settings_reverted: self.is_restore(),
         }
     }
 }

@@ -183,6 +183,11 @@ impl PlanLine {
         }
     }
 
+    /// The plan brings the guest back from a backup.
+    pub fn is_restore(&self) -> bool {
+        matches!(self.way.way, Way::Restore { .. })
+    }
+
     pub fn has_way(&self) -> bool {
         !matches!(self.way.way, Way::None { .. })
     }

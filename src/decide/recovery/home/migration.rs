@@ -8,7 +8,7 @@ use crate::decide::recovery::{adjustments, commands};
 use crate::model::ids::NodeName;
 use crate::model::observed::{Guest, GuestKind, Power, storage_of};
 use crate::model::plain::shell_word as word;
-use crate::model::recovery::{Advice, DataState, PlanLine, Way, Will};
+use crate::model::recovery::{Advice, DataState, PlanLine, Will};
 use crate::model::words::list;
 
 /// One advice for each node and warning. HA's guests follow HA's rules.
@@ -55,10 +55,6 @@ struct Returning<'a> {
 }
 
 impl Returning<'_> {
-    fn is_restored(&self) -> bool {
-        matches!(self.line.way.way, Way::Restore { .. })
-    }
-
     fn is_local(&self, storage: &str) -> bool {
         !self.facts.cluster.is_shared(storage)
     }
@@ -80,7 +76,7 @@ impl Returning<'_> {
     /// Why Proxmox would refuse the migration.
     fn obstacle(&self) -> Option<String> {
         let setup = &self.now.setup;
-        let has_dropped_disks = !self.is_restored() && !self.line.way.without.is_empty();
+        let has_dropped_disks = !self.line.is_restore() && !self.line.way.without.is_empty();
         if !setup.devices.is_empty() {
             Some(format!("it uses {} of its node", list(&setup.devices)))
         } else if setup.has_snapshots && has_dropped_disks {
@@ -117,7 +113,7 @@ impl Returning<'_> {
     }
 
     fn heading(&self) -> String {
-        let warning = match (self.now.replicas.is_empty(), self.is_restored()) {
+        let warning = match (self.now.replicas.is_empty(), self.line.is_restore()) {
             (true, _) => "",
             (false, true) => {
                 " Their replication jobs do not fit the restored disks, and are removed first; the old copies stay. Create the jobs again afterwards."
@@ -133,7 +129,7 @@ impl Returning<'_> {
     fn migration(&self) -> Vec<String> {
         let (id, home) = (self.now.guest, word(self.home.as_str()));
         // Without the option a job is only marked for removal, which blocks the migration, and its cleanup deletes the old disks.
-        let jobs = self.now.replicas.iter().filter(|_| self.is_restored());
+        let jobs = self.now.replicas.iter().filter(|_| self.line.is_restore());
         let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", word(&job.job))).collect();
         all.extend(self.eject_local_images());
         let copies_disks = self.line.way.data != DataState::Whole || self.has_local_disks();

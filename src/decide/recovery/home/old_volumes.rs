@@ -20,7 +20,7 @@ pub fn advice(line: &PlanLine, row: &Guest, facts: &Facts) -> Vec<Advice> {
     let now = facts.wills.get(&line.will.guest);
     let Some(now) = now.filter(|_| has_left(line) && line.back_at().is_some()) else { return Vec::new() };
     let guest = Recovered { line, old: &line.will, now, facts };
-    let is_old = |disk: &&Disk| guest.is_restored() || line.way.without.contains(&disk.key);
+    let is_old = |disk: &&Disk| line.is_restore() || line.way.without.contains(&disk.key);
     let old_disks = line.will.setup.disks.iter().filter(|_| left_disks(line)).filter(is_old);
     let (only_copies, outdated): (Vec<&Disk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
     let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.only_copy(disk)).collect();
@@ -69,13 +69,11 @@ struct Recovered<'a> {
 }
 
 impl Recovered<'_> {
-    fn is_restored(&self) -> bool {
-        matches!(self.line.way.way, Way::Restore { .. })
-    }
-
     /// A disk that was added after the backup is missing in the restored guest, although backups do not leave it out.
     fn is_only_copy(&self, disk: &Disk) -> bool {
-        !self.is_restored() || !disk.backed_up || self.now.setup.disks.iter().all(|new| new.key != disk.key)
+        !self.line.is_restore()
+            || !disk.backed_up
+            || self.now.setup.disks.iter().all(|new| new.key != disk.key)
     }
 
     fn is_shared(&self, volume: &str) -> bool {
@@ -137,7 +135,7 @@ impl Recovered<'_> {
     fn unused(&self) -> Option<Advice> {
         let is_left = |volume: &&String| {
             let is_dropped =
-                self.is_restored() || (self.line.way.way == Way::Move && !self.is_shared(volume));
+                self.line.is_restore() || (self.line.way.way == Way::Move && !self.is_shared(volume));
             let is_listed = self.now.setup.unused.contains(*volume) || self.is_name_in_use(volume);
             is_dropped && !(is_listed && self.is_within_reach(volume))
         };
@@ -158,7 +156,7 @@ impl Recovered<'_> {
         let mut all: Vec<_> = disks.iter().filter_map(|disk| self.outdated(disk)).collect();
         let drive = old_cloudinit_drive(self.line, |storage| self.facts.cluster.is_shared(storage));
         all.extend(drive.filter(|_| now.node != old.node).map(|volume| format!("{volume} on {}", old.node)));
-        all.extend(self.is_restored().then(|| format!("the files {}.conf.parked-*", old.guest)));
+        all.extend(self.line.is_restore().then(|| format!("the files {}.conf.parked-*", old.guest)));
         (!all.is_empty())
             .then(|| Advice::new(format!("Left over of {}: {}.", old.label(), all.join("; ")), []))
     }
