@@ -1,18 +1,20 @@
 //! pitlane takes a sick Proxmox VE node off the track, gets it serviced, and puts it back.
 //!
-//! In reading order: [`model`] holds the nouns, [`decide`] the verbs, both pure; [`ports`] says what the loop needs
-//! from outside, [`adapters`] bring it, [`reconcile`] is the loop, [`service`] puts the running program together; [`sim`]
-//! is a cluster in memory; [`web`] and [`cli`] are faces. See `docs/ARCHITECTURE.md`.
+//! Each layer is a crate of its own. This one puts them together: [`service`] is the running program, and [`demo`] runs it
+//! in front of a simulated cluster. See `docs/ARCHITECTURE.md`.
 
-pub mod adapters;
-pub mod cli;
-pub mod config;
-pub mod decide;
 pub mod demo;
-pub mod model;
-pub mod net;
-pub mod ports;
-pub mod reconcile;
 pub mod service;
-pub mod sim;
-pub mod web;
+
+// For the integration tests, benchmarks and fuzz targets.
+pub use pitlane_adapters as adapters;
+pub use pitlane_cli as cli;
+pub use pitlane_config as config;
+pub use pitlane_decide as decide;
+pub use pitlane_model as model;
+pub use pitlane_net as net;
+pub use pitlane_planner as planner;
+pub use pitlane_ports as ports;
+pub use pitlane_reconcile as reconcile;
+pub use pitlane_sim as sim;
+pub use pitlane_web as web;

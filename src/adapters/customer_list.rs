@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
+use pitlane_model::encoding;
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_model::seen::Trouble;
+use pitlane_net::http::{Client, Login, Settings, Setup};
+use pitlane_net::tls::Trust;
 use reqwest::Method;
-
-use crate::model::encoding;
-use crate::model::reach::{Call, Effect, System};
-use crate::model::seen::Trouble;
-use crate::net::http::{Client, Login, Settings, Setup};
-use crate::net::tls::Trust;
 
 /// Below the deadline of a look.
 const DEADLINE: Duration = Duration::from_secs(8);

@@ -14,6 +14,7 @@ use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use connection::Server;
 use lettre::Message;
 use lettre::address::Address;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
@@ -21,15 +22,15 @@ use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
+use pitlane_model::hex;
+use pitlane_model::mail::{MailLogin, MailTls};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
+use pitlane_net::in_full;
+use pitlane_net::tls::Trust;
 use sha2::{Digest, Sha256};
 
-use crate::adapters::text::{one_line, plain};
-use crate::model::mail::{MailLogin, MailTls};
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
-use crate::net::in_full;
-use crate::net::tls::Trust;
-use connection::Server;
+use crate::text::{one_line, plain};
 
 /// One letter, from the first packet to the last answer; below the delivery's own deadline and the loop's.
 const LIMIT: Duration = Duration::from_secs(45);
@@ -223,7 +224,7 @@ impl Post {
     /// The key as `Message-ID`: a hash, since a label may bring anything, below the sender's own domain.
     fn message_id(&self, key: &str) -> String {
         let hash = Sha256::digest(key.as_bytes());
-        let hex: String = hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
+        let hex = hex::encode(&hash[..16]);
         format!("<pitlane.{hex}@{}>", self.from.email.domain())
     }
 

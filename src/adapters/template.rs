@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 
 use minijinja::value::Value as Given;
 use minijinja::{AutoEscape, Environment, Output, State, UndefinedBehavior};
+use pitlane_model::ticket_template::Pointer;
+use pitlane_net::http::encoded;
 use serde_json::Value;
 
-use crate::adapters::text::cut;
-use crate::model::ticket_template::Pointer;
-use crate::net::http::encoded;
+use crate::text::cut;
 
 /// A matter of configuration. The words name the place in the template and the missing name, never the values.
 #[derive(Debug, thiserror::Error)]

@@ -7,6 +7,9 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
+use pitlane_config::LogFormat;
+use pitlane_model::time::Period;
+pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, InitArgs, PolicyCommand, StoreCommand};
 
 use super::complete;
 use super::customers::CustomersCommand;
@@ -17,10 +20,6 @@ use super::meant::Meant;
 use super::recovery::RecoveryArgs;
 use super::round::RoundCommand;
 use super::vendor::VendorArgs;
-use crate::config::LogFormat;
-use crate::model::time::Period;
-
-pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, InitArgs, PolicyCommand, StoreCommand};
 
 #[derive(Debug, Parser)]
 #[command(

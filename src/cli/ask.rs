@@ -2,6 +2,16 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Case, Phase, PhaseName};
+use pitlane_model::ids::{CaseId, NodeName, PlanHash};
+use pitlane_model::plain::one_line;
+use pitlane_model::request::{Ask, REQUEST_VALID_FOR, Reply};
+use pitlane_model::rules::Mode;
+use pitlane_model::shown::{Answered, CaseView, Judged, Receipt, Status};
+use pitlane_model::time::Period;
+use pitlane_model::verdict::{Answer, Verdict};
+use pitlane_model::wait::Wait;
+use pitlane_ports::random_hex;
 use serde_json::json;
 
 use super::Say;
@@ -11,16 +21,6 @@ use super::exit::{Ended, Exit, Stop};
 use super::follow::{Goal, Until, follow, left_alone, shown};
 use super::meant::Meant;
 use super::verdict;
-use crate::model::case::{Case, Phase, PhaseName};
-use crate::model::ids::{CaseId, NodeName, PlanHash};
-use crate::model::plain::one_line;
-use crate::model::request::{Ask, REQUEST_VALID_FOR, Reply};
-use crate::model::rules::Mode;
-use crate::model::shown::{Answered, CaseView, Judged, Receipt, Status};
-use crate::model::time::Period;
-use crate::model::verdict::{Answer, Verdict};
-use crate::model::wait::Wait;
-use crate::ports::random_hex;
 
 /// The next turn answers; a turn may wait for a slow look.
 const REPLY_WITHIN: Duration = Duration::from_secs(60);
@@ -258,7 +258,7 @@ mod tests {
         let names = line.expect("the list").trim_end_matches("]}").split(", ");
         // That is `drain --at`.
         let names = names.map(|name| if name == "schedule" { "drain" } else { name });
-        let commands = crate::cli::args::Cli::command();
+        let commands = crate::args::Cli::command();
         let without: Vec<&str> = names.filter(|name| commands.find_subcommand(name).is_none()).collect();
         assert!(without.is_empty(), "{without:?}");
     }

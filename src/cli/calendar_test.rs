@@ -1,11 +1,12 @@
 //! `policy test` of calendars: a time in, open or closed out, by the very code that decides in service.
 
+use pitlane_config::calendar_test::{CalendarCase, parse};
+use pitlane_config::mistakes::{Mistakes, Place};
+use pitlane_config::wall::Wall;
+use pitlane_model::calendar::Calendar;
+use pitlane_model::time::Time;
+
 use super::policy_test::Outcome;
-use crate::config::calendar_test::{CalendarCase, parse};
-use crate::config::mistakes::{Mistakes, Place};
-use crate::config::wall::Wall;
-use crate::model::calendar::Calendar;
-use crate::model::time::Time;
 
 /// Were all calendars of the directory right? One that is wrong has been told, and is not missing.
 pub(super) fn file(

@@ -1,8 +1,9 @@
 //! `pitlane calls`: what this program can say to other systems, for whoever audits it or writes its roles.
 
+use pitlane_model::reach::Call;
+
 use super::Say;
 use super::screen::{as_lines, table};
-use crate::model::reach::Call;
 
 pub fn run(calls: &[Call], say: Say) {
     say.print(&calls, || text(calls));

@@ -1,14 +1,14 @@
 //! `check`: may this node leave now, or which nodes may? Asked of the service, or judged in this process.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::shown::{Judged, Status};
+use pitlane_model::verdict::Verdict;
+use pitlane_model::words::count;
+
 use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
 use super::screen::{as_lines, columns};
 use super::{Global, Local, Say, ask, verdict};
-use crate::config;
-use crate::model::ids::NodeName;
-use crate::model::shown::{Judged, Status};
-use crate::model::verdict::Verdict;
-use crate::model::words::count;
 
 pub struct Question<'a> {
     /// `None`: every member.
@@ -57,13 +57,13 @@ fn worse(exit: Exit) -> u8 {
 
 async fn here(global: &Global, node: Option<&NodeName>, local: &dyn Local) -> Result<Vec<Judged>, Stop> {
     let usage = |text: String| Stop::new(Exit::Usage, text);
-    let service = config::serve(&global.config).map_err(|mistakes| usage(told(global, &mistakes)))?;
+    let service = pitlane_config::serve(&global.config).map_err(|mistakes| usage(told(global, &mistakes)))?;
     let config = service.cluster(global.cluster.as_deref()).map_err(usage)?;
     local.judge(config, super::state_dir(global).ok().as_ref(), node).await
 }
 
 /// The cure of such mistakes is no edit.
-fn told(global: &Global, mistakes: &config::Mistakes) -> String {
+fn told(global: &Global, mistakes: &pitlane_config::Mistakes) -> String {
     let cure = not_set_up(global).map(|text| format!("{text}\n")).unwrap_or_default();
     format!("{cure}{mistakes}")
 }

@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use pitlane_config::{ServiceAddress, cluster_name, secret_in};
+use pitlane_net::http::{self, Failure, Login, Settings};
+use pitlane_net::tls::Trust;
 use reqwest::{Method, StatusCode, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::args::Global;
 use super::exit::{Exit, Stop};
-use crate::config::{ServiceAddress, cluster_name, secret_in};
-use crate::net::http::{self, Failure, Login, Settings};
-use crate::net::tls::Trust;
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(5);
 /// Above the 20 s in which the service answers or gives up.

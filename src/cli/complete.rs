@@ -8,12 +8,12 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::Shells;
+use pitlane_model::shown::{CaseLine, Status};
 use serde::de::DeserializeOwned;
 
 use super::args::{Cli, Global};
 use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
-use crate::model::shown::{CaseLine, Status};
 
 /// With this variable the shell's script asks the program itself.
 const VARIABLE: &str = "PITLANE_COMPLETE";

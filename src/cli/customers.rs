@@ -2,18 +2,18 @@
 
 use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use pitlane_model::customers::{
+    CustomerData, CustomerId, CustomerLedger, LedgerLine, Preview, RecordedAnswer, Reported, Route, Standing,
+};
+use pitlane_model::plain::one_line;
+use pitlane_model::words::{count, list};
+use pitlane_ports::random_hex;
 use serde_json::json;
 
 use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
 use super::meant::Meant;
 use super::{Say, screen};
-use crate::model::customers::{
-    CustomerData, CustomerId, CustomerLedger, LedgerLine, Preview, RecordedAnswer, Reported, Route, Standing,
-};
-use crate::model::plain::one_line;
-use crate::model::words::{count, list};
-use crate::ports::random_hex;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum CustomersCommand {

@@ -2,16 +2,16 @@
 
 use clap::Args;
 use jiff::tz::TimeZone;
+use pitlane_model::request::Ask;
+use pitlane_model::schedule::typed_time;
+use pitlane_model::shown::CaseView;
+use pitlane_model::time::{Period, Time};
 
 use super::client::Client;
 use super::exit::{Ended, Exit};
 use super::follow::{Goal, Until, follow};
 use super::meant::Meant;
 use super::{DrainArgs, Say, ask};
-use crate::model::request::Ask;
-use crate::model::schedule::typed_time;
-use crate::model::shown::CaseView;
-use crate::model::time::{Period, Time};
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct DateArgs {

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::Declared;
 use serde_json::json;
 
 use super::Say;
 use super::args::DiscoverArgs;
-use crate::model::ids::NodeName;
-use crate::model::rules::Declared;
 
 /// What was found, in words that need no Proxmox.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -231,8 +231,9 @@ fn ceph(found: &Ceph, ready: &Ready) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_config::{ConfigFile, Mistakes, read};
+
     use super::*;
-    use crate::config::{ConfigFile, Mistakes, read};
 
     fn found(ceph: Ceph) -> Discovered {
         Discovered {

@@ -5,16 +5,16 @@ mod privileges;
 
 use std::path::Path;
 
+use pitlane_config::{Config, shipped};
+use pitlane_model::shown::Status;
+use pitlane_model::time::Time;
+use pitlane_model::words::list;
 use serde::Serialize;
 
 use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
 use super::{Global, Local, Say, local, unit};
-use crate::cli::ConfigCommand;
-use crate::config::{self, Config, shipped};
-use crate::model::shown::Status;
-use crate::model::time::Time;
-use crate::model::words::list;
+use crate::ConfigCommand;
 
 /// Each a sentence with its remedy.
 #[derive(Debug, Default, Serialize)]
@@ -28,7 +28,7 @@ struct Findings {
 }
 
 pub async fn run(global: &Global, here: &dyn Local, say: Say) -> Ended {
-    let Ok(service) = config::serve(&global.config) else {
+    let Ok(service) = pitlane_config::serve(&global.config) else {
         if let Some(text) = super::check::not_set_up(global) {
             say.hint(&text);
         }
@@ -38,7 +38,7 @@ pub async fn run(global: &Global, here: &dyn Local, say: Say) -> Ended {
     let mut findings = Findings::default();
     let (running, ()) = tokio::join!(running(global), outside(config, here, &mut findings));
     findings.missing.splice(0..0, running);
-    findings.could_be_added.extend(config::hints(config));
+    findings.could_be_added.extend(pitlane_config::hints(config));
     if let Some(dir) = &config.file.policies {
         findings.could_be_added.extend(policies(dir));
     }

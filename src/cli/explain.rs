@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use pitlane_decide::{decide, judge};
+use pitlane_model::ids::NodeName;
+use pitlane_model::plan::Plan;
+use pitlane_model::shown::{Judged, Recorded};
+use pitlane_model::state::Decision;
+use pitlane_model::step::{Action, Step, Switch};
 use serde_json::json;
 
 use super::Say;
 use super::exit::{Ended, Exit, Stop};
 use super::{input, text, verdict};
-use crate::decide::{decide, judge};
-use crate::model::ids::NodeName;
-use crate::model::plan::Plan;
-use crate::model::shown::{Judged, Recorded};
-use crate::model::state::Decision;
-use crate::model::step::{Action, Step, Switch};
 
 pub fn run(file: &Path, node: Option<&str>, say: Say) -> Ended {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";

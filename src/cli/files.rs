@@ -6,14 +6,13 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use carried::Carried;
+pub use carried::HELPER;
 use clap::Args;
 use serde::Serialize;
 
 use super::exit::{Ended, Exit};
 use super::{Say, whole_file};
-use carried::Carried;
-
-pub use carried::HELPER;
 
 #[derive(Clone, Debug, Args)]
 pub struct FilesArgs {

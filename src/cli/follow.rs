@@ -3,6 +3,13 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use pitlane_model::case::{Case, Ending, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plain::one_line;
+use pitlane_model::shown::CaseView;
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
 use serde_json::json;
 
 use super::Say;
@@ -10,13 +17,6 @@ use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
 use super::progress::Bar;
 use super::text::clock;
-use crate::model::case::{Case, Ending, Phase};
-use crate::model::ids::CaseId;
-use crate::model::owed::Whereabouts;
-use crate::model::plain::one_line;
-use crate::model::shown::CaseView;
-use crate::model::time::Period;
-use crate::model::wait::Wait;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// The service may be restarted while we wait; what was asked is not lost.

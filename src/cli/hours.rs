@@ -3,13 +3,12 @@
 
 use std::fmt;
 
+use pitlane_model::calendar::{Calendar, FAR_DAYS, Moment};
+use pitlane_model::ids::CalendarName;
+use pitlane_model::rules::Policy;
+use pitlane_model::time::{Period, Time, age};
+use pitlane_model::words::list;
 use serde::Serialize;
-
-use crate::model::calendar::{Calendar, FAR_DAYS, Moment};
-use crate::model::ids::CalendarName;
-use crate::model::rules::Policy;
-use crate::model::time::{Period, Time, age};
-use crate::model::words::list;
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct HoursNow {
@@ -70,8 +69,9 @@ impl fmt::Display for HoursNow {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_config::{Mistakes, policy};
+
     use super::*;
-    use crate::config::{Mistakes, policy};
 
     #[test]
     fn it_is_said_when_each_opens_and_who_waits_for_it() {

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use pitlane_config::{Unreadable, piped, text_within};
+
 use super::exit::{Exit, Stop};
-use crate::config::{Unreadable, piped, text_within};
 
 /// An answer of the service is at most so large, and so is what is recorded of it.
 const FILE_MAX: u64 = 64 << 20;

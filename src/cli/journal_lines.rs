@@ -2,10 +2,11 @@
 
 use std::io::{ErrorKind, Write as _};
 
+use pitlane_config::Whereabouts;
+use pitlane_model::ids::CaseId;
+
 use super::Local;
 use super::exit::{Ended, Exit, Stop};
-use crate::config::Whereabouts;
-use crate::model::ids::CaseId;
 
 const PAGE: usize = 5_000;
 

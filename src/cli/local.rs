@@ -4,21 +4,21 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::CommandFactory;
+use pitlane_config::calendar_test::CalendarTests;
+use pitlane_config::mistakes::{Mistake, Mistakes};
+use pitlane_config::policy;
+use pitlane_config::policy_test::PolicyTests;
+use pitlane_config::{Config, ConfigFile, PolicySettings, Service, TokensFile, schema_of};
+use pitlane_model::calendar::Calendar;
+use pitlane_model::ceph_codes::{self, CODES, Counts};
+use pitlane_model::rules::{CephSetup, Policy, Rules};
+use pitlane_model::time::Time;
 use serde_json::json;
 
 use super::Say;
 use super::args::{Cli, ConfigCommand, DEFAULT_CONFIG, Global, PolicyCommand};
 use super::exit::{Ended, Exit, Stop};
 use super::{hours, policy_test};
-use crate::config::calendar_test::CalendarTests;
-use crate::config::mistakes::{Mistake, Mistakes};
-use crate::config::policy;
-use crate::config::policy_test::PolicyTests;
-use crate::config::{self, Config, ConfigFile, PolicySettings, Service, TokensFile, schema_of};
-use crate::model::calendar::Calendar;
-use crate::model::ceph_codes::{self, CODES, Counts};
-use crate::model::rules::{CephSetup, Policy, Rules};
-use crate::model::time::Time;
 
 /// All mistakes, as lines that editors can jump to, or as JSON.
 fn wrong(mistakes: &Mistakes, say: Say) -> Ended {
@@ -131,7 +131,7 @@ pub fn configuration(command: &ConfigCommand, global: &Global, say: Say) -> Ende
             Ok(Exit::Done)
         }
         ConfigCommand::Discover(_) => Err(Stop::new(Exit::Usage, "this command is asked of a cluster")),
-        ConfigCommand::Check { .. } => match config::serve(&global.config) {
+        ConfigCommand::Check { .. } => match pitlane_config::serve(&global.config) {
             Err(mistakes) => wrong(&mistakes, say),
             Ok(service) => {
                 good(&service, &global.config, say);
@@ -143,7 +143,7 @@ pub fn configuration(command: &ConfigCommand, global: &Global, say: Say) -> Ende
 
 /// Nothing is wrong; what is still worth knowing.
 fn good(service: &Service, path: &Path, say: Say) {
-    let hints = config::hints_of(service);
+    let hints = pitlane_config::hints_of(service);
     let all = service.clusters().iter();
     let clusters: Vec<_> =
         all.map(|one| (one, hours::of(&one.calendars, &one.rules.policies, Time::now()))).collect();

@@ -2,11 +2,12 @@
 
 use std::str::FromStr;
 
+use pitlane_model::case::PhaseName;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::shown::CaseLine;
+
 use super::client::Client;
 use super::exit::{Exit, Stop};
-use crate::model::case::PhaseName;
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::shown::CaseLine;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Meant {

@@ -1,18 +1,19 @@
 //! `owed`: from the service; from its database when the service is dead, which is when this is needed most.
 
+use pitlane_config::Whereabouts;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::OwedView;
 use serde::Serialize;
 
 use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
 use super::{CASES_MAX, Global, Local, Say, state_dir, text};
-use crate::config::{self, Whereabouts};
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
-use crate::model::shown::OwedView;
 
 pub async fn run(global: &Global, offline: bool, local: &dyn Local, say: Say) -> Ended {
     if offline && global.cluster.is_none() {
-        let fleet = config::fleet_whereabouts(&global.config).map_err(|text| Stop::new(Exit::Usage, text))?;
+        let fleet =
+            pitlane_config::fleet_whereabouts(&global.config).map_err(|text| Stop::new(Exit::Usage, text))?;
         if !fleet.is_empty() {
             return of_fleet(fleet, local, say).await;
         }

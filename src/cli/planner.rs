@@ -3,11 +3,12 @@
 use std::io::Write as _;
 use std::path::Path;
 
+use pitlane_config::planning::{instance, plan_file};
+use pitlane_planner::{Planned, Wishes, plan};
+
 use super::Say;
 use super::exit::{Ended, Exit, Stop};
 use super::input;
-use crate::config::planning::{instance, plan_file};
-use crate::decide::planner::{Planned, Wishes, plan};
 
 pub fn run(file: &Path, output: Option<&Path>, canary: bool, say: Say) -> Ended {
     let name = input::name(file);

@@ -3,27 +3,26 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use pitlane_config::calendars::TESTS_ENDING;
+use pitlane_config::mistakes::{Mistake, Mistakes, Place};
+use pitlane_config::policy;
+use pitlane_config::policy_test::{Expected, ExpectedWindow, PolicyCase, PolicyTests, parse};
+use pitlane_config::shipped;
+use pitlane_config::wall::Wall;
+use pitlane_decide::{Cluster, believed, decide, hour, place_alert};
+use pitlane_model::alert::Episode;
+use pitlane_model::calendar::{Calendar, Zone};
+use pitlane_model::ids::Fingerprint;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{NodeRow, Observed, Opinion, PveView};
+use pitlane_model::rules::{Response, Rules};
+use pitlane_model::seen::Seen;
+use pitlane_model::state::State;
+use pitlane_model::time::{Time, after};
+use pitlane_model::wait::Wait;
 use serde::Serialize;
 
 use super::calendar_test;
-use crate::config;
-use crate::config::calendars::TESTS_ENDING;
-use crate::config::mistakes::{Mistake, Mistakes, Place};
-use crate::config::policy;
-use crate::config::policy_test::{Expected, ExpectedWindow, PolicyCase, PolicyTests, parse};
-use crate::config::shipped;
-use crate::config::wall::Wall;
-use crate::decide::{Cluster, believed, decide, hour, place_alert};
-use crate::model::alert::Episode;
-use crate::model::calendar::{Calendar, Zone};
-use crate::model::ids::Fingerprint;
-use crate::model::note::Noted;
-use crate::model::observed::{NodeRow, Observed, Opinion, PveView};
-use crate::model::rules::{Response, Rules};
-use crate::model::seen::Seen;
-use crate::model::state::State;
-use crate::model::time::{Time, after};
-use crate::model::wait::Wait;
 
 /// One test's outcome.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -114,7 +113,7 @@ fn read_test(path: &Path, mistakes: &mut Mistakes) -> Option<String> {
         mistakes.add(Place::START, text);
         return None;
     }
-    config::text_or_mistake(path, Place::START, mistakes)
+    pitlane_config::text_or_mistake(path, Place::START, mistakes)
 }
 
 /// Were all policies of the directory right? One that is wrong has been told, and is not missing.

@@ -3,11 +3,11 @@
 use std::io::IsTerminal;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use pitlane_model::case::PhaseName;
+use pitlane_model::plain::{one_line, printable};
+use pitlane_model::shown::CaseView;
 
 use super::Say;
-use crate::model::case::PhaseName;
-use crate::model::plain::{one_line, printable};
-use crate::model::shown::CaseView;
 
 /// What is waited for has a line of its own: beside the bar 80 columns would cut off the reason.
 const GUESTS: &str = "{prefix} [{bar:20}] {pos}/{len} guests\n{wide_msg}";

@@ -2,6 +2,12 @@
 
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
+use pitlane_model::ids::GuestId;
+use pitlane_model::plain::one_line;
+use pitlane_model::recovery::{Colour, RecoveryAsk, RecoveryQuery, RecoveryView};
+use pitlane_model::request::Ask;
+use pitlane_model::time::{Period, to_the_second};
+use pitlane_model::words::{guests, upper};
 
 use super::ask::ask;
 use super::client::Client;
@@ -9,12 +15,6 @@ use super::exit::{Ended, Exit, Stop};
 use super::recovery_source::RecoverySource;
 use super::screen::{as_lines, table};
 use super::{Global, Local, Say, complete};
-use crate::model::ids::GuestId;
-use crate::model::plain::one_line;
-use crate::model::recovery::{Colour, RecoveryAsk, RecoveryQuery, RecoveryView};
-use crate::model::request::Ask;
-use crate::model::time::{Period, to_the_second};
-use crate::model::words::{guests, upper};
 
 #[derive(Clone, Debug, Args)]
 pub struct RecoveryArgs {

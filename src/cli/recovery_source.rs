@@ -1,10 +1,10 @@
 //! Where cards and plans come from: the service, or with `--offline` its store.
 
+use pitlane_model::recovery::{Advice, RecoveryQuery, RecoveryView};
+
 use super::client::Client;
 use super::exit::{Exit, Stop};
 use super::{Global, Local, Say, state_dir};
-use crate::config;
-use crate::model::recovery::{Advice, RecoveryQuery, RecoveryView};
 
 const WITHOUT_SERVICE: &str = "This plan was read without the service, so it does not follow what you do, and `pitlane recovery \
     begin`, `off`, `done` and `skip` need the service. Where the commands are comments, remove the # only when the cluster has quorum \
@@ -36,7 +36,7 @@ impl RecoverySource<'_> {
     }
 
     async fn read_store(&self, query: &RecoveryQuery, say: Say) -> Result<RecoveryView, Stop> {
-        let (state, service) = (state_dir(self.global)?, config::serve(&self.global.config));
+        let (state, service) = (state_dir(self.global)?, pitlane_config::serve(&self.global.config));
         let config = match &service {
             Ok(service) => Some(
                 service.cluster(self.global.cluster.as_deref()).map_err(|why| Stop::new(Exit::Usage, why))?,

@@ -4,19 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use pitlane_decide::{Cluster, ResolveStep, explain_alert, place_alert};
+use pitlane_model::address;
+use pitlane_model::fault::Misfit;
+use pitlane_model::ids::NodeName;
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::{CephView, NodeRow, Opinion};
+use pitlane_model::rules::{Rules, no_reading};
 use serde::Serialize;
 use serde_json::Value;
 
 use super::Say;
 use super::exit::{Ended, Exit, Stop};
 use super::input;
-use crate::decide::{Cluster, ResolveStep, explain_alert, place_alert};
-use crate::model::address;
-use crate::model::fault::Misfit;
-use crate::model::ids::NodeName;
-use crate::model::matcher::Labels;
-use crate::model::observed::{CephView, NodeRow, Opinion};
-use crate::model::rules::{Rules, no_reading};
 
 /// An answer for people; whoever has more asks for JSON.
 const TOLD_MAX: usize = 500;
@@ -264,13 +264,13 @@ pub fn members(text: &str) -> Result<Opinion, Stop> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_config::policy;
     use serde_json::json;
 
     use super::*;
-    use crate::config::policy;
 
     fn against() -> Against {
-        let mut mistakes = crate::config::Mistakes::default();
+        let mut mistakes = pitlane_config::Mistakes::default();
         Against {
             members: members("pve1,pve2=10.0.0.2 pve3").unwrap_or_else(|stop| panic!("{stop}")),
             ceph: None,

@@ -5,6 +5,11 @@ use std::time::{Duration, Instant};
 
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
+use pitlane_model::ids::PlanHash;
+use pitlane_model::plain::one_line;
+use pitlane_model::request::Ask;
+use pitlane_model::round::{RoundAsk, RoundEnding, RoundFile, RoundReport, RoundView, check_name};
+use pitlane_model::time::{Period, Time};
 use serde_json::json;
 
 use super::ask::ask;
@@ -12,12 +17,6 @@ use super::client::Client;
 use super::exit::{Ended, Exit, Stop};
 use super::follow::{BLIND_MAX, Until};
 use super::{Say, complete, input, text};
-use crate::config;
-use crate::model::ids::PlanHash;
-use crate::model::plain::one_line;
-use crate::model::request::Ask;
-use crate::model::round::{RoundAsk, RoundEnding, RoundFile, RoundReport, RoundView, check_name};
-use crate::model::time::{Period, Time};
 
 /// A plan looks at every guest of every node.
 const PLANNED_WITHIN: Period = Period::mins(5);
@@ -188,7 +187,7 @@ fn news(view: &RoundView, last: Option<&RoundView>) -> Option<String> {
 }
 
 fn read(file: &Path) -> Result<RoundFile, Stop> {
-    config::round::parse(&input::name(file), &input::text(file)?)
+    pitlane_config::round::parse(&input::name(file), &input::text(file)?)
         .map_err(|mistakes| Stop::new(Exit::Usage, mistakes.to_string()))
 }
 

@@ -1,11 +1,12 @@
 //! Answers as people read them. Numbers with their units, times with their age, a no with its reason and remedy.
 
+use pitlane_model::plain::one_line;
+use pitlane_model::plan::Plan;
+use pitlane_model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, OwedView, Status, Unreadable};
+use pitlane_model::time::{Period, Time, age, to_the_second};
+use pitlane_model::verdict::{Answer, CheckName, Verdict};
+
 use super::screen::{as_lines, table};
-use crate::model::plain::one_line;
-use crate::model::plan::Plan;
-use crate::model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, OwedView, Status, Unreadable};
-use crate::model::time::{Period, Time, age, to_the_second};
-use crate::model::verdict::{Answer, CheckName, Verdict};
 
 /// Characters of an unreadable line.
 const WIDTH: usize = 120;

@@ -1,25 +1,24 @@
 //! `config check --send`: the configuration is good; are those whom it names there, and do they let pitlane do its work? A test
 //! notice to each channel; everybody else is only asked.
 
+use pitlane_model::coverage::Coverage;
+use pitlane_model::ids::NodeName;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::HelperVersion;
+use pitlane_model::rights::{CephRights, TokenRights};
+use pitlane_model::seen::Trouble;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Ended, Exit, Global, Local, Say, Stop, TicketsTold, local};
-use crate::cli::ConfigCommand;
-use crate::config;
-use crate::model::coverage::Coverage;
-use crate::model::ids::NodeName;
-use crate::model::notice::ChannelName;
-use crate::model::observed::HelperVersion;
-use crate::model::rights::{CephRights, TokenRights};
-use crate::model::seen::Trouble;
+use crate::ConfigCommand;
 
 type Sent = (ChannelName, Result<(), Trouble>);
 type HelperOf = (NodeName, Result<HelperVersion, Trouble>);
 
 /// Checks the configuration, then tries each channel of it and the ticket system.
 pub async fn send(global: &Global, here: &dyn Local, say: Say) -> Ended {
-    let Ok(service) = config::serve(&global.config) else {
+    let Ok(service) = pitlane_config::serve(&global.config) else {
         return local::configuration(&ConfigCommand::Check { send: false }, global, say);
     };
     let good = service.cluster(global.cluster.as_deref()).map_err(|text| Stop::new(Exit::Usage, text))?;

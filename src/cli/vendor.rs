@@ -1,15 +1,15 @@
 //! `pitlane vendor`: the vendor's clock of a case.
 
 use clap::{ArgGroup, Args};
+use pitlane_model::recovery::VendorEntry;
+use pitlane_model::request::Ask;
+use pitlane_model::time::Time;
 
 use super::client::Client;
 use super::date::time;
 use super::exit::Ended;
 use super::meant::Meant;
 use super::{Say, ask};
-use crate::model::recovery::VendorEntry;
-use crate::model::request::Ask;
-use crate::model::time::Time;
 
 #[derive(Clone, Debug, Args)]
 #[command(group(ArgGroup::new("news").required(true).multiple(true)))]

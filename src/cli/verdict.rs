@@ -1,11 +1,12 @@
 //! "May this node leave now?" for people: the answer first, then what stands in the way, each cause once. The rest is counted.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::Card;
+use pitlane_model::verdict::{Answer, Check, Verdict};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::list;
+
 use super::screen::{as_lines, columns, table};
-use crate::model::ids::NodeName;
-use crate::model::recovery::Card;
-use crate::model::verdict::{Answer, Check, Verdict};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::list;
 
 /// Causes of one kind, such as guests without a place: more than these are counted.
 const ALIKE_MAX: usize = 3;
@@ -168,17 +169,18 @@ fn cards(all: &[Card]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::seen::{Blind, Trouble};
+    use pitlane_model::verdict::CheckName;
+
     use super::*;
-    use crate::model::ids::GuestId;
-    use crate::model::seen::{Blind, Trouble};
-    use crate::model::verdict::CheckName;
 
     fn check(name: CheckName, answer: Answer, reasons: Vec<Wait>) -> Check {
         Check { name, answer, reading: String::new(), age: None, reasons }
     }
 
     fn verdict(checks: Vec<Check>) -> Verdict {
-        Verdict { node: "pve3".into(), at: crate::model::time::Time::UNIX_EPOCH, checks, cards: Vec::new() }
+        Verdict { node: "pve3".into(), at: pitlane_model::time::Time::UNIX_EPOCH, checks, cards: Vec::new() }
     }
 
     #[test]

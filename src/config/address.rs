@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use pitlane_model::ids::ClusterName;
+
 use super::file::ConfigFile;
 use super::files;
 use super::fleet::{by_name, only_one, state_of};
@@ -15,7 +17,6 @@ use super::mistakes::{Mistakes, Place};
 use super::reader::{Document, read, read_in};
 use super::section::Section;
 use super::store::{self, Database};
-use crate::model::ids::ClusterName;
 
 /// The address, and the certificate that the service shows.
 #[derive(Clone, Debug, PartialEq, Eq)]

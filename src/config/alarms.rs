@@ -2,16 +2,16 @@
 
 use std::collections::HashMap;
 
+use pitlane_model::labels::LabelName;
+use pitlane_model::rules::Mapping;
+use pitlane_model::silence::SilenceRules;
+use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::{AlertmanagerUrl, Sha256};
 use super::section::Section;
-use crate::model::labels::LabelName;
-use crate::model::rules::Mapping;
-use crate::model::silence::SilenceRules;
-use crate::model::time::Period;
 
 /// Where sensors are read.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

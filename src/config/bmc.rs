@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::NodeName;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::Sha256;
 use super::section::Section;
-use crate::model::ids::NodeName;
 
 /// The machines' management controllers. A node that is not here has none that pitlane may ask.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

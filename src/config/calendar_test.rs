@@ -1,5 +1,6 @@
 //! Test files of calendars: a time, and whether it is open then, and until or from when. Only the format is read here.
 
+use pitlane_model::ids::CalendarName;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -7,7 +8,6 @@ use super::mistakes::Mistakes;
 use super::reader::read;
 use super::section::Section;
 use super::wall::Wall;
-use crate::model::ids::CalendarName;
 
 /// `NAME.calendar.test.yaml` beside `NAME.calendar.yaml`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

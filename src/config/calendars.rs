@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::calendar::{Calendar, ClockTime, Date};
+use pitlane_model::ids::CalendarName;
 use serde_json::Value;
 
 use super::mistakes::{Mistakes, Place, meant};
 use super::reader::read;
 use super::section::Section;
-use crate::model::calendar::{Calendar, ClockTime, Date};
-use crate::model::ids::CalendarName;
 
 /// How a calendar's file ends.
 pub const ENDING: &str = ".calendar.yaml";

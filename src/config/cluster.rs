@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::CephSetup;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::Secret;
 use super::formats::Sha256;
 use super::section::Section;
-use crate::model::ids::NodeName;
-use crate::model::rules::CephSetup;
 
 /// How Proxmox's API is reached. One of `token_file` and `token_env`; `ca_file`, `fingerprints` or neither (then the
 /// system's certificate authorities count).

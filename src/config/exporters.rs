@@ -4,7 +4,7 @@
 //! own. Every query gives 1 for good and 0 for bad. `{part}` stands for the label that names the part; where the alert names it,
 //! only such a query can call it good. In the others `{node}` asks for all parts of the node. `docs/EXPORTERS.md` is for people.
 
-use crate::model::rules::SensorQuery;
+use pitlane_model::rules::SensorQuery;
 
 /// The alarms of one kind of part.
 struct Class {

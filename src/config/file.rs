@@ -3,6 +3,10 @@
 
 use std::path::PathBuf;
 
+use pitlane_model::ids::{BudgetName, ClusterName, NodeName};
+use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::rules::{Budgets, Limits, Mode, Packing};
+use pitlane_model::tickets::fit_for_correlation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,10 +26,6 @@ use super::section::Section;
 use super::store::{StoreSettings, state_dir};
 use super::tickets::TicketSettings;
 use super::{alarms, bmc, cluster, http, notify, own, store, tickets};
-use crate::model::ids::{BudgetName, ClusterName, NodeName};
-use crate::model::recovery::RecoveryRules;
-use crate::model::rules::{Budgets, Limits, Mode, Packing};
-use crate::model::tickets::fit_for_correlation;
 
 /// The service's one configuration file.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

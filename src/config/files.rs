@@ -5,13 +5,13 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use pitlane_model::encoding::{self, NotText};
+use pitlane_model::plain::deceives;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::mistakes::{Mistakes, Place};
 use super::pem;
-use crate::model::encoding::{self, NotText};
-use crate::model::plain::deceives;
 
 /// A larger file is no configuration, no secret and no certificate.
 const FILE_MAX: u64 = 4 << 20;

@@ -6,6 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use pitlane_model::alert::site::Site;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::shared::{Counted, SharedBudget, SharedRules};
+
 use super::file::{BudgetOfClusters, ConfigFile};
 use super::files;
 use super::formats::cluster_name;
@@ -14,9 +18,6 @@ use super::mistakes::{Mistakes, Place};
 use super::reader::Document;
 use super::section::Section;
 use super::store::Backup;
-use crate::model::alert::site::Site;
-use crate::model::ids::ClusterName;
-use crate::model::shared::{Counted, SharedBudget, SharedRules};
 
 /// Keys that count for the whole process, so only the fleet's file has them.
 const OF_THE_FLEET: [&str; 7] =
@@ -71,7 +72,7 @@ impl Service {
 
     fn names(&self) -> String {
         let names = self.clusters().iter().filter_map(|config| config.cluster.as_deref());
-        crate::model::words::list(names)
+        pitlane_model::words::list(names)
     }
 }
 

@@ -1,17 +1,15 @@
 //! What a text in a file may look like, beyond being text: the schema names a format, this says whether it holds.
 
-use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
 
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use pitlane_model::calendar::{ClockTime, Date, Zone};
+use pitlane_model::matcher::Matcher;
+use pitlane_model::text_format;
+use pitlane_model::time::Period;
 use serde_json::Value;
 
 use super::mistakes::meant;
 use super::wall::Wall;
-use crate::model::calendar::{ClockTime, Date, Zone};
-use crate::model::ids::{BudgetName, CalendarName, ClusterName, NodeName, PolicyName};
-use crate::model::matcher::Matcher;
-use crate::model::time::Period;
 
 /// A value as its type has it: sizes in bytes, speeds in bytes per second, hashes as plain digits, all else as it is written.
 ///
@@ -126,7 +124,7 @@ pub fn in_the_clear(url: &str) -> bool {
 }
 
 fn period(text: &str, schema: &Value) -> Result<(), String> {
-    let period: Period = text.parse().map_err(|why: crate::model::time::NotAPeriod| why.to_string())?;
+    let period: Period = text.parse().map_err(|why: pitlane_model::time::NotAPeriod| why.to_string())?;
     let bound = |key: &str| schema[key].as_str().and_then(|text| Some((text, text.parse::<Period>().ok()?)));
     let range = match (bound("formatMinimum"), bound("formatMaximum")) {
         (Some((low, least)), Some((high, most))) if !(least..=most).contains(&period) => {
@@ -233,36 +231,7 @@ pub struct MailAddress;
 pub struct Sha256;
 pub struct AlertmanagerUrl;
 
-/// Gives a type that is written as text its format in the schema.
-macro_rules! text_format {
-    ($type:ty, $name:literal, $format:literal, $example:literal $(, $key:literal: $value:tt)*) => {
-        impl JsonSchema for $type {
-            fn inline_schema() -> bool {
-                true
-            }
-
-            fn schema_name() -> Cow<'static, str> {
-                $name.into()
-            }
-
-            fn json_schema(_: &mut SchemaGenerator) -> Schema {
-                json_schema!({"type": "string", "format": $format, "examples": [$example] $(, $key: $value)*})
-            }
-        }
-    };
-}
-
-text_format!(Period, "Period", "duration", "10m");
-text_format!(Matcher, "Matcher", "matcher", r#"alarm_class="fan""#);
-text_format!(NodeName, "NodeName", "node-name", "pve1");
-text_format!(ClusterName, "ClusterName", "cluster-name", "lab");
-text_format!(BudgetName, "BudgetName", "budget-name", "row-7");
-text_format!(PolicyName, "PolicyName", "policy-name", "fan");
-text_format!(CalendarName, "CalendarName", "calendar-name", "staffed-hours");
-text_format!(ClockTime, "ClockTime", "time-of-day", "07:00");
-text_format!(Date, "Date", "day", "2026-12-24");
 text_format!(Wall, "Wall", "wall-time", "2026-03-30 07:00");
-text_format!(Zone, "Zone", "time-zone", "Europe/Berlin");
 text_format!(ClientName, "ClientName", "client-name", "alertmanager.example.org");
 text_format!(MailAddress, "MailAddress", "mail-address", "pitlane@example.org");
 text_format!(Sha256, "Sha256", "sha256", "AB:CD:…");

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
+use pitlane_model::ceph_codes;
+use pitlane_model::rules::CephSetup;
+
 use super::files;
 use super::fleet::Service;
 use super::load::Config;
 use super::mistakes::meant;
-use crate::model::ceph_codes;
-use crate::model::rules::CephSetup;
 
 /// Of everything that one process serves: what holds for all clusters is told once, the rest with its cluster's name.
 pub fn hints_of(service: &Service) -> Vec<String> {

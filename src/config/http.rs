@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use pitlane_model::access::{KnownClient, Role};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::formats::ClientName;
 use super::section::Section;
 use super::{files, pem};
-use crate::model::access::{KnownClient, Role};
 
 /// Our own surface for operators.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

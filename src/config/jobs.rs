@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::jobs::{Jobs, Machine};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::Config;
-use crate::model::ids::NodeName;
-use crate::model::jobs::{Jobs, Machine};
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

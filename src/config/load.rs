@@ -4,6 +4,13 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use pitlane_model::access::KnownToken;
+use pitlane_model::calendar::Calendar;
+use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::round::RoundRules;
+use pitlane_model::rules::{AlarmsSetup, HelperSetup, Policy, RecoveryLimits, Required, Rules};
+use pitlane_model::texts::Texts;
+
 use super::customers::ListReader;
 use super::file::{self, ConfigFile};
 use super::mistakes::{Mistake, Mistakes, Place};
@@ -12,12 +19,6 @@ use super::section::Section;
 use super::tickets::{self, TicketKind};
 use super::tokens::read_tokens;
 use super::{files, machines, notify, own, policy, texts};
-use crate::model::access::KnownToken;
-use crate::model::calendar::Calendar;
-use crate::model::recovery::RecoveryRules;
-use crate::model::round::RoundRules;
-use crate::model::rules::{AlarmsSetup, HelperSetup, Policy, RecoveryLimits, Required, Rules};
-use crate::model::texts::Texts;
 
 /// The configuration of a cluster. Each setting is where the file has it.
 #[derive(Clone, Debug)]

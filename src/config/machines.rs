@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use csv::StringRecord;
+use pitlane_model::ids::NodeName;
+use pitlane_model::jobs::Machine;
 
 use super::mistakes::{Mistakes, Place};
 use super::table::Table;
-use crate::model::ids::NodeName;
-use crate::model::jobs::Machine;
 
 /// What people call these columns, in small letters.
 const NODE: [&str; 8] = ["node", "name", "host", "hostname", "server", "machine", "device", "system name"];

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
+use pitlane_model::mail::{MailLogin, MailTls};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::{MailAddress, Sha256};
 use super::section::Section;
-use crate::model::mail::{MailLogin, MailTls};
 
 /// A mail server and the mailboxes behind it.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use pitlane_model::address;
+use pitlane_model::alert::site::Site;
+use pitlane_model::ids::NodeName;
+use pitlane_model::labels::LabelName;
+use pitlane_model::rules::Mapping;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::cluster::Endpoint;
-use crate::model::address;
-use crate::model::alert::site::Site;
-use crate::model::ids::NodeName;
-use crate::model::labels::LabelName;
-use crate::model::rules::Mapping;
 
 /// How an alert names a node.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

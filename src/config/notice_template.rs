@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use minijinja::Value;
+use pitlane_model::notice_template::NoticeTemplate;
 
 use super::section::Section;
 use super::template_text::{Form, Given, fill, names, shipped, try_out};
-use crate::model::notice_template::NoticeTemplate;
 
 /// Name and text.
 pub const SHIPPED: [(&str, &str); 9] = shipped!(

@@ -3,6 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::notice::{ChannelHome, ChannelName, NotifyRules};
+use pitlane_model::notice_template::NoticeTemplate;
+use pitlane_model::rules::Policy;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
@@ -15,10 +19,6 @@ use super::notice_template::{self, SHIPPED};
 use super::reader::{Document, read};
 use super::section::Section;
 use super::template_text::{no_template, text_of};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::notice::{ChannelHome, ChannelName, NotifyRules};
-use crate::model::notice_template::NoticeTemplate;
-use crate::model::rules::Policy;
 
 /// Who is told what, and over which channels.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

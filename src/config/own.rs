@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::rules::{Declared, OwnHome};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::section::Section;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::rules::{Declared, OwnHome};
 
 /// Where Linux shows its network cards.
 const CARDS: &str = "/sys/class/net";

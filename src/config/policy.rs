@@ -5,6 +5,9 @@ mod checks;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use pitlane_model::calendar::Calendar;
+use pitlane_model::ids::CalendarName;
+use pitlane_model::rules::{CephSetup, HelperSetup, Mode, OwnHome, Policy, Rules};
 use serde_json::{Value, json};
 
 use super::calendars::{self, Calendars};
@@ -12,9 +15,6 @@ use super::mistakes::{Mistakes, Place};
 use super::reader::read;
 use super::section::Section;
 use super::{exporters, files, shipped};
-use crate::model::calendar::Calendar;
-use crate::model::ids::CalendarName;
-use crate::model::rules::{CephSetup, HelperSetup, Mode, OwnHome, Policy, Rules};
 
 /// The policy of drains that a person asks for: always there.
 pub const MANUAL: &str = "manual";

@@ -4,6 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::{NodeName, PolicyName};
+use pitlane_model::rules::Response;
+use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -13,9 +16,6 @@ use super::mistakes::Mistakes;
 use super::reader::read;
 use super::section::Section;
 use super::wall::Wall;
-use crate::model::ids::{NodeName, PolicyName};
-use crate::model::rules::Response;
-use crate::model::time::Period;
 
 /// `NAME.test.yaml` beside `NAME.yaml`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

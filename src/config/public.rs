@@ -3,17 +3,17 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use pitlane_model::calendar::Zone;
+use pitlane_model::news::PageSettings;
+use pitlane_model::public::Provider;
+use pitlane_model::texts::Texts;
+use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::formats::{MailAddress, in_the_clear};
 use super::section::Section;
 use super::{http, texts};
-use crate::model::calendar::Zone;
-use crate::model::news::PageSettings;
-use crate::model::public::Provider;
-use crate::model::texts::Texts;
-use crate::model::time::Period;
 
 /// The status page and the customers' pages, on a listener of their own.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -365,7 +365,7 @@ fn example(schema: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::ConfigFile;
+    use crate::ConfigFile;
 
     #[test]
     fn editors_are_shown_defaults_as_people_write_them() {

@@ -1,9 +1,10 @@
 //! The file of a round.
 
+use pitlane_model::round::RoundFile;
+
 use super::mistakes::Mistakes;
 use super::reader::read;
 use super::section::Section;
-use crate::model::round::RoundFile;
 
 /// # Errors
 /// Every mistake, with its place in the file `name`.
@@ -22,8 +23,9 @@ pub fn parse(name: &str, text: &str) -> Result<RoundFile, Mistakes> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::round::Work;
+
     use super::*;
-    use crate::model::round::Work;
 
     #[test]
     fn the_example_shows_the_defaults() {

@@ -2,14 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use pitlane_model::database_address::DatabaseAddress;
+use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{self, Pem, Secret};
 use super::formats::{Sha256, cluster_name};
 use super::section::Section;
-use crate::model::database_address::DatabaseAddress;
-use crate::model::time::Period;
 
 /// Where the state is, unless the file says another directory.
 pub fn state_dir() -> PathBuf {

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
+use pitlane_model::texts::{Language, SERVICE_NAME, Texts, is_language_code, placeholders};
+use pitlane_model::words::list;
+
 use super::files;
 use super::mistakes::{Mistakes, Place, meant};
 use super::section::Section;
 use super::tree::{Entry, Kind, parse};
-use crate::model::texts::{Language, SERVICE_NAME, Texts, is_language_code, placeholders};
-use crate::model::words::list;
 
 macro_rules! files {
     ($($name:literal),+ $(,)?) => { &[$(($name, include_str!(concat!("../../docs/texts/", $name, ".yaml")))),+] };
@@ -153,7 +154,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::config::Config;
+    use crate::Config;
 
     #[test]
     fn every_shipped_language_has_every_text_with_the_same_placeholders() {
@@ -195,7 +196,7 @@ mod tests {
         let public = "provider: A, url: 'https://a.example', mail: a@a.example, texts: texts";
         std::fs::write(&file, format!("public: {{{public}, language: {language}}}")).expect("written");
         std::fs::create_dir(&own).and_then(|()| std::fs::write(own.join(name), texts)).expect("written");
-        crate::config::load(&file)
+        crate::load(&file)
     }
 
     #[test]

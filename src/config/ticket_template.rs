@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use minijinja::Value;
+use pitlane_model::ticket_template::{MethodName, RequestTemplate, TicketTemplate};
 
 use super::section::Section;
 use super::template_text::{Form, shipped, try_out};
-use crate::model::ticket_template::{MethodName, RequestTemplate, TicketTemplate};
 
 /// Name and text.
 pub const SHIPPED: [(&str, &str); 9] = shipped!(

@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use pitlane_model::ticket_template::TicketTemplate;
+use pitlane_model::tickets::StatusWords;
+use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -15,9 +18,6 @@ use super::reader::{Document, read};
 use super::section::Section;
 use super::template_text::{names, no_template, text_of};
 use super::ticket_template::{self, SHIPPED};
-use crate::model::ticket_template::TicketTemplate;
-use crate::model::tickets::StatusWords;
-use crate::model::time::Period;
 
 /// Where work orders go beside the built-in board, which always has them.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

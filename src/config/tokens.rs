@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::ids::ClusterName;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
@@ -10,8 +12,6 @@ use super::formats;
 use super::mistakes::Mistakes;
 use super::reader::read;
 use super::section::Section;
-use crate::model::access::{KnownToken, Role};
-use crate::model::ids::ClusterName;
 
 /// Who may ask what: a file of its own, readable by the service alone.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

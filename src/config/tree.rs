@@ -4,7 +4,7 @@
 //! scalars stay text here until the schema says what they are, so that `no` can be a name and `1.10` a version.
 //! Anchors, aliases, tags and second documents are refused: nobody needs them in these files, and they hide things.
 
-use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, ScanError};
+use granit_parser::{Event, Parser, ScalarStyle, ScanError};
 
 use super::mistakes::{Mistakes, Place};
 use super::typed;
@@ -105,7 +105,7 @@ pub fn parse(text: &str, mistakes: &mut Mistakes) -> Option<Node> {
     read.ok().filter(|_| !refused)
 }
 
-struct Builder<'a, I: serde_saphyr::granit_parser::BorrowedInput<'a>> {
+struct Builder<'a, I: granit_parser::BorrowedInput<'a>> {
     parser: Parser<'a, I>,
     text: &'a str,
     wrong: Vec<(Place, String)>,
@@ -134,7 +134,7 @@ impl From<ScanError> for Stop {
     }
 }
 
-impl<'a, I: serde_saphyr::granit_parser::BorrowedInput<'a>> Builder<'a, I> {
+impl<'a, I: granit_parser::BorrowedInput<'a>> Builder<'a, I> {
     fn document(&mut self) -> Result<Node, Stop> {
         let mut root = None;
         loop {

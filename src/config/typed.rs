@@ -1,8 +1,9 @@
 //! What people type that looks right and is not: blanks that do not break, curly quotes, texts that YAML takes for something
 //! else. The parser notices late, and in its own words; here the cause is found where it stands.
 
+use pitlane_model::plain::deceives;
+
 use super::mistakes::Place;
-use crate::model::plain::deceives;
 
 const CURLY: [char; 10] = ['“', '”', '„', '‟', '‘', '’', '‚', '«', '»', '″'];
 const IN_QUOTES: &str = "YAML takes this for something else than a text; put the whole text in quotes";

@@ -5,10 +5,9 @@ use std::str::FromStr;
 
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
+use pitlane_model::calendar::{ClockTime, Date, Zone};
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
-
-use crate::model::calendar::{ClockTime, Date, Zone};
-use crate::model::time::Time;
 
 /// What the clocks of a zone show: `2026-03-30 07:00`, with an offset where they show it twice: `2026-10-25 02:30+01:00`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

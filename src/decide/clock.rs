@@ -1,12 +1,13 @@
 //! What must not be concluded from the time while it is in doubt. The time itself is corrected before a decision gets it
-//! ([`crate::model::clock`]).
+//! ([`pitlane_model::clock`]).
+
+use pitlane_model::case::Case;
+use pitlane_model::maintenance::Stage;
+use pitlane_model::schedule::WorkDate;
+use pitlane_model::wait::Wait;
 
 use super::time_box::clock_agrees;
 use super::view::View;
-use crate::model::case::Case;
-use crate::model::maintenance::Stage;
-use crate::model::schedule::WorkDate;
-use crate::model::wait::Wait;
 
 /// The process began while the cluster could not be seen, and nothing has confirmed the machine's clock since.
 pub(super) fn is_time_unknown(view: &View) -> bool {

@@ -8,10 +8,10 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::Duration;
 
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::ids::{NodeName, PolicyName};
-use crate::model::rules::{Correlate, Policy, Rules, Scope};
-use crate::model::time::{Time, after, age};
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::ids::{NodeName, PolicyName};
+use pitlane_model::rules::{Correlate, Policy, Rules, Scope};
+use pitlane_model::time::{Time, after, age};
 
 use super::faults::believed;
 

@@ -6,11 +6,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::model::fault::FaultKey;
-use crate::model::ids::OsdId;
-use crate::model::observed::{Inventory, Part, PartKind};
-use crate::model::seen::Seen;
-use crate::model::wait::{Source, Wait};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::{Inventory, Part, PartKind};
+use pitlane_model::seen::Seen;
+use pitlane_model::wait::{Source, Wait};
 
 use super::view::View;
 

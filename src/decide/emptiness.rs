@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::case::Case;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Opinion, Power};
-use crate::model::owed::Whereabouts;
-use crate::model::proof::EmptyRead;
-use crate::model::wait::Wait;
+use pitlane_model::case::Case;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Opinion, Power};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::proof::EmptyRead;
+use pitlane_model::wait::Wait;
 
 use super::view::View;
 

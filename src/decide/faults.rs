@@ -3,18 +3,18 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::alert::Episode;
-use crate::model::fault::{Fault, FaultKey, Misfit, Unplaced};
-use crate::model::ids::PolicyName;
-use crate::model::matcher::Labels;
-use crate::model::note::Noted;
-use crate::model::observed::Observed;
-use crate::model::plain::plain;
-use crate::model::rules::{Policy, Rules};
-use crate::model::seen::{Blind, Seen};
-use crate::model::state::ClosedCase;
-use crate::model::time::{Period, Time, age};
-use crate::model::wait::{Source, Wait};
+use pitlane_model::alert::Episode;
+use pitlane_model::fault::{Fault, FaultKey, Misfit, Unplaced};
+use pitlane_model::ids::PolicyName;
+use pitlane_model::matcher::Labels;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::Observed;
+use pitlane_model::plain::plain;
+use pitlane_model::rules::{Policy, Rules};
+use pitlane_model::seen::{Blind, Seen};
+use pitlane_model::state::ClosedCase;
+use pitlane_model::time::{Period, Time, age};
+use pitlane_model::wait::{Source, Wait};
 
 use super::resolve::namesakes::Namesakes;
 use super::resolve::{self, Cluster};
@@ -186,13 +186,14 @@ pub fn whole_seconds(span: std::time::Duration) -> Period {
 
 #[cfg(test)]
 mod tests {
-    use crate::decide::decide;
-    use crate::decide::fixture::{NOW, at, rules, world};
-    use crate::model::alert::Episode;
-    use crate::model::labels::Labels;
-    use crate::model::observed::Observed;
-    use crate::model::rules::{CephSetup, Rules};
-    use crate::model::seen::{Seen, Trouble};
+    use pitlane_model::alert::Episode;
+    use pitlane_model::labels::Labels;
+    use pitlane_model::observed::Observed;
+    use pitlane_model::rules::{CephSetup, Rules};
+    use pitlane_model::seen::{Seen, Trouble};
+
+    use crate::decide;
+    use crate::fixture::{NOW, at, rules, world};
 
     fn fires(label: &str, value: &str) -> Episode {
         let labels = Labels::of(vec![("alertname", "Broken"), (label, value)]);

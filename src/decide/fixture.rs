@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::case::{Case, Origin, Phase};
-use crate::model::ids::CaseId;
-use crate::model::observed::{
+use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::observed::{
     Capacity, Guest, GuestKind, HaRules, HaView, Maintained, NodeDetail, NodeRow, Observed, Opinion, Power,
     Privileges, Task, TaskEnd,
 };
-use crate::model::plan::Plan;
-use crate::model::proof::Clearance;
-use crate::model::rules::{
+use pitlane_model::plan::Plan;
+use pitlane_model::proof::Clearance;
+use pitlane_model::rules::{
     CephSetup, Confirm, ContainerPolicy, Correlate, ImmovablePolicy, Mode, OwnHome, Policy, Prove, Respond,
     Response, Rules, Scope, WorkOrderText,
 };
-use crate::model::seen::Seen;
-use crate::model::time::{Period, Time, after};
-use crate::model::verdict::{Answer, Check, CheckName, Verdict};
+use pitlane_model::seen::Seen;
+use pitlane_model::time::{Period, Time, after};
+use pitlane_model::verdict::{Answer, Check, CheckName, Verdict};
 
 /// So many seconds after noon.
 pub fn at(secs: u64) -> Time {
@@ -145,10 +145,10 @@ pub fn detail(tasks: Vec<Task>) -> NodeDetail {
 /// A migration of guest 7 off `pve2` that began then, and how it ended.
 pub fn migration(started: u64, ended: Option<(u64, &str)>) -> Task {
     Task {
-        upid: crate::model::ids::Upid(format!("UPID:pve2:{started}")),
+        upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started}")),
         node: "pve2".into(),
         kind: "qmigrate".into(),
-        guest: Some(crate::model::ids::GuestId(7)),
+        guest: Some(pitlane_model::ids::GuestId(7)),
         started: at(started),
         ended: ended.map(|(ended, status)| TaskEnd { at: at(ended), status: status.to_owned() }),
     }

@@ -6,12 +6,11 @@ mod scheduler;
 
 use std::collections::BTreeSet;
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, GuestKind, HaNodeState, HaRules, HaView, Opinion};
-use crate::model::wait::Wait;
-use crate::model::words::list;
-
 pub use forecast::{Forecast, forecast};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Affinity, GuestKind, HaNodeState, HaRules, HaView, Opinion};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
 pub use scheduler::BasicScheduler;
 
 /// Does HA move this guest when its node goes into maintenance? Only what is requested to run, is not ignored, and is not in

@@ -10,12 +10,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::case::{Case, Handover, InPlace, Phase};
-use crate::model::fault::FaultKey;
-use crate::model::ids::OsdId;
-use crate::model::note::Noted;
-use crate::model::rules::{Policy, Response};
-use crate::model::wait::Wait;
+use pitlane_model::case::{Case, Handover, InPlace, Phase};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::OsdId;
+use pitlane_model::note::Noted;
+use pitlane_model::rules::{Policy, Response};
+use pitlane_model::wait::Wait;
 
 use super::disks;
 use super::faults::believed;

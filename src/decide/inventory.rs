@@ -7,14 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::model::case::{Case, Phase};
-use crate::model::note::Noted;
-use crate::model::observed::{Inventories, Inventory, Part, PartKey, PartKind, PartSource};
-use crate::model::parts::{Accepted, Baseline, Parts};
-use crate::model::seen::{Blind, Seen, Trouble};
-use crate::model::time::{Period, Time, age};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::list;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Inventories, Inventory, Part, PartKey, PartKind, PartSource};
+use pitlane_model::parts::{Accepted, Baseline, Parts};
+use pitlane_model::seen::{Blind, Seen, Trouble};
+use pitlane_model::time::{Period, Time, age};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::list;
 
 use super::turn::Turn;
 use super::view::View;

@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Case, Origin};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::CaseId;
+use pitlane_model::returned::Returned;
+use pitlane_model::state::ArchivedCase;
+use pitlane_model::time::age;
+
 use super::view::View;
-use crate::model::case::{Case, Origin};
-use crate::model::fault::FaultKey;
-use crate::model::ids::CaseId;
-use crate::model::returned::Returned;
-use crate::model::state::ArchivedCase;
-use crate::model::time::age;
 
 /// Each fault of the case that an earlier case of the window served.
 pub fn returned(case: &Case, view: &View) -> Vec<Returned> {
@@ -44,6 +45,6 @@ pub fn attempts(case: Option<&Case>, view: &View) -> Option<u32> {
     Some(u32::try_from(view.state.earlier.iter().filter(counts).count()).unwrap_or(u32::MAX))
 }
 
-fn recent(view: &View, at: crate::model::time::Time, within: Duration) -> bool {
+fn recent(view: &View, at: pitlane_model::time::Time, within: Duration) -> bool {
     age(view.now, at) <= within
 }

@@ -10,28 +10,27 @@ mod table;
 
 use std::time::Duration;
 
-use crate::model::case::Phase;
-use crate::model::fault::FaultKey;
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::note::{Note, Noted};
-use crate::model::notice::Urgency::{Page, Tell};
-use crate::model::notice::{ChannelName, Notice, NoticeId, Recipients};
-use crate::model::observed::BackupFails;
-use crate::model::record::Record as _;
-use crate::model::round::{Round, WorkStage};
-use crate::model::rules::{Mode, Response};
-use crate::model::state::Decision;
-use crate::model::step::{Outcome, StepId};
-use crate::model::time::{Period, age};
-use crate::model::wait::Wait;
-use crate::model::words::list;
+use pitlane_model::case::Phase;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::notice::Urgency::{Page, Tell};
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, Recipients};
+use pitlane_model::observed::BackupFails;
+use pitlane_model::record::Record as _;
+use pitlane_model::round::{Round, WorkStage};
+use pitlane_model::rules::{Mode, Response};
+use pitlane_model::state::Decision;
+use pitlane_model::step::{Outcome, StepId};
+use pitlane_model::time::{Period, age};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
+use table::{NoticeText, notice_text, of_note};
 
 use super::correlate::{Storm, spell};
 use super::faults::believed;
 use super::turn::Turn;
 use super::view::View;
-
-use table::{NoticeText, notice_text, of_note};
 
 /// Notices of the same kind in one case, at most.
 const SAME_MAX: usize = 5;
@@ -141,7 +140,7 @@ fn reboots_in_a_round(node: &NodeName, view: &View) -> bool {
 
 /// The node was handed over to be switched off, so that it is down pages nobody. The time box calls a person if it stays away.
 fn is_with_the_technician(node: &NodeName, view: &View) -> bool {
-    use crate::model::case::Phase::{HandedOver, Proving};
+    use pitlane_model::case::Phase::{HandedOver, Proving};
     let mut cases = view.state.cases.iter().filter(|case| &case.node == node && case.work.is_none());
     cases.any(|case| matches!(&case.phase, HandedOver { handover, .. } | Proving { handover, .. } if !handover.works_on()))
 }
@@ -305,7 +304,7 @@ pub(super) fn of_pitlane(view: &View, out: &mut Decision) {
             let text = notice_text(
                 Tell,
                 "",
-                format!("the clock of pitlane's machine is {}", crate::model::note::clock_error(secs)),
+                format!("the clock of pitlane's machine is {}", pitlane_model::note::clock_error(secs)),
                 "keeps the members' time. Work that has a date or a calendar does not begin until the clocks agree.",
                 "set the clock, here or on the members (timedatectl, chronyc tracking)".to_owned(),
             );
@@ -401,10 +400,11 @@ enum Added {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::case::Ending;
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{at, case, rules, world};
-    use crate::model::case::Ending;
-    use crate::model::state::State;
+    use crate::fixture::{at, case, rules, world};
 
     #[test]
     fn a_channel_whose_incident_is_open_learns_that_the_case_is_closed() {

@@ -4,17 +4,18 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::{GuestId, NodeName, PolicyName};
+use pitlane_model::observed::Observed;
+use pitlane_model::rules::{Policy, Rules};
+use pitlane_model::shown::Judged;
+use pitlane_model::state::State;
+use pitlane_model::wait::Wait;
+
 use super::requests::MANUAL;
 use super::view::View;
 use super::{plan, preflight};
-use crate::model::case::{Case, Origin, Phase};
-use crate::model::fault::Fault;
-use crate::model::ids::{GuestId, NodeName, PolicyName};
-use crate::model::observed::Observed;
-use crate::model::rules::{Policy, Rules};
-use crate::model::shown::Judged;
-use crate::model::state::State;
-use crate::model::wait::Wait;
 
 /// May this node leave now, yes or no, and why; and what would be done.
 ///

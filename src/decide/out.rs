@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::HaNodeState;
+use pitlane_model::wait::Wait;
+
 use super::cluster_needs::spare_nodes::is_off_on_purpose;
 use super::view::{Mark, View};
-use crate::model::ids::NodeName;
-use crate::model::observed::HaNodeState;
-use crate::model::wait::Wait;
 
 /// Nodes that are out as far as can be seen, for any reason.
 ///
@@ -64,9 +65,10 @@ pub fn still_within(node: &NodeName, view: &View) -> Result<(), Wait> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{off, rules, world};
-    use crate::model::state::State;
+    use crate::fixture::{off, rules, world};
 
     /// May a drain that has begun take the next of what it wants, while so many other nodes may be out?
     fn goes_on(out: &[&str], max: u32) -> bool {

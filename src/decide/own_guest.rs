@@ -1,11 +1,12 @@
 //! The guest that pitlane itself runs in.
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestKind};
+use pitlane_model::plan::Plan;
+use pitlane_model::rules::Declared;
+use pitlane_model::wait::Wait;
+
 use super::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestKind};
-use crate::model::plan::Plan;
-use crate::model::rules::Declared;
-use crate::model::wait::Wait;
 
 /// Ourselves among the node's guests: by declaration, or by an address of our own network cards.
 pub fn own_guest<'a>(node: &NodeName, view: &View<'a>) -> Result<Option<(GuestId, &'a Guest)>, Wait> {

@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::case::{Case, Origin};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestKind, Opinion, Power};
-use crate::model::owed::Whereabouts;
-use crate::model::plan::{Expected, How, Move, Plan};
-use crate::model::rates::{Forecast, Rates};
-use crate::model::rules::{HelperSetup, Mode, Policy, Rules};
-use crate::model::seen::{Blind, Trouble};
-use crate::model::wait::{Source, Wait};
+use pitlane_model::case::{Case, Origin};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestKind, Opinion, Power};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::{Expected, How, Move, Plan};
+use pitlane_model::rates::{Forecast, Rates};
+use pitlane_model::rules::{HelperSetup, Mode, Policy, Rules};
+use pitlane_model::seen::{Blind, Trouble};
+use pitlane_model::wait::{Source, Wait};
 
 use super::ha;
 use super::live::{self, Departure, Hop, PlacementRequest};
@@ -358,7 +358,7 @@ pub fn needs_maintenance(view: &View) -> Result<bool, Wait> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixture::{guest, plan, world};
+    use crate::fixture::{guest, plan, world};
 
     #[test]
     fn a_plan_made_on_the_way_keeps_to_the_approved_targets_where_it_has_to() {

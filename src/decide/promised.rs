@@ -7,11 +7,12 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+
 use super::ha;
 use super::live::under_way;
 use super::view::View;
-use crate::model::case::Phase;
-use crate::model::ids::{GuestId, NodeName};
 
 /// Where they are to go. Guests bound for `leaving` itself are left out: that drain finds it another target.
 pub fn promised(leaving: &NodeName, view: &View) -> BTreeMap<GuestId, NodeName> {

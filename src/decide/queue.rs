@@ -3,8 +3,8 @@
 //!
 //! A person who asks for a node is never queued.
 
-use crate::model::case::{Case, Origin, Phase};
-use crate::model::wait::Wait;
+use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::wait::Wait;
 
 use super::preflight;
 use super::turn::Turn;
@@ -49,13 +49,14 @@ pub fn queued(case: &Case, before: usize) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::fault::FaultKey;
+    use pitlane_model::ids::CaseId;
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{at, case, off, rules, world};
-    use crate::decide::view::View;
-    use crate::decide::wish;
-    use crate::model::fault::FaultKey;
-    use crate::model::ids::CaseId;
-    use crate::model::state::State;
+    use crate::fixture::{at, case, off, rules, world};
+    use crate::view::View;
+    use crate::wish;
 
     fn alarmed(id: u64, node: &str, wait: Option<Wait>) -> Case {
         let fault = FaultKey { node: node.into(), class: "psu".into(), component: "PS1".into() };

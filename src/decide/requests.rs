@@ -4,21 +4,21 @@ mod dates;
 mod expiry;
 mod retry;
 
-use super::recovery::{self, Outages};
-use crate::model::case::{Approval, Cancelled, Case, Claim, ClaimPlace, Ending, Handover, Origin, Phase};
-use crate::model::ids::{CaseId, NodeName, PolicyName};
-use crate::model::note::{Note, Noted};
-use crate::model::owed::Owed;
-use crate::model::parts::Accepted;
-use crate::model::request::{Ask, Reply, Request};
-use crate::model::round::NodeWork;
-use crate::model::state::{Decision, Pause};
-use crate::model::wait::Wait;
+use pitlane_model::case::{Approval, Cancelled, Case, Claim, ClaimPlace, Ending, Handover, Origin, Phase};
+use pitlane_model::ids::{CaseId, NodeName, PolicyName};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::owed::Owed;
+use pitlane_model::parts::Accepted;
+use pitlane_model::request::{Ask, Reply, Request};
+use pitlane_model::round::NodeWork;
+use pitlane_model::state::{Decision, Pause};
+use pitlane_model::wait::Wait;
 
 use super::effects::leave_lit;
 use super::faults::believed;
 use super::in_place;
 use super::on_request::policy_of_manual_drain;
+use super::recovery::{self, Outages};
 use super::rounds::{self, RoundTurn};
 use super::second_person;
 use super::turn::Turn;
@@ -126,7 +126,7 @@ fn drain<'a>(
 ) -> Result<Option<CaseId>, String> {
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
     if !cluster.nodes.contains_key(node) {
-        let members = crate::model::words::list(cluster.nodes.keys());
+        let members = pitlane_model::words::list(cluster.nodes.keys());
         return Err(format!("{node} is not a member of the cluster; members are {members}"));
     }
     let asked = |reason: &str| Origin::Person { by: request.by.clone(), reason: reason.to_owned(), yes };

@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestKind, Power};
-use crate::model::owed::Whereabouts;
-use crate::model::plan::How;
-use crate::model::rules::{NPlusOne, Policy};
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestKind, Power};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::How;
+use pitlane_model::rules::{NPlusOne, Policy};
+use pitlane_model::wait::Wait;
 
 use super::live::{Placement, rooms};
 use super::view::View;

@@ -10,16 +10,15 @@ pub mod unknown_domain;
 
 use std::collections::BTreeMap;
 
+use pitlane_model::address;
+use pitlane_model::alert::site::{LABEL, Site};
+use pitlane_model::fault::Misfit;
+use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::{CephView, Opinion};
+use pitlane_model::plain::deceives;
+use pitlane_model::rules::{CephSetup, Mapping, Rules};
 use serde::Serialize;
-
-use crate::model::address;
-use crate::model::alert::site::{LABEL, Site};
-use crate::model::fault::Misfit;
-use crate::model::ids::{NodeName, OsdId};
-use crate::model::matcher::Labels;
-use crate::model::observed::{CephView, Opinion};
-use crate::model::plain::deceives;
-use crate::model::rules::{CephSetup, Mapping, Rules};
 
 /// The members that labels may name.
 #[derive(Clone, Copy)]
@@ -291,8 +290,9 @@ fn member(value: &str, members: &Opinion) -> Named {
 mod tests {
     use std::collections::BTreeMap;
 
+    use pitlane_model::observed::NodeRow;
+
     use super::*;
-    use crate::model::observed::NodeRow;
 
     fn members() -> Opinion {
         let row = |address: &str| NodeRow {
@@ -311,7 +311,7 @@ mod tests {
     }
 
     fn ceph() -> CephView {
-        let osd = crate::model::observed::Osd {
+        let osd = pitlane_model::observed::Osd {
             host: "ceph-2".into(),
             up: true,
             r#in: true,
@@ -319,7 +319,7 @@ mod tests {
             class: None,
         };
         CephView {
-            osds: [(crate::model::ids::OsdId(4), osd)].into(),
+            osds: [(pitlane_model::ids::OsdId(4), osd)].into(),
             hosts: [("pve2".into(), "ceph-2".into())].into(),
             ..CephView::default()
         }
@@ -336,7 +336,7 @@ mod tests {
             budgets: Default::default(),
             limits: Default::default(),
             notify: Default::default(),
-            own: crate::model::rules::OwnHome::outside(),
+            own: pitlane_model::rules::OwnHome::outside(),
             silences: None,
             shared: None,
             public: false,

@@ -3,22 +3,23 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::case::{Approval, Case, Origin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::GuestId;
+use pitlane_model::maintenance::Harm;
+use pitlane_model::note::Noted;
+use pitlane_model::plan::{Effect, Fate, Plan};
+use pitlane_model::rules::{Mode, Policy, Response};
+use pitlane_model::schedule::ApprovedEffect;
+use pitlane_model::time::{Time, age};
+use pitlane_model::wait::Wait;
+
 use super::clock::is_date_missed;
 use super::faults::believed;
 use super::plan::Planned;
 use super::time_box::clock_agrees;
 use super::turn::Turn;
 use super::view::View;
-use crate::model::case::{Approval, Case, Origin, Phase};
-use crate::model::fault::Fault;
-use crate::model::ids::GuestId;
-use crate::model::maintenance::Harm;
-use crate::model::note::Noted;
-use crate::model::plan::{Effect, Fate, Plan};
-use crate::model::rules::{Mode, Policy, Response};
-use crate::model::schedule::ApprovedEffect;
-use crate::model::time::{Time, age};
-use crate::model::wait::Wait;
 
 /// So long before the date a "no" of the verdict is reported. Earlier ones are mostly backups and other work.
 const VERDICT_AHEAD: Duration = Duration::from_secs(12 * 3600);

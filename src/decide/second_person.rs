@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::case::{Approval, Case, Origin, Phase};
-use crate::model::ids::Person;
-use crate::model::note::Noted;
-use crate::model::plan::Plan;
-use crate::model::rules::Policy;
-use crate::model::wait::Wait;
+use pitlane_model::case::{Approval, Case, Origin, Phase};
+use pitlane_model::ids::Person;
+use pitlane_model::note::Noted;
+use pitlane_model::plan::Plan;
+use pitlane_model::rules::Policy;
+use pitlane_model::wait::Wait;
 
 use super::turn::Turn;
 
@@ -58,8 +58,8 @@ pub(super) fn approve(turn: &mut Turn, given: Approval) -> Result<(), String> {
 /// A request with a yes to any plan approves this one, too. Of work with a date it approves only the first plan.
 pub(super) fn agreed_beforehand(
     case: &Case,
-    at: crate::model::time::Time,
-    hash: &crate::model::ids::PlanHash,
+    at: pitlane_model::time::Time,
+    hash: &pitlane_model::ids::PlanHash,
 ) -> Option<Approval> {
     match &case.origin {
         Origin::Person { by, yes: true, .. } if case.schedule.approved.is_none() => {

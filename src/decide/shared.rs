@@ -5,13 +5,14 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::Case;
+use pitlane_model::ids::{ClusterName, NodeName};
+use pitlane_model::shared::{Place, SharedBudget};
+use pitlane_model::state::Decision;
+use pitlane_model::wait::{Source, Wait};
+
 use super::out::seen_out;
 use super::view::View;
-use crate::model::case::Case;
-use crate::model::ids::{ClusterName, NodeName};
-use crate::model::shared::{Place, SharedBudget};
-use crate::model::state::Decision;
-use crate::model::wait::{Source, Wait};
 
 /// Why this node must not be one more, budget by budget.
 ///

@@ -6,19 +6,20 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Case, Ending, Handover, Phase};
+use pitlane_model::ids::{GuestId, NodeName, Person};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{GuestKind, Power};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::Plan;
+use pitlane_model::rules::OnOverrun;
+use pitlane_model::schedule::WorkDate;
+use pitlane_model::time::{Period, Time, after, age};
+use pitlane_model::time_box::TimeBox;
+use pitlane_model::wait::Wait;
+
 use super::turn::Turn;
 use super::view::View;
-use crate::model::case::{Case, Ending, Handover, Phase};
-use crate::model::ids::{GuestId, NodeName, Person};
-use crate::model::note::Noted;
-use crate::model::observed::{GuestKind, Power};
-use crate::model::owed::Whereabouts;
-use crate::model::plan::Plan;
-use crate::model::rules::OnOverrun;
-use crate::model::schedule::WorkDate;
-use crate::model::time::{Period, Time, after, age};
-use crate::model::time_box::TimeBox;
-use crate::model::wait::Wait;
 
 /// After a cancellation nothing was repaired, so nothing is soaked but the machine's own return.
 pub(super) const SOAK_CANCELLED_MAX: Duration = Duration::from_secs(300);
@@ -264,11 +265,12 @@ pub(super) fn clock_agrees(view: &View) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::owed::GuestDebt;
+    use pitlane_model::plan::Expected;
+    use pitlane_model::rates::{Basis, DrainTimes, Forecast};
+
     use super::*;
-    use crate::decide::fixture::{at, case, draining, plan};
-    use crate::model::owed::GuestDebt;
-    use crate::model::plan::Expected;
-    use crate::model::rates::{Basis, DrainTimes, Forecast};
+    use crate::fixture::{at, case, draining, plan};
 
     #[test]
     fn the_node_is_empty_when_the_plan_said_unless_a_guest_is_late() {

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::model::case::{Cancelled, Case, Ending, Handover, Phase};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::{Note, Noted};
-use crate::model::notice::retry_at;
-use crate::model::plan::Plan;
-use crate::model::rules::Mode;
-use crate::model::step::{Action, Attempt, Outcome, Step, StepId};
-use crate::model::time::{after, age};
-use crate::model::verdict::Verdict;
-use crate::model::wait::Wait;
+use pitlane_model::case::{Cancelled, Case, Ending, Handover, Phase};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::notice::retry_at;
+use pitlane_model::plan::Plan;
+use pitlane_model::rules::Mode;
+use pitlane_model::step::{Action, Attempt, Outcome, Step, StepId};
+use pitlane_model::time::{after, age};
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::Wait;
 
 use super::view::View;
 

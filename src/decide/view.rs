@@ -8,27 +8,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use crate::model::case::Case;
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::software::Software;
-use crate::model::observed::{
+pub use ceph::Mark;
+pub(super) use ceph::nowhere;
+use pitlane_model::case::Case;
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::software::Software;
+use pitlane_model::observed::{
     AlarmsView, GuestDetail, HaRules, HaView, NodeDetail, Observed, Opinion, Survey,
 };
-use crate::model::rates::Rates;
-use crate::model::rules::{AlarmsSetup, Policy, Rules};
-use crate::model::seen::{Blind, Seen, Trouble};
-use crate::model::silence::SilencesView;
-use crate::model::state::State;
-use crate::model::time::{Period, Time, age};
-use crate::model::wait::{Source, Wait};
+use pitlane_model::rates::Rates;
+use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
+use pitlane_model::seen::{Blind, Seen, Trouble};
+use pitlane_model::silence::SilencesView;
+use pitlane_model::state::State;
+use pitlane_model::time::{Period, Time, age};
+use pitlane_model::wait::{Source, Wait};
 
 use super::correlate::{self, Storm};
 use super::faults::{self, Derived};
 use super::resolve::Cluster;
-
-pub use ceph::Mark;
-pub(super) use ceph::nowhere;
 
 /// Twice the pace of the polls: one of them may be lost.
 const ALARMS_FRESH: Duration = Duration::from_secs(60);

@@ -1,12 +1,13 @@
 //! What the next look must bring: cheap readings always, the deep ones only for nodes with a case.
 
+use pitlane_model::case::Phase;
+use pitlane_model::observed::{GuestKind, Wish};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::state::State;
+
 use super::effects::wish_silences;
 use super::in_place;
 use super::queue;
-use crate::model::case::Phase;
-use crate::model::observed::{GuestKind, Wish};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::state::State;
 
 /// From what is remembered alone: the look has not happened yet.
 pub fn wish(state: &State) -> Wish {

@@ -3,12 +3,12 @@
 //! "Good" needs one source that sees the part, and none that reports it as bad. A source that cannot be read may know something
 //! bad, so without him there is no good reading: a dead BMC freezes both "false alarm" and "proved".
 
-use crate::model::case::{Case, Phase};
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::observed::{Inventory, PartKind, PartSource, Reading};
-use crate::model::rules::SensorQuery;
-use crate::model::seen::{Blind, Seen, Trouble};
-use crate::model::wait::{Source, Wait};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::observed::{Inventory, PartKind, PartSource, Reading};
+use pitlane_model::rules::SensorQuery;
+use pitlane_model::seen::{Blind, Seen, Trouble};
+use pitlane_model::wait::{Source, Wait};
 
 use super::inventory::{fresh_for, older, partly, told_age};
 use super::view::View;
@@ -143,11 +143,12 @@ fn plain(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::case::{Claim, Handover};
+    use pitlane_model::observed::{Inventories, Part, PartKey};
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture;
-    use crate::model::case::{Claim, Handover};
-    use crate::model::observed::{Inventories, Part, PartKey};
-    use crate::model::state::State;
+    use crate::fixture;
 
     fn good(text: &str) -> Word {
         Ok(Reading { good: true, text: text.to_owned() })

@@ -16,24 +16,23 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
+use people::People;
+use pitlane_adapters::alertmanager::{self, Intake, Receiver};
+use pitlane_adapters::pve::{self, ApiToken, Proxmox, Trust};
+use pitlane_adapters::store::{self, SqliteStore};
+use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::case::{Case, PhaseName};
+use pitlane_ports::{Archive, Clock};
+use pitlane_reconcile::Reconciler;
+use pitlane_sim::SimulatedPorts;
+use pitlane_sim::http::{self, Options, Running, Token};
+use pitlane_web::{Access, App, Listening};
 use sha2::{Digest, Sha256};
+use telling::Teller;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-use crate::adapters::alertmanager::{self, Intake, Receiver};
-use crate::adapters::pve::{self, ApiToken, Proxmox, Trust};
-use crate::adapters::store::{self, SqliteStore};
-use crate::model::access::{KnownToken, Role};
-use crate::model::case::{Case, PhaseName};
-use crate::ports::{Archive, Clock};
-use crate::reconcile::{self, Reconciler};
 use crate::service::telemetry::Metrics;
-use crate::sim::SimulatedPorts;
-use crate::sim::http::{self, Options, Running, Token};
-use crate::web::{self, Access, App, Listening};
-
-use people::People;
-use telling::Teller;
 
 /// Fast enough for a story in under a minute, slow enough that a look at the world is still fresh when it ends.
 const SPEED: f64 = 20.0;
@@ -129,14 +128,14 @@ impl Stage {
         let rules = scene::rules();
         let metrics = Arc::new(Metrics::new()?);
         let wake = Arc::new(Notify::new());
-        let outside = reconcile::World {
+        let outside = pitlane_reconcile::World {
             pve: Arc::new(client(&api, clock.clone())?),
             helper: Some(Arc::new(ports.clone())),
             ceph: Some(Arc::new(ports.clone())),
             sensors: Some(Arc::new(ports.clone())),
             alarms: None,
             alerts_missed: Arc::default(),
-            lease: Arc::new(crate::ports::FileLock),
+            lease: Arc::new(pitlane_ports::FileLock),
             bmc: Some(Arc::new(ports.clone())),
             tickets: Arc::new(store.board()),
             store: Arc::new(store.clone()),
@@ -168,7 +167,7 @@ impl Stage {
             configuration: None,
             jobs: Arc::new(jobs),
             status_page: Arc::default(),
-            needed_rights: &crate::decide::NEEDED_PRIVILEGES,
+            needed_rights: &pitlane_decide::NEEDED_PRIVILEGES,
         };
         let alerts = alertmanager::router(Receiver {
             store: Arc::new(store.clone()),
@@ -180,7 +179,7 @@ impl Stage {
         });
         let stop = CancellationToken::new();
         let status_page = status_page::serve(app.clone(), &stop).await?;
-        tokio::spawn(web::serve(listening, web::router(app, alerts), stop.clone()));
+        tokio::spawn(pitlane_web::serve(listening, pitlane_web::router(app, alerts), stop.clone()));
         let token = scene::write_token(dir, OPERATOR)?;
         Ok(Self {
             dir: dir.to_owned(),
@@ -262,7 +261,7 @@ impl Stage {
 
     fn end(&self, teller: &mut Teller, case: &Case) -> anyhow::Result<()> {
         self.put_away()?;
-        let wrong = crate::sim::world::audit::audit(&self.ports.world(), &scene::expected());
+        let wrong = pitlane_sim::world::audit::audit(&self.ports.world(), &scene::expected());
         teller.end(case, &self.ports.world(), &wrong);
         if wrong.is_empty() && case.owed.nothing() { Ok(()) } else { bail!("something was left behind") }
     }
@@ -345,6 +344,6 @@ fn make_private(dir: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("making {}", dir.display()))
 }
 
-fn trouble(trouble: crate::model::seen::Trouble) -> anyhow::Error {
+fn trouble(trouble: pitlane_model::seen::Trouble) -> anyhow::Error {
     anyhow::anyhow!("{trouble}")
 }

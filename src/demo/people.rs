@@ -7,17 +7,16 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, ensure};
 use http::Method;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::NodeName;
+use pitlane_model::shown::Shown;
+use pitlane_model::time::{Time, age};
+use pitlane_net::http::{Client, Settings};
+use pitlane_net::tls::Trust;
+use pitlane_sim::world::Sensor;
+use pitlane_sim::world::sensor::fan;
+use pitlane_sim::{SimulatedPorts, World};
 use serde_json::json;
-
-use crate::model::case::{Case, Phase};
-use crate::model::ids::NodeName;
-use crate::model::shown::Shown;
-use crate::model::time::{Time, age};
-use crate::net::http::{Client, Settings};
-use crate::net::tls::Trust;
-use crate::sim::world::Sensor;
-use crate::sim::world::sensor::fan;
-use crate::sim::{SimulatedPorts, World};
 
 use super::scene::NODE;
 use super::telling::Teller;
@@ -206,7 +205,7 @@ impl Stand {
 
 /// Guests that have left so far.
 fn left(case: &Case) -> usize {
-    use crate::model::owed::Whereabouts;
+    use pitlane_model::owed::Whereabouts;
     case.owed.guests.values().filter(|debt| matches!(debt.at, Whereabouts::Away { .. })).count()
 }
 

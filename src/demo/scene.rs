@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-
-use crate::config::{Mistakes, policy};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::jobs::{Jobs, Machine};
-use crate::model::observed::GuestKind;
-use crate::model::recovery::RecoveryRules;
-use crate::model::round::RoundRules;
-use crate::model::rules::{Budgets, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Mode, Rules};
-use crate::model::time::Period;
-use crate::sim::World;
-use crate::sim::world::audit::Expect;
-use crate::sim::world::{GIB, Run};
+use pitlane_config::{Mistakes, policy};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::jobs::{Jobs, Machine};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::round::RoundRules;
+use pitlane_model::rules::{Budgets, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Mode, Rules};
+use pitlane_model::time::Period;
+use pitlane_sim::World;
+use pitlane_sim::world::audit::Expect;
+use pitlane_sim::world::{GIB, Run};
 
 /// The node whose fan fails.
 pub const NODE: &str = "pve2";

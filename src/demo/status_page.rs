@@ -2,15 +2,15 @@
 
 use std::net::SocketAddr;
 
+use pitlane_config::texts;
+use pitlane_model::calendar::Zone;
+use pitlane_model::news::PageSettings;
+use pitlane_model::public::Provider;
+use pitlane_web::public::{self, Public};
+use pitlane_web::{App, Listening};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::texts;
-use crate::model::calendar::Zone;
-use crate::model::news::PageSettings;
-use crate::model::public::Provider;
 use crate::service::public::Publisher;
-use crate::web::public::{self, Public};
-use crate::web::{App, Listening};
 
 /// Serves it until `stop`, and returns its address.
 pub async fn serve(app: App, stop: &CancellationToken) -> std::io::Result<SocketAddr> {

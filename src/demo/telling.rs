@@ -5,15 +5,14 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::shown::{Progress, Shown};
+use pitlane_model::time::{Time, age};
+use pitlane_model::verdict::Verdict;
+use pitlane_sim::World;
+use pitlane_sim::world::Actor;
 use serde_json::json;
-
-use crate::model::case::{Case, PhaseName};
-use crate::model::note::{Note, Noted};
-use crate::model::shown::{Progress, Shown};
-use crate::model::time::{Time, age};
-use crate::model::verdict::Verdict;
-use crate::sim::World;
-use crate::sim::world::Actor;
 
 /// A line, as `println!` would write it; but a reader that has gone is no reason to panic.
 macro_rules! out {

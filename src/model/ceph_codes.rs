@@ -8,7 +8,6 @@ mod table;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-
 pub use table::CODES;
 
 /// One health code, judged.

@@ -193,7 +193,7 @@ impl fmt::Display for Misfit {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::labels::Labels;
+    use crate::labels::Labels;
 
     fn at(second: i64) -> Time {
         Time::from_second(1_800_000_000 + second).expect("in range")

@@ -124,8 +124,8 @@ fn service(kind: GuestKind) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::ids::GuestId;
-    use crate::model::owed::Debt;
+    use crate::ids::GuestId;
+    use crate::owed::Debt;
 
     fn debt() -> Debt {
         let at = "2026-01-01T00:00:00Z".parse().expect("a valid instant");

@@ -125,7 +125,7 @@ name! {
     TicketRef
 }
 name! {
-    /// SHA-256 (hex) over what an approval is about. See [`crate::model::plan::Plan::hash`].
+    /// SHA-256 (hex) over what an approval is about. See [`crate::plan::Plan::hash`].
     PlanHash
 }
 name! {

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::ids::{CaseId, NodeName};
+use crate::hex;
 
 /// Hexadecimal digits of a link's own secret: 128 bits.
 const CODE_LEN: usize = 32;
@@ -54,7 +55,7 @@ impl Jobs {
     /// What opens the sheet of one case, and nothing else.
     pub fn code(&self, case: CaseId) -> String {
         let hash = Sha256::new().chain_update(self.secret).chain_update(case.0.to_be_bytes()).finalize();
-        let digits: String = hash.iter().map(|byte| format!("{byte:02x}")).take(CODE_LEN / 2).collect();
+        let digits = hex::encode(&hash[..CODE_LEN / 2]);
         format!("{case}-{digits}")
     }
 

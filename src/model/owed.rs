@@ -8,14 +8,13 @@ mod tries;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+pub use tries::{Ill, Illness, Tries};
 
 use super::fault::FaultKey;
 use super::ids::{GuestId, HostName, NodeName, TicketRef};
 use super::observed::{GuestKind, LocateTarget, Power, pairs};
 use super::silence::SilenceDebt;
 use super::time::Time;
-
-pub use tries::{Ill, Illness, Tries};
 
 /// Everything one case owes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -5,6 +5,7 @@ mod effect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+pub use effect::{Affected, Effect, Fate, Filled};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -12,8 +13,7 @@ use super::ids::{GuestId, HostName, NodeName, OsdId, PlanHash};
 use super::observed::GuestKind;
 use super::rates::Forecast;
 use super::wait::Wait;
-
-pub use effect::{Affected, Effect, Fate, Filled};
+use crate::hex;
 
 /// The drain of one node, or the service of some of its disks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -62,7 +62,7 @@ impl Plan {
             false => serde_json::to_vec(&(what, &self.in_place)),
         };
         let bytes = bytes.expect("names, numbers and flags always serialise");
-        PlanHash(Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect())
+        PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 
     /// Our targets. An approval covers moving any of the plan's guests to any of these.

@@ -10,13 +10,12 @@ mod tests;
 mod text;
 mod touched;
 
-pub use list::{Reports, Summary};
-pub use post_mortem::PostMortem;
-pub use touched::GuestImpact;
-
 use std::time::Duration;
 
+pub use list::{Reports, Summary};
+pub use post_mortem::PostMortem;
 use serde::{Deserialize, Serialize};
+pub use touched::GuestImpact;
 
 use super::case::PhaseName;
 use super::ids::{CaseId, NodeName};

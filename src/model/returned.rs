@@ -56,7 +56,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::model::owed::Owed;
+    use crate::owed::Owed;
 
     #[test]
     fn a_part_without_a_name_is_called_by_its_class_and_the_first_time_is_the_first() {

@@ -5,6 +5,10 @@ mod policy;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+pub use policy::{
+    Confirm, ContainerPolicy, Correlate, ImmovablePolicy, Memory, OnOverrun, Policy, ProofCheck, Prove,
+    Respond, Response, Scope, SensorQuery, WorkOrderText, no_reading,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -18,11 +22,6 @@ use super::round::RoundRules;
 use super::shared::SharedRules;
 use super::silence::SilenceRules;
 use super::time::Period;
-
-pub use policy::{
-    Confirm, ContainerPolicy, Correlate, ImmovablePolicy, Memory, OnOverrun, Policy, ProofCheck, Prove,
-    Respond, Response, Scope, SensorQuery, WorkOrderText, no_reading,
-};
 
 /// The rules of one cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

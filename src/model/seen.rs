@@ -163,7 +163,7 @@ impl<T> From<Trouble> for Seen<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::time::after;
+    use crate::time::after;
 
     #[test]
     fn what_is_stale_is_not_used() {

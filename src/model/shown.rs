@@ -11,6 +11,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use clusters::ClusterLine;
+pub use history::{Failure, PartHistory};
+pub use moves::{GuestMove, moves};
+pub use nodes::{LastFault, LastSeen, LastVerdict, Load, May, NodeLine, NodeState, OsdCount};
 use serde::{Deserialize, Serialize};
 
 use super::case::{Case, PhaseName};
@@ -32,11 +36,6 @@ use super::state::{Pause, ProofLine, Show, State};
 use super::time::{Period, Time, age};
 use super::time_box::TimeBox;
 use super::verdict::Verdict;
-
-pub use clusters::ClusterLine;
-pub use history::{Failure, PartHistory};
-pub use moves::{GuestMove, moves};
-pub use nodes::{LastFault, LastSeen, LastVerdict, Load, May, NodeLine, NodeState, OsdCount};
 
 /// A judgement older than this is not shown as "safe to power off".
 pub const SAFE_FOR: Duration = Duration::from_secs(15);
@@ -425,7 +424,7 @@ pub struct Recorded {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::time::after;
+    use crate::time::after;
 
     fn noon() -> Time {
         "2026-01-01T12:00:00Z".parse().expect("a valid instant")

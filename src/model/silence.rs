@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256};
 use super::ids::{CaseId, NodeName};
 use super::owed::Debt;
 use super::time::{Period, Time};
+use crate::hex;
 
 /// The creator that Alertmanager shows.
 pub const CREATED_BY: &str = "pitlane";
@@ -110,7 +111,7 @@ fn seal(matchers: &[SilenceMatcher]) -> String {
             hash.update(part);
         }
     }
-    hash.finalize().iter().take(8).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&hash.finalize()[..8])
 }
 
 impl SilenceMark {

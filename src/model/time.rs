@@ -4,10 +4,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-
 /// An instant, in UTC.
 pub use jiff::Timestamp as Time;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// How long ago `then` was. Zero when a clock says that `then` is still to come.
 pub fn age(now: Time, then: Time) -> Duration {

@@ -4,9 +4,10 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use pitlane_model::clock::{ClockCheck, ClockCorrection, ClockStatus};
+use pitlane_model::time::{Time, after};
+
 use super::Clock;
-use crate::model::clock::{ClockCheck, ClockCorrection, ClockStatus};
-use crate::model::time::{Time, after};
 
 /// The machine's clock with a [`ClockCorrection`].
 pub struct CorrectedClock {

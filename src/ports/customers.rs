@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::customers::{CustomerList, Letterhead, Message, Route, RouteOutcome};
+use pitlane_model::notice::ChannelName;
+use pitlane_model::seen::Trouble;
 
 use super::Records;
-use crate::model::customers::{CustomerList, Letterhead, Message, Route, RouteOutcome};
-use crate::model::notice::ChannelName;
-use crate::model::seen::Trouble;
 
 /// The operator's list of customers.
 #[async_trait]

@@ -7,10 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
 
 /// May this instance decide for the cluster, and for how long? Checked before each commit and immediately before each effect.
 pub trait LeaseCheck: Send + Sync {

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::news::{PageSettings, Post, Shift, Site};
+use pitlane_model::record::{Record as _, Select};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
+
 use super::Records;
-use crate::model::news::{PageSettings, Post, Shift, Site};
-use crate::model::record::{Record as _, Select};
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
 
 impl dyn Records + '_ {
     /// # Errors

@@ -1,9 +1,8 @@
-//! Reading and writing [records](crate::model::record) beside the turns.
+//! Reading and writing [records](pitlane_model::record) beside the turns.
 
 use async_trait::async_trait;
-
-use crate::model::record::{Record, RecordWrite, Select};
-use crate::model::seen::Trouble;
+use pitlane_model::record::{Record, RecordWrite, Select};
+use pitlane_model::seen::Trouble;
 
 /// Every instance may read and write, with or without the lease.
 #[async_trait]

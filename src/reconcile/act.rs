@@ -4,11 +4,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::{Action, Outcome, Step};
+use pitlane_ports::{EndSilence, Migration};
 use tracing::{Instrument, info, info_span, warn};
-
-use crate::model::seen::Trouble;
-use crate::model::step::{Action, Outcome, Step};
-use crate::ports::{EndSilence, Migration};
 
 use super::{World, lease};
 
@@ -63,7 +62,7 @@ async fn take(world: &World, step: &Step) -> Outcome {
     }
 }
 
-async fn effect(world: &World, step: &Step) -> Result<Option<crate::model::ids::TicketRef>, Trouble> {
+async fn effect(world: &World, step: &Step) -> Result<Option<pitlane_model::ids::TicketRef>, Trouble> {
     let no_helper = || Trouble::NotConfigured("the root helper is not configured".to_owned());
     let no_alertmanager = || Trouble::NotConfigured("no Alertmanager is configured to be asked".to_owned());
     let avoid = &step.node;

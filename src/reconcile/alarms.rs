@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed, firings};
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::{AlarmsView, Observed};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::{Time, age};
 use tracing::{info, warn};
-
-use crate::model::alert::{Episode, EpisodeKey, Episodes, Listed, firings};
-use crate::model::matcher::Labels;
-use crate::model::observed::{AlarmsView, Observed};
-use crate::model::rules::Rules;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::{Time, age};
 
 use super::look::{SOURCE_MAX, too_slow};
 use super::{Memory, World};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use pitlane_model::clock::{ClockCheck, STEP_MIN};
+use pitlane_model::state::State;
+use pitlane_model::time::Time;
+
 use super::{Reconciler, World};
-use crate::decide;
-use crate::model::clock::{ClockCheck, STEP_MIN};
-use crate::model::state::State;
-use crate::model::time::Time;
 
 /// A verdict has 15 s, of which its look may take 11.
 const QUICK: Duration = Duration::from_secs(3);
@@ -37,7 +37,7 @@ async fn ask_members(world: &World, within: Duration) {
     // Not `load`, which deletes what is old by the very clock that is in doubt.
     let state = world.store.snapshot().await.unwrap_or_default();
     let asked_at = (world.clock.now(), world.clock.ran());
-    let members_ahead = world.pve.clocks_ahead(&decide::wish(&state).avoid, within).await;
+    let members_ahead = world.pve.clocks_ahead(&pitlane_decide::wish(&state).avoid, within).await;
     // Answers that were measured before another caller moved the time would move it a second time.
     let passed = world.clock.ran().saturating_sub(asked_at.1);
     let by_clock = world.clock.now().duration_since(asked_at.0).as_secs();

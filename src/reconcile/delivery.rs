@@ -9,15 +9,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use pitlane_model::notice::{ChannelName, Notice, SILENT_TRIES, Undelivered, retry_at};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::{Time, age};
+use pitlane_ports::{Clock, FileLock, LeaseCheck, Notifier, Outbox};
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::lease;
-use crate::model::notice::{ChannelName, Notice, SILENT_TRIES, Undelivered, retry_at};
-use crate::model::seen::Trouble;
-use crate::model::time::{Time, age};
-use crate::ports::{Clock, FileLock, LeaseCheck, Notifier, Outbox};
 
 /// One delivery; every adapter keeps a shorter deadline of its own.
 const DELIVERY_MAX: Duration = Duration::from_secs(60);

@@ -1,9 +1,9 @@
 //! A node that a person has just asked to drain has no case yet, so nothing that is remembered wishes for a look at it. It is looked
 //! at all the same: else the first thing that the person reads is that nothing was read yet.
 
-use crate::model::ids::NodeName;
-use crate::model::observed::Wish;
-use crate::model::request::{Ask, Request};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Wish;
+use pitlane_model::request::{Ask, Request};
 
 /// Adds what the first judgement of each asked node needs.
 pub(super) fn look_at_drained(mut wish: Wish, requests: &[Request]) -> Wish {
@@ -26,8 +26,9 @@ pub(super) fn look_at_drained(mut wish: Wish, requests: &[Request]) -> Wish {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::{Person, RequestId};
+
     use super::*;
-    use crate::model::ids::{Person, RequestId};
 
     #[test]
     fn a_node_that_is_asked_for_is_looked_at_and_not_asked_about_itself() {

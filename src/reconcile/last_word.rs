@@ -9,17 +9,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_model::ids::ClusterName;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, Urgency};
+use pitlane_model::shown::Shown;
+use pitlane_model::time::Time;
+use pitlane_ports::Clock;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::delivery::Delivery;
-use crate::model::ids::ClusterName;
-use crate::model::notice::{ChannelName, Notice, NoticeId, Urgency};
-use crate::model::shown::Shown;
-use crate::model::time::Time;
-use crate::ports::Clock;
 
 /// A full disk often has room again soon; after this time a person has to look.
 const PATIENCE: Duration = Duration::from_secs(60);

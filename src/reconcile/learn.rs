@@ -4,14 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_decide::learning;
+use pitlane_model::ids::Upid;
+use pitlane_model::observed::Task;
+use pitlane_model::rates::{MEASURED_MAX, Measured};
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Shown;
 use tracing::debug;
-
-use crate::decide::learning;
-use crate::model::ids::Upid;
-use crate::model::observed::Task;
-use crate::model::rates::{MEASURED_MAX, Measured};
-use crate::model::seen::Trouble;
-use crate::model::shown::Shown;
 
 use super::World;
 use super::look::SOURCE_MAX;
@@ -74,7 +73,7 @@ impl LogReader {
 
 /// Was it read, and what did it tell?
 async fn read(world: &World, shown: &Shown, task: &Task) -> (bool, Option<Measured>) {
-    let under_maintenance = crate::decide::wish(&shown.state).avoid;
+    let under_maintenance = pitlane_decide::wish(&shown.state).avoid;
     let log = tokio::time::timeout(SOURCE_MAX, world.pve.task_log(&task.upid, &under_maintenance)).await;
     match log.unwrap_or_else(|_| Err(Trouble::TooSlow("Proxmox did not answer in time".to_owned()))) {
         Ok(log) => {

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use crate::model::seen::Trouble;
-use crate::ports::LeaseCheck;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::LeaseCheck;
 
 /// With less than this left nothing is begun: it would be cut before it is answered.
 const BEGIN_MIN: Duration = Duration::from_secs(1);
@@ -55,8 +55,9 @@ mod tests {
     use std::sync::Mutex;
     use std::time::Instant;
 
+    use pitlane_ports::{Fence, FileLock, NoLease};
+
     use super::*;
-    use crate::ports::{Fence, FileLock, NoLease};
 
     struct Until(Mutex<Instant>);
 

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use pitlane_model::customers::{Customer, CustomerRules, Letter, Reach, Route, RouteOutcome};
+use pitlane_model::maintenance::Stage;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::record::{Record, Select};
+use pitlane_model::rules::{Mode, Rules};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::age;
+use pitlane_ports::Mailing;
+
 use super::{Reconciler, World, lease};
-use crate::model::customers::{Customer, CustomerRules, Letter, Reach, Route, RouteOutcome};
-use crate::model::maintenance::Stage;
-use crate::model::notice::ChannelName;
-use crate::model::record::{Record, Select};
-use crate::model::rules::{Mode, Rules};
-use crate::model::seen::Trouble;
-use crate::model::time::age;
-use crate::ports::Mailing;
 
 /// Above the deadline of every adapter.
 const SEND_MAX: Duration = Duration::from_secs(60);

@@ -5,19 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-
-use crate::model::case::Case;
-use crate::model::clock::STEP_MIN;
-use crate::model::customers::CustomerList;
-use crate::model::fault::FaultKey;
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{CephView, MemoryUse, Observed, OkToStop, PveView, Wish};
-use crate::model::rules::{CephSetup, HelperSetup, Rules};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::state::State;
-use crate::model::step::{Outcome, StepId};
-use crate::model::time::{Period, Time, age};
-use crate::model::wait::Source;
+use pitlane_model::case::Case;
+use pitlane_model::clock::STEP_MIN;
+use pitlane_model::customers::CustomerList;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{CephView, MemoryUse, Observed, OkToStop, PveView, Wish};
+use pitlane_model::rules::{CephSetup, HelperSetup, Rules};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::state::State;
+use pitlane_model::step::{Outcome, StepId};
+use pitlane_model::time::{Period, Time, age};
+use pitlane_model::wait::Source;
 
 use super::{
     Memory, World, alarms, clock_check, machines, places, rounds, silences, storage_readings, survey, wills,
@@ -253,7 +252,7 @@ fn taken_by_others(state: &State, node: &NodeName, seen: &CephView) -> BTreeSet<
     taken.collect()
 }
 
-async fn helper(world: &World, rules: &Rules, wish: &Wish) -> Seen<crate::model::observed::HelperView> {
+async fn helper(world: &World, rules: &Rules, wish: &Wish) -> Seen<pitlane_model::observed::HelperView> {
     match (&world.helper, rules.helper) {
         (Some(_), HelperSetup::Installed) if wish.nodes.is_empty() => Seen::NotAsked,
         (Some(helper), HelperSetup::Installed) => {
@@ -271,7 +270,7 @@ async fn sensors(
     rules: &Rules,
     wish: &Wish,
     state: &State,
-) -> BTreeMap<FaultKey, Seen<crate::model::observed::Reading>> {
+) -> BTreeMap<FaultKey, Seen<pitlane_model::observed::Reading>> {
     let Some(sensors) = &world.sensors else {
         // Not a blind spot: there is no source to read.
         let none = || Trouble::NoTrace("no Prometheus is configured".to_owned()).into();
@@ -297,7 +296,7 @@ async fn work_orders(
     world: &World,
     wish: &Wish,
     state: &State,
-) -> BTreeMap<crate::model::ids::CaseId, Seen<crate::model::observed::WorkOrderView>> {
+) -> BTreeMap<pitlane_model::ids::CaseId, Seen<pitlane_model::observed::WorkOrderView>> {
     let answers = wish.work_orders.iter().map(|case| async move {
         let asked = async {
             let opened = state.ledger.get(&StepId::new(*case, "work-order")).map(|attempt| &attempt.outcome);

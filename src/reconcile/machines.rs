@@ -7,14 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::join_all;
-
-use crate::model::case::{Case, Phase};
-use crate::model::ids::NodeName;
-use crate::model::observed::{BmcView, Inventories, Inventory, Observed, Wish};
-use crate::model::request::Ask;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::state::State;
-use crate::model::time::{Time, age};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{BmcView, Inventories, Inventory, Observed, Wish};
+use pitlane_model::request::Ask;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::state::State;
+use pitlane_model::time::{Time, age};
 
 use super::World;
 

@@ -6,13 +6,13 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use crate::model::alert::{Episode, Episodes};
-use crate::model::seen::Trouble;
-use crate::model::state::State;
-use crate::model::time::Time;
+use pitlane_model::alert::{Episode, Episodes};
+use pitlane_model::seen::Trouble;
+use pitlane_model::state::State;
+use pitlane_model::time::Time;
+use pitlane_ports::{Clock, Store};
 
 use super::World;
-use crate::ports::{Clock, Store};
 
 /// What it asks.
 #[derive(Clone, Copy)]
@@ -47,7 +47,7 @@ struct Cache {
 }
 
 impl Memory {
-    /// As [`crate::ports::Store::load`].
+    /// As [`pitlane_ports::Store::load`].
     pub(super) async fn state(&self, outside: impl Into<Outside<'_>>) -> Result<Arc<State>, Trouble> {
         let outside = outside.into();
         let written = self.follow(outside).await?;
@@ -59,7 +59,7 @@ impl Memory {
         Ok(state)
     }
 
-    /// As [`crate::ports::Store::episodes`].
+    /// As [`pitlane_ports::Store::episodes`].
     pub(super) async fn episodes(
         &self,
         outside: impl Into<Outside<'_>>,

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Judged;
+use pitlane_model::state::State;
+
 use super::{Reconciler, TurnInputs, look};
-use crate::decide;
-use crate::model::ids::NodeName;
-use crate::model::seen::Trouble;
-use crate::model::shown::Judged;
-use crate::model::state::State;
 
 impl Reconciler {
     /// `state` may be that of another process's store.
@@ -18,7 +18,7 @@ impl Reconciler {
         let inputs = self.inputs();
         let TurnInputs { world, rules } = &*inputs;
         let world = &world.for_reading();
-        let mut wish = decide::wish(state);
+        let mut wish = pitlane_decide::wish(state);
         wish.nodes.insert(node.clone());
         wish.surveys.insert(node.clone());
         // One node in place of the loop's choice, never in addition: three nodes would be left without a second opinion.
@@ -27,11 +27,12 @@ impl Reconciler {
         }
         let before = Arc::clone(&self.shown.borrow());
         let mut observed = look::look(world, rules, &self.memory, &wish, state, &before.observed).await?;
-        let more = decide::might_make_room(node, state, &observed, rules);
+        let more = pitlane_decide::might_make_room(node, state, &observed, rules);
         if !more.is_empty() {
             wish.guests.extend(more);
             observed = look::look(world, rules, &self.memory, &wish, state, &observed).await?;
         }
-        decide::judge(node, state, &observed, rules).map_err(|wait| Trouble::NotConfigured(wait.to_string()))
+        pitlane_decide::judge(node, state, &observed, rules)
+            .map_err(|wait| Trouble::NotConfigured(wait.to_string()))
     }
 }

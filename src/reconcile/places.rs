@@ -4,16 +4,14 @@
 //! If the process ends between taking a place and saving the drain, the place is unused: the next turn gives it back. A failure
 //! to record a place is logged, and never delays giving back.
 
+use pitlane_model::case::Case;
+use pitlane_model::observed::Observed;
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::Seen;
+use pitlane_model::shared::Place;
+use pitlane_model::state::{Decision, State};
+use pitlane_ports::Claimed;
 use tracing::{info, warn};
-
-use crate::decide;
-use crate::model::case::Case;
-use crate::model::observed::Observed;
-use crate::model::rules::Rules;
-use crate::model::seen::Seen;
-use crate::model::shared::Place;
-use crate::model::state::{Decision, State};
-use crate::ports::Claimed;
 
 use super::look::{SOURCE_MAX, too_slow};
 use super::{TurnFailed, World, lease};
@@ -44,7 +42,7 @@ pub(super) async fn decide(
     observed: &mut Observed,
 ) -> Result<Decision, TurnFailed> {
     for _ in 0..DECISIONS_MAX {
-        let decision = decide::decide(state, observed, rules);
+        let decision = pitlane_decide::decide(state, observed, rules);
         match claim(world, rules, state, observed, &decision).await {
             None => return Ok(decision),
             Some(now) => observed.places = now,

@@ -11,12 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::join_all;
-
-use crate::model::case::Phase;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::shown::Shown;
-use crate::ports::Pve;
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::shown::Shown;
+use pitlane_ports::Pve;
 
 /// Between two glances. A migration takes many times as long.
 pub(super) const EVERY: Duration = Duration::from_secs(1);

@@ -4,17 +4,17 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed};
+use pitlane_model::ids::RequestId;
+use pitlane_model::rates::Measured;
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::seen::Trouble;
+use pitlane_model::state::{Decision, State};
+use pitlane_model::step::{Outcome, StepId};
+use pitlane_model::time::Time;
+use pitlane_ports::{Ingested, Store, Uncommitted};
 
 use super::{NoMeter, World};
-use crate::model::alert::{Episode, EpisodeKey, Episodes, Listed};
-use crate::model::ids::RequestId;
-use crate::model::rates::Measured;
-use crate::model::request::{Reply, Request};
-use crate::model::seen::Trouble;
-use crate::model::state::{Decision, State};
-use crate::model::step::{Outcome, StepId};
-use crate::model::time::Time;
-use crate::ports::{Ingested, Store, Uncommitted};
 
 impl World {
     /// For a look on a person's request.

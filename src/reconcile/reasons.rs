@@ -7,13 +7,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_decide::learning;
+use pitlane_model::ids::Upid;
+use pitlane_model::observed::{NodeDetail, Observed, TaskEnd};
+use pitlane_model::seen::Seen;
+use pitlane_model::state::State;
 use tracing::debug;
-
-use crate::decide::{self, learning};
-use crate::model::ids::Upid;
-use crate::model::observed::{NodeDetail, Observed, TaskEnd};
-use crate::model::seen::Seen;
-use crate::model::state::State;
 
 use super::World;
 
@@ -35,7 +34,7 @@ impl Reasons {
         let unread = failed.into_iter().map(|task| &task.upid).filter(|task| !self.0.contains_key(*task));
         let unread: Vec<Upid> = unread.take(LOGS_A_TURN_MAX).cloned().collect();
         if !unread.is_empty() {
-            let avoid = decide::wish(state).avoid;
+            let avoid = pitlane_decide::wish(state).avoid;
             let until = tokio::time::Instant::now() + READ_MAX;
             for task in unread {
                 let Ok(log) = tokio::time::timeout_at(until, world.pve.task_log(&task, &avoid)).await else {

@@ -3,12 +3,11 @@
 use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
+use pitlane_model::shown::{SAFE_FOR, Shown};
+use pitlane_model::time::{Period, Time, age};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
-
-use crate::model::shown::{SAFE_FOR, Shown};
-use crate::model::time::{Period, Time, age};
 
 use super::heartbeat::{self, Heartbeat};
 use super::{Reconciler, quick_look};
@@ -102,8 +101,9 @@ impl Reconciler {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::CaseId;
+
     use super::*;
-    use crate::model::ids::CaseId;
 
     /// If the loop waited for this hour, so would the test.
     const HOUR: Duration = Duration::from_secs(3600);

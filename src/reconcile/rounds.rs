@@ -3,18 +3,17 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::Software;
+use pitlane_model::observed::{Observed, Task, Wish};
+use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::state::State;
+use pitlane_model::time::{Time, age};
 
 use super::look::{SOURCE_MAX, look, too_slow};
 use super::{Memory, World};
-use crate::decide;
-use crate::model::ids::NodeName;
-use crate::model::observed::software::Software;
-use crate::model::observed::{Observed, Task, Wish};
-use crate::model::round::{Round, RoundFile};
-use crate::model::rules::Rules;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::state::State;
-use crate::model::time::{Time, age};
 
 /// Processes of ssh in one look. The other nodes are read by the next ones.
 const AT_ONCE: usize = 8;
@@ -72,7 +71,7 @@ pub(super) async fn plan(
     let nothing = Observed::nothing(Time::MIN);
     let mut seen = look(world, rules, memory, &Wish::default(), &state, &nothing).await?;
     seen.blind().map_or(Ok(()), Err)?;
-    let mut round = match decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
+    let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
@@ -80,8 +79,8 @@ pub(super) async fn plan(
     let mut looks_left = round.nodes.len() + SLOW_LOOKS_MAX;
     loop {
         state.round = Some(round.clone());
-        seen = look(world, rules, memory, &decide::wish(&state), &state, &seen).await?;
-        round = match decide::plan_round_further(round, &state, &seen, rules) {
+        seen = look(world, rules, memory, &pitlane_decide::wish(&state), &state, &seen).await?;
+        round = match pitlane_decide::plan_round_further(round, &state, &seen, rules) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.wants_a_deeper_look() && looks_left > 0 => round,
             (round, Err(wait)) if wait.is_stale() && looks_left > 0 => Round { wait: Some(wait), ..round },

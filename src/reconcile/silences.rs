@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use crate::model::observed::{Observed, Wish};
-use crate::model::rules::Rules;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::silence::SilencesView;
-use crate::model::time::age;
+use pitlane_model::observed::{Observed, Wish};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::silence::SilencesView;
+use pitlane_model::time::age;
 
 use super::World;
 use super::look::{SOURCE_MAX, too_slow};

@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::{StreamExt, future::join_all, stream};
+use pitlane_decide::cluster_needs::{READING_AGE_MAX, has_storage_server, running_guests, serves_guests};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
+    Addresses, ClusterLayout, Guest, GuestStorages, Opinion, PveView, StorageReadings, Wish,
+};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::just;
 use tokio::time::{Instant, timeout_at};
 
 use super::World;
 use super::look::{SOURCE_MAX, too_slow};
-use crate::decide::cluster_needs::{READING_AGE_MAX, has_storage_server, running_guests, serves_guests};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
-    Addresses, ClusterLayout, Guest, GuestStorages, Opinion, PveView, StorageReadings, Wish,
-};
-use crate::model::rules::Rules;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::just;
 
 const REREAD_AFTER: Duration = Duration::from_secs(60);
 const GUESTS_AT_ONCE: usize = 8;

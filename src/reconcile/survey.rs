@@ -9,11 +9,10 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use futures::{StreamExt, stream};
-
-use crate::model::ids::NodeName;
-use crate::model::observed::{Observed, Survey, Wish};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::age;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Observed, Survey, Wish};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::age;
 
 use super::{Reconciler, World};
 
@@ -84,13 +83,13 @@ async fn with_current_storages(mut survey: Survey, world: &World, wish: &Wish) -
 }
 
 fn complete(survey: &Survey) -> bool {
-    let known = |store: &crate::model::observed::Store| !matches!(store.backups, Seen::Unknown { .. });
+    let known = |store: &pitlane_model::observed::Store| !matches!(store.backups, Seen::Unknown { .. });
     survey.replicas.any_age().is_some()
         && survey.stores.any_age().is_some_and(|stores| stores.values().all(known))
         && survey.machines.values().all(|machine| machine.any_age().is_some())
 }
 
-fn blind(at: crate::model::time::Time, limit: Duration) -> Survey {
+fn blind(at: pitlane_model::time::Time, limit: Duration) -> Survey {
     let why = Trouble::TooSlow(format!("Proxmox did not answer within {} s", limit.as_secs()));
     Survey { asked_at: at, replicas: why.clone().into(), stores: why.into(), machines: BTreeMap::new() }
 }

@@ -4,17 +4,18 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_decide::recovery::{self, Readings, WillsDue};
+use pitlane_model::news::Post;
+use pitlane_model::observed::{Observed, Opinion, Power, Wish};
+use pitlane_model::record::Select;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView, Will, Wills};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::state::State;
+use pitlane_model::time::{Time, just};
+use pitlane_ports::Records;
+
 use super::{Reconciler, World, look};
-use crate::decide::recovery::{self, Readings, WillsDue};
-use crate::model::news::Post;
-use crate::model::observed::{Observed, Opinion, Power, Wish};
-use crate::model::record::Select;
-use crate::model::recovery::{RecoveryQuery, RecoveryView, Will, Wills};
-use crate::model::rules::Rules;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::state::State;
-use crate::model::time::{Time, just};
-use crate::ports::Records;
 
 /// The wills are neither renewed nor read from the store more often: during a drain the list changes in every turn.
 const APART: Duration = Duration::from_secs(50);

@@ -5,14 +5,14 @@ use std::os::unix::fs::DirBuilderExt as _;
 use std::sync::Arc;
 
 use futures::future::join_all;
+use pitlane_adapters::bmc::Bmcs;
+use pitlane_cli::Stop;
+use pitlane_config::Config;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_ports::{Clock, Customers as _, random_hex};
 
 use super::customers::ListSource;
 use super::{failed, outside};
-use crate::adapters::bmc::Bmcs;
-use crate::cli::Stop;
-use crate::config::Config;
-use crate::model::seen::{Seen, Trouble};
-use crate::ports::{Clock, Customers as _, random_hex};
 
 /// The section of the configuration, and what became of a question.
 pub type Answers = BTreeMap<String, Result<(), Trouble>>;

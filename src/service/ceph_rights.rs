@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::config::Config;
-use crate::model::rights::CephRights;
-use crate::model::rules::CephSetup;
-use crate::model::seen::Trouble;
-use crate::ports::Clock;
+use pitlane_config::Config;
+use pitlane_model::rights::CephRights;
+use pitlane_model::rules::CephSetup;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::Clock;
 
 /// Tries the key that `ceph.client` names; nothing in Ceph changes. `None`: pitlane asks no Ceph in this cluster.
 pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<CephRights, Trouble>> {

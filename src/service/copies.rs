@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use pitlane_adapters::store::{Copied, Copies, keep_copying};
+use pitlane_cli::Stop;
+use pitlane_config::Config;
+use pitlane_model::observed::BackupFails;
+use pitlane_reconcile::Reconciler;
 use tokio_util::sync::CancellationToken;
 
 use super::{ClusterContext, failed};
-use crate::adapters::store::{Copied, Copies, keep_copying};
-use crate::cli::Stop;
-use crate::config::Config;
-use crate::model::observed::BackupFails;
-use crate::reconcile::Reconciler;
 use crate::service::telemetry::Backups;
 
 /// Begins it, if the configuration names a directory.

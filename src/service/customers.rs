@@ -5,17 +5,17 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
+use pitlane_adapters::customer_list::ListServer;
+use pitlane_cli::Stop;
+use pitlane_config::customers::{LIST_MAX, ListReader};
+use pitlane_config::{Config, Mistake, Mistakes};
+use pitlane_model::customers::{CustomerList, Letterhead, Route};
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Customers, Mailing, Records};
 use tokio::sync::Mutex;
 
 use super::outside::trust;
 use super::{notify, usage};
-use crate::adapters::customer_list::ListServer;
-use crate::cli::Stop;
-use crate::config::customers::{LIST_MAX, ListReader};
-use crate::config::{Config, Mistake, Mistakes};
-use crate::model::customers::{CustomerList, Letterhead, Route};
-use crate::model::seen::Trouble;
-use crate::ports::{Customers, Mailing, Records};
 
 const READ_EVERY: Duration = Duration::from_secs(60);
 /// The last good list serves so long: the system that has it may run on the very node that is out.

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::adapters::pve::{ApiToken, CephFound, Member, Proxmox, Settings, Trust, name_behind};
-use crate::cli::{Ceph, DiscoverArgs, Discovered, Exit, Stop};
-use crate::config::secret_in;
-use crate::decide::NEEDED_PRIVILEGES;
-use crate::model::seen::Seen;
-use crate::ports::{Clock, Pve};
+use pitlane_adapters::pve::{ApiToken, CephFound, Member, Proxmox, Settings, Trust, name_behind};
+use pitlane_cli::{Ceph, DiscoverArgs, Discovered, Exit, Stop};
+use pitlane_config::secret_in;
+use pitlane_decide::NEEDED_PRIVILEGES;
+use pitlane_model::seen::Seen;
+use pitlane_ports::{Clock, Pve};
+
 use crate::service::usage;
 
 /// # Errors

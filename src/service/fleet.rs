@@ -4,20 +4,19 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use axum::Router;
+use pitlane_adapters::alertmanager::{self, Answer, Directory, HasNode, Intake, Receiver, Sink, Sorter};
+use pitlane_cli::Stop;
+use pitlane_config::{Config, Service};
+use pitlane_model::access::Role;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::matcher::Labels;
+use pitlane_model::shown::Shown;
+use pitlane_web::{Access, Front, Member};
 use tokio::sync::Notify;
 
 use super::running::FleetParts;
 use super::unit::Unit;
 use super::{counted, unserved, usage};
-use crate::adapters::alertmanager::{self, Answer, Directory, HasNode, Intake, Receiver, Sink, Sorter};
-use crate::cli::Stop;
-use crate::config::{Config, Service};
-use crate::decide;
-use crate::model::access::Role;
-use crate::model::ids::ClusterName;
-use crate::model::matcher::Labels;
-use crate::model::shown::Shown;
-use crate::web::{self, Access, Front, Member};
 
 /// The router of everything, as this configuration wants it. `hooks`: of the units' ticket systems, in their order.
 ///
@@ -64,11 +63,11 @@ pub fn surface(
         configuration: any.and_then(|context| context.configuration.clone()),
         registry: fleet_parts.metrics.registry(),
     };
-    Ok(web::front(front, alerts(service, config, units, fleet_parts)))
+    Ok(pitlane_web::front(front, alerts(service, config, units, fleet_parts)))
 }
 
 /// For what belongs to no single cluster: any cluster's clock is free of the machine's steps.
-fn clock_of(units: &[Unit]) -> Arc<dyn crate::ports::Clock> {
+fn clock_of(units: &[Unit]) -> Arc<dyn pitlane_ports::Clock> {
     match units.first() {
         Some(unit) => unit.context.clock.clone(),
         None => Arc::new(super::SystemClock),
@@ -128,8 +127,8 @@ fn directory_of(service: &Service, config: &Config, units: &[Unit], fleet_parts:
 }
 
 /// Does this cluster have the node that the labels name? `None`: its members were not seen since the start.
-fn has(labels: &Labels, shown: &Shown, rules: &crate::model::rules::Rules) -> Option<bool> {
+fn has(labels: &Labels, shown: &Shown, rules: &pitlane_model::rules::Rules) -> Option<bool> {
     let members = shown.observed.pve.first.any_age()?;
-    let cluster = decide::Cluster { members, ceph: shown.observed.ceph.any_age() };
-    Some(decide::explain_alert(labels, rules, cluster).1.is_ok())
+    let cluster = pitlane_decide::Cluster { members, ceph: shown.observed.ceph.any_age() };
+    Some(pitlane_decide::explain_alert(labels, rules, cluster).1.is_ok())
 }

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::config::Config;
-use crate::model::ids::NodeName;
-use crate::model::observed::HelperVersion;
-use crate::model::seen::Trouble;
-use crate::ports::Clock;
+use pitlane_config::Config;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::HelperVersion;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::Clock;
 
 /// Asks the helper of every configured member for its version; nothing changes there. Empty: no helper is configured.
 pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Vec<(NodeName, Result<HelperVersion, Trouble>)> {

@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::join_all;
+use pitlane_adapters::pve::Proxmox;
+use pitlane_config::Config;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::Privileges;
+use pitlane_model::plain::plain;
+use pitlane_net::tls::{Trust, pin_state};
+use pitlane_ports::Clock;
 
 use super::outside;
-use crate::adapters::pve::Proxmox;
-use crate::config::Config;
-use crate::model::certificate_pin::PinState;
-use crate::model::matcher::Labels;
-use crate::model::observed::Privileges;
-use crate::model::plain::plain;
-use crate::net::tls::{Trust, pin_state};
-use crate::ports::Clock;
 
 fn proxmox(config: &Config, clock: Arc<dyn Clock>) -> Option<Proxmox> {
     Proxmox::connect(outside::proxmox_settings(config.proxmox.as_ref()?).ok()?, clock).ok()

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use pitlane_adapters::store::{self, Inspected, Moved, StoreError};
+use pitlane_cli::{Exit, Output, Stop, StoreCommand};
+use pitlane_config::Whereabouts;
+use pitlane_model::time::Time;
 use serde_json::json;
 
 use super::stored::{connect, reader};
-use crate::adapters::store::{self, Inspected, Moved, StoreError};
-use crate::cli::{Exit, Output, Stop, StoreCommand};
-use crate::config::Whereabouts;
-use crate::model::time::Time;
 
 /// # Errors
 /// What is wrong, with the exit code: 1 the store or the file is not whole, 2 the file is not one that can be used so, 3 a

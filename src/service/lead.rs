@@ -4,6 +4,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use pitlane_model::case::Case;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Shown;
+use pitlane_model::time::Period;
+use pitlane_ports::{Lease, LeaseCheck, Leases as _, Meter as _, Renewed};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -13,11 +18,6 @@ use super::ClusterContext;
 use super::leadership::Leadership;
 use super::lease_watch::{LeaseState, LeaseWatch};
 use super::stored::Shared;
-use crate::model::case::Case;
-use crate::model::seen::Trouble;
-use crate::model::shown::Shown;
-use crate::model::time::Period;
-use crate::ports::{Lease, LeaseCheck, Leases as _, Meter as _, Renewed};
 
 /// The stored state of a quiet cluster that another instance leads is read again after this.
 const LOAD_QUIET_EVERY: Duration = Duration::from_secs(60);

@@ -6,6 +6,16 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
+use pitlane_model::ids::NodeName;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rules::{Mode, Rules};
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::{Judged, Shown};
+use pitlane_ports::{Looker, Mailing};
+use pitlane_reconcile::delivery::{Channels, Delivery};
+use pitlane_reconcile::{Reconciler, Spread};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -14,16 +24,6 @@ use tracing::Instrument as _;
 use super::public::Leader;
 use super::stored::Stored;
 use super::{ClusterContext, Outside, notify};
-use crate::model::ids::NodeName;
-use crate::model::notice::ChannelName;
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::round::{Round, RoundFile};
-use crate::model::rules::{Mode, Rules};
-use crate::model::seen::Trouble;
-use crate::model::shown::{Judged, Shown};
-use crate::ports::{Looker, Mailing};
-use crate::reconcile::delivery::{Channels, Delivery};
-use crate::reconcile::{Reconciler, Spread};
 
 /// Whether this instance decides for one cluster, and the loop that does so.
 pub struct Leadership {

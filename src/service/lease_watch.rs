@@ -5,14 +5,13 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_adapters::store::PostgresFleet;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Leases as _, Wakes as _};
 use tokio::sync::watch;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-
-use crate::adapters::store::PostgresFleet;
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
-use crate::ports::{Leases as _, Wakes as _};
 
 /// The lease of one cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -37,42 +37,40 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use async_trait::async_trait;
-use sha2::{Digest, Sha256};
-use tokio::signal::unix::{Signal, SignalKind, signal};
-use tokio::sync::Notify;
-use tracing::level_filters::LevelFilter;
-
-use crate::adapters::alertmanager::{self, Answer, Intake, Receiver};
-use crate::adapters::store;
-use crate::cli::{
-    self, Command, DiscoverArgs, Discovered, DrainArgs, Ended, Exit, Global, Local, Output, Stop,
-    StoreCommand, TicketsTold,
-};
-use crate::config::{self, Config, LogFormat, Service, Whereabouts};
-use crate::model::access::{KnownToken, Role};
-use crate::model::coverage::Coverage;
-use crate::model::ids::{CaseId, ClusterName, NodeName};
-use crate::model::jobs::Jobs;
-use crate::model::notice::ChannelName;
-use crate::model::observed::HelperVersion;
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::rights::{CephRights, TokenRights};
-use crate::model::seen::Trouble;
-use crate::model::shown::Judged;
-use crate::model::time::Time;
-use crate::ports::{Archive, Clock, Configuration, random_hex};
-use crate::web::{self, Access, App, Clients};
 use fleet::surface;
 use leadership::Leadership;
 use notify::channels;
 use outside::{Outside, outside};
+use pitlane_adapters::alertmanager::{self, Answer, Intake, Receiver};
+use pitlane_adapters::store;
+use pitlane_cli::{
+    self, Command, DiscoverArgs, Discovered, DrainArgs, Ended, Exit, Global, Local, Output, Stop,
+    StoreCommand, TicketsTold,
+};
+use pitlane_config::{Config, LogFormat, Service, Whereabouts};
+use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::coverage::Coverage;
+use pitlane_model::ids::{CaseId, ClusterName, NodeName};
+use pitlane_model::jobs::Jobs;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::HelperVersion;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::rights::{CephRights, TokenRights};
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Judged;
+use pitlane_model::time::Time;
+use pitlane_ports::{Archive, Clock, Configuration, random_hex};
+use pitlane_web::{Access, App, Clients};
+pub use program::program;
 use running::{FleetParts, Running};
+use sha2::{Digest, Sha256};
 use stored::Stored;
 use telemetry::{Delivery, Lines, Metrics};
 use tickets::lacks as tickets_lack;
+use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::Notify;
+use tracing::level_filters::LevelFilter;
 use unit::Unit;
-
-pub use program::program;
 
 /// The machine's clock.
 struct SystemClock;
@@ -162,11 +160,11 @@ impl Local for LocalState {
         answers::ask(config, Arc::new(SystemClock)).await
     }
 
-    async fn test_privileges(&self, config: &Config) -> Option<crate::model::observed::Privileges> {
+    async fn test_privileges(&self, config: &Config) -> Option<pitlane_model::observed::Privileges> {
         inspection::privileges(config, Arc::new(SystemClock)).await
     }
 
-    async fn test_pins(&self, config: &Config) -> BTreeMap<String, crate::model::certificate_pin::PinState> {
+    async fn test_pins(&self, config: &Config) -> BTreeMap<String, pitlane_model::certificate_pin::PinState> {
         inspection::certificate_pins(config, Arc::new(SystemClock)).await
     }
 
@@ -200,12 +198,12 @@ impl Local for LocalState {
         offline_recovery::show(state, config, query).await
     }
 
-    fn site_copy(&self, dir: &std::path::Path) -> Box<dyn cli::SiteCopy> {
+    fn site_copy(&self, dir: &std::path::Path) -> Box<dyn pitlane_cli::SiteCopy> {
         Box::new(public::LocalCopy::open(dir))
     }
 
-    fn calls(&self) -> Vec<crate::model::reach::Call> {
-        crate::adapters::statement()
+    fn calls(&self) -> Vec<pitlane_model::reach::Call> {
+        pitlane_adapters::statement()
     }
 
     async fn test_tickets(&self, config: &Config) -> Option<TicketsTold> {
@@ -223,7 +221,7 @@ pub fn failed(what: &str, error: impl std::fmt::Display) -> Stop {
 }
 
 fn configured(global: &Global) -> Result<Service, Stop> {
-    config::serve(&global.config).map_err(|mistakes| usage(mistakes.to_string()))
+    pitlane_config::serve(&global.config).map_err(|mistakes| usage(mistakes.to_string()))
 }
 
 /// `pitlane run`: until SIGTERM or SIGINT. SIGHUP reads the configuration again.
@@ -232,7 +230,7 @@ pub async fn service(global: &Global) -> Ended {
     let mut stop = StopSignals::listen()?;
     let service = configured(global)?;
     start_logging(service.front(), global, LevelFilter::INFO);
-    for hint in config::hints_of(&service) {
+    for hint in pitlane_config::hints_of(&service) {
         tracing::warn!("{hint}");
     }
     let listen = service.front().http.listen;
@@ -282,7 +280,7 @@ pub async fn drain_here(global: &Global, args: &DrainArgs) -> Ended {
     args.wait.wait = true;
     let drain = Command::Drain(args);
     let exit = tokio::select! {
-        exit = cli::run(&here, &drain, &LocalState) => exit,
+        exit = pitlane_cli::run(&here, &drain, &LocalState) => exit,
         () = stop.asked() => Exit::Waiting,
     };
     running.stop().await;
@@ -339,8 +337,8 @@ pub struct ClusterContext {
     pub wake: Arc<Notify>,
     /// Alertmanager left alerts out of a delivery: the next poll is due at once.
     pub alerts_missed: Arc<AtomicBool>,
-    pub pace: Arc<web::Pace>,
-    pub status_page: Arc<web::public::StatusPage>,
+    pub pace: Arc<pitlane_web::Pace>,
+    pub status_page: Arc<pitlane_web::public::StatusPage>,
     pub configuration: Option<Arc<dyn Configuration>>,
 }
 
@@ -355,7 +353,7 @@ impl ClusterContext {
 
     /// The operators' surface and the webhook, as this configuration wants them.
     pub fn surface(&self, config: &Config, hook: axum::Router, leadership: &Arc<Leadership>) -> axum::Router {
-        web::router(self.app(config, leadership), alerts(config, self).merge(hook))
+        pitlane_web::router(self.app(config, leadership), alerts(config, self).merge(hook))
     }
 
     fn app(&self, config: &Config, leadership: &Arc<Leadership>) -> App {
@@ -376,7 +374,7 @@ impl ClusterContext {
             configuration: self.configuration.clone(),
             jobs: Arc::new(jobs(config, self.cluster.as_ref())),
             status_page: self.status_page.clone(),
-            needed_rights: &crate::decide::NEEDED_PRIVILEGES,
+            needed_rights: &pitlane_decide::NEEDED_PRIVILEGES,
         }
     }
 }
@@ -419,6 +417,6 @@ fn counted(metrics: &Metrics, answer: &Answer) {
 pub fn tls(config: &Config) -> Result<Option<(Arc<rustls::ServerConfig>, Clients)>, Stop> {
     let Some(tls) = &config.http.tls else { return Ok(None) };
     let clients = Clients::of(tls.known_clients()).map_err(|e| failed("http.tls", e))?;
-    let speaks = web::tls_config(&tls.cert, &tls.key, tls.client_ca.as_deref());
+    let speaks = pitlane_web::tls_config(&tls.cert, &tls.key, tls.client_ca.as_deref());
     speaks.map(|speaks| Some((speaks, clients))).map_err(|e| failed("http.tls", e))
 }

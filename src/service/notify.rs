@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_adapters::notify::{MailChannel, Service, ServiceConfig, Webhook, WebhookConfig};
+use pitlane_adapters::smtp::PostConfig;
+use pitlane_cli::Stop;
+use pitlane_config::{ChannelSettings, Config, MailSettings};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, Urgency};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
+use pitlane_ports::{CustomerChannel, Notifier};
+use pitlane_reconcile::delivery::{Channels, Delivery};
 
 use super::outside::{own_certificate, trust};
 use super::stored::Stored;
 use super::{ClusterContext, usage};
-use crate::adapters::notify::{MailChannel, Service, ServiceConfig, Webhook, WebhookConfig};
-use crate::adapters::smtp::PostConfig;
-use crate::cli::Stop;
-use crate::config::{ChannelSettings, Config, MailSettings};
-use crate::model::ids::ClusterName;
-use crate::model::notice::{ChannelName, Notice, NoticeId, Urgency};
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
-use crate::ports::{CustomerChannel, Notifier};
-use crate::reconcile::delivery::{Channels, Delivery};
 
 /// Delivers notices to people, beside the turns, as long as the right lasts that `stored` has.
 pub fn delivery(channels: Channels, context: &ClusterContext, stored: &Stored) -> Delivery {

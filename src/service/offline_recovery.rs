@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
+use pitlane_adapters::store;
+use pitlane_cli::{Exit, Stop};
+use pitlane_config::{Config, Whereabouts};
+use pitlane_decide::recovery;
+use pitlane_model::observed::Observed;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Clock as _, Looker as _};
+use pitlane_reconcile::{Reconciler, load_wills};
+
 use super::stored::{self, Stored};
 use super::{SystemClock, standalone};
-use crate::adapters::store;
-use crate::cli::{Exit, Stop};
-use crate::config::{self, Config, Whereabouts};
-use crate::decide::recovery;
-use crate::model::observed::Observed;
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::seen::Trouble;
-use crate::ports::{Clock as _, Looker as _};
-use crate::reconcile::{Reconciler, load_wills};
 
 /// With a `config` that names the cluster, it is looked at once: the store does not know what has happened since the service stopped.
 ///
@@ -50,7 +51,8 @@ async fn from_store_alone(
     query: &RecoveryQuery,
 ) -> Result<RecoveryView, Trouble> {
     let (state, wills) = (stored.store.snapshot().await?, load_wills(&*stored.records).await?);
-    let rules = config.map_or_else(|| config::policy::rules_of(Vec::new()), |config| config.rules.clone());
+    let rules =
+        config.map_or_else(|| pitlane_config::policy::rules_of(Vec::new()), |config| config.rules.clone());
     let mut seen = Observed::nothing(SystemClock.now());
     seen.pve.first = Trouble::NotConfigured("the configuration gives no access to it".to_owned()).into();
     Ok(recovery::show(query, &wills, &state, &seen, &rules))

@@ -4,24 +4,25 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
+use pitlane_adapters::bmc::{BmcConfig, Bmcs, IpmiConfig, RedfishConfig};
+use pitlane_adapters::ceph::{self, CephClient, CephProgram};
+use pitlane_adapters::helper::{self, HelperConfig, SshHelper};
+use pitlane_adapters::pve::{self, ApiToken, Proxmox, Trust, TrustOthers};
+use pitlane_adapters::sensors::{Prometheus, PrometheusConfig};
+use pitlane_adapters::tickets::{Linked, TeamTickets};
+use pitlane_cli::Stop;
+use pitlane_config::{BmcNode, Config, HelperMember, Pem, ProxmoxSettings, Secret};
+use pitlane_model::ids::NodeName;
+use pitlane_model::jobs::Jobs;
+use pitlane_net::http::Login;
+use pitlane_net::tls::OwnCertificate;
+use pitlane_ports::{Alarms, Bmc, Ceph, Clock, Helper, Mailing, Sensors};
+use pitlane_reconcile::World;
+
 use super::stored::Stored;
 use super::tickets::{self, TicketSetup};
 use super::{ClusterContext, failed, usage};
-use crate::adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
-use crate::adapters::bmc::{BmcConfig, Bmcs, IpmiConfig, RedfishConfig};
-use crate::adapters::ceph::{self, CephClient, CephProgram};
-use crate::adapters::helper::{self, HelperConfig, SshHelper};
-use crate::adapters::pve::{self, ApiToken, Proxmox, Trust, TrustOthers};
-use crate::adapters::sensors::{Prometheus, PrometheusConfig};
-use crate::adapters::tickets::{Linked, TeamTickets};
-use crate::cli::Stop;
-use crate::config::{BmcNode, Config, HelperMember, Pem, ProxmoxSettings, Secret};
-use crate::model::ids::NodeName;
-use crate::model::jobs::Jobs;
-use crate::net::http::Login;
-use crate::net::tls::OwnCertificate;
-use crate::ports::{Alarms, Bmc, Ceph, Clock, Helper, Mailing, Sensors};
-use crate::reconcile::World;
 
 /// One call to one member's helper; a healthy one answers in two seconds.
 const HELPER_CALL: Duration = Duration::from_secs(20);

@@ -4,9 +4,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
+use pitlane_cli::{Cli, Command, Exit, Stop};
 use tracing::level_filters::LevelFilter;
 
-use crate::cli::{self, Cli, Command, Exit, Stop};
 use crate::demo::{self, DemoOptions};
 use crate::service::telemetry::{self, Lines};
 
@@ -17,13 +17,13 @@ const LEAVE_WITHIN: Duration = Duration::from_millis(500);
 pub fn program() -> ExitCode {
     // Before anything that speaks TLS. It fails only when it was done already.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    cli::answer_the_shell();
-    let cli = Cli::parse_from(cli::normal(std::env::args_os()));
+    pitlane_cli::answer_the_shell();
+    let cli = Cli::parse_from(pitlane_cli::normal(std::env::args_os()));
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
             let stop = Stop::new(Exit::Failed, format!("the runtime does not start: {error}"));
-            return cli::told(&cli.global, &stop).into();
+            return pitlane_cli::told(&cli.global, &stop).into();
         }
     };
     let exit = runtime.block_on(run(&cli));
@@ -50,7 +50,7 @@ async fn run(cli: &Cli) -> Exit {
                 .map_err(|e| Stop::new(Exit::Failed, format!("{e:#}")))
         }
         Some(Command::Drain(args)) if args.standalone => super::drain_here(global, args).await,
-        Some(command) => return cli::run(global, command, &super::LocalState).await,
+        Some(command) => return pitlane_cli::run(global, command, &super::LocalState).await,
     };
-    ended.unwrap_or_else(|stop| cli::told(global, &stop))
+    ended.unwrap_or_else(|stop| pitlane_cli::told(global, &stop))
 }

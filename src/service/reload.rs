@@ -14,27 +14,26 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use another::Cluster;
 use async_trait::async_trait;
 use futures::future::join_all;
+use pitlane_cli::Stop;
+use pitlane_config::{Backup, Config, Database, Keep, LogFormat, Service};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::shown::{InForce, RefusedConfig};
+use pitlane_model::time::Time;
+use pitlane_model::words::list;
+use pitlane_ports::{Clock, Configuration};
+use pitlane_reconcile::delivery::Channels;
+use pitlane_web::{Clients, Renewal, Replace};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::cli::Stop;
-use crate::config::{self, Backup, Config, Database, Keep, LogFormat, Service};
-use crate::model::ids::ClusterName;
-use crate::model::shown::{InForce, RefusedConfig};
-use crate::model::time::Time;
-use crate::model::words::list;
-use crate::ports::{Clock, Configuration};
-use crate::reconcile::delivery::Channels;
 use crate::service::public::{PublicListener, PublicSurface};
 use crate::service::systemd;
 use crate::service::telemetry::Metrics;
 use crate::service::{self, FleetParts, Outside, Unit};
-use crate::web::{Clients, Renewal, Replace};
-
-pub use another::Cluster;
 
 /// People who wait for an answer at once; more of them would learn the same.
 const ASKING_MAX: usize = 4;
@@ -282,7 +281,7 @@ impl Reload {
     /// All mistakes, as lines.
     fn build(&self) -> Result<NewConfiguration, Vec<String>> {
         let mistake = |stop: Stop| vec![stop.text];
-        let service = config::serve(&self.path)
+        let service = pitlane_config::serve(&self.path)
             .map_err(|mistakes| mistakes.list().iter().map(ToString::to_string).collect::<Vec<_>>())?;
         if let Some(what) = self.fixed.other_clusters(&FixedSettings::of(&service)) {
             return Err(vec![format!("{}: {what}", self.path.display())]);
@@ -305,7 +304,7 @@ impl Reload {
 
     fn take(&self, built: NewConfiguration, now: Time) -> InForce {
         let needs_restart = self.fixed.differs(&FixedSettings::of(&built.service));
-        for hint in config::hints_of(&built.service) {
+        for hint in pitlane_config::hints_of(&built.service) {
             tracing::warn!("{hint}");
         }
         for ((unit, new), public) in self.units.iter().zip(built.units).zip(&self.public) {

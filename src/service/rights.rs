@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
+use pitlane_config::Config;
+use pitlane_decide::NEEDED_PRIVILEGES;
+use pitlane_model::rights::TokenRights;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Shown;
+use pitlane_ports::Clock;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-
-use crate::config::Config;
-use crate::decide::NEEDED_PRIVILEGES;
-use crate::model::rights::TokenRights;
-use crate::model::seen::Trouble;
-use crate::model::shown::Shown;
-use crate::ports::Clock;
 
 /// Logs what is missing or too much, and pinned certificates that end, once for each thing that is found.
 pub async fn watch(mut shown: watch::Receiver<Arc<Shown>>, stop: CancellationToken) {
@@ -43,7 +42,7 @@ pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<TokenR
         let unfit = |why: String| Trouble::NotConfigured(why);
         let settings = super::outside::proxmox_settings(proxmox).map_err(|stop| unfit(stop.to_string()))?;
         let pve =
-            crate::adapters::pve::Proxmox::connect(settings, clock).map_err(|e| unfit(e.to_string()))?;
+            pitlane_adapters::pve::Proxmox::connect(settings, clock).map_err(|e| unfit(e.to_string()))?;
         Ok(TokenRights::of(&pve.privileges_found().await?, &NEEDED_PRIVILEGES))
     };
     Some(request.await)

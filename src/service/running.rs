@@ -7,6 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use pitlane_adapters::store::{self, SqliteFleet};
+use pitlane_cli::{Exit, Stop};
+use pitlane_config::{Config, Service};
+use pitlane_ports::{Clock, Configuration};
+use pitlane_web::Listening;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
@@ -14,13 +19,8 @@ use super::lease_watch::LeaseWatch;
 use super::stored::{self, Stored};
 use super::unit::{Common, Unit};
 use super::{SystemClock, failed, fleet, public, tls, unserved, usage, wakes};
-use crate::adapters::store::{self, SqliteFleet};
-use crate::cli::{Exit, Stop};
-use crate::config::{Config, Service};
-use crate::ports::{Clock, Configuration};
 use crate::service::reload::{self, FixedSettings, Reload};
 use crate::service::telemetry::Metrics;
-use crate::web::{self, Listening};
 
 /// After the signal: the running turns are finished, then everything ends.
 const STOP_WITHIN: Duration = Duration::from_secs(20);
@@ -102,7 +102,7 @@ impl Running {
             .map_err(|e| failed(&format!("listening on {listen}"), e))?;
         let address = listening.address;
         let (replace, router) =
-            web::replaceable(fleet::surface(&service, &units, hooks, fleet_parts.as_ref())?);
+            pitlane_web::replaceable(fleet::surface(&service, &units, hooks, fleet_parts.as_ref())?);
         if let Some(fleet_parts) = &fleet_parts {
             unserved::wake(&service, fleet_parts, &stop)?;
             if let Some(places) = &fleet_parts.refused.fleet {
@@ -122,7 +122,7 @@ impl Running {
             tokio::spawn(reload.run(polling, stop.clone()));
         }
         let mut serving = JoinSet::new();
-        serving.spawn(web::serve(listening, router, stop.clone()));
+        serving.spawn(pitlane_web::serve(listening, router, stop.clone()));
         tasks.push(serving);
         Ok(Self { address, stop, units, tasks })
     }

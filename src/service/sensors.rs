@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::config::{Config, exporters};
-use crate::model::coverage::Coverage;
-use crate::model::ids::NodeName;
-use crate::model::rules::Policy;
-use crate::model::seen::Trouble;
-use crate::ports::{Clock, Pve};
+use pitlane_config::{Config, exporters};
+use pitlane_model::coverage::Coverage;
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::Policy;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Clock, Pve};
 
 /// `None`: no Prometheus is configured, or no cluster.
 pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<Coverage, Trouble>> {
@@ -32,7 +32,7 @@ pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<Covera
 async fn nodes(config: &Config, clock: Arc<dyn Clock>) -> BTreeSet<NodeName> {
     let Some(proxmox) = &config.proxmox else { return BTreeSet::new() };
     if let Ok(settings) = super::outside::proxmox_settings(proxmox)
-        && let Ok(pve) = crate::adapters::pve::Proxmox::connect(settings, clock)
+        && let Ok(pve) = pitlane_adapters::pve::Proxmox::connect(settings, clock)
     {
         let nobody = Default::default();
         let view = pve.look(&nobody, &Default::default(), &Default::default()).await;

@@ -5,22 +5,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use pitlane_adapters::pve::{CephFound, Proxmox};
+use pitlane_adapters::store::{self, MemoryStore};
+use pitlane_cli::{Exit, Stop};
+use pitlane_config::{Config, Whereabouts};
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::CephSetup;
+use pitlane_model::seen::Seen;
+use pitlane_model::shown::Judged;
+use pitlane_model::state::State;
+use pitlane_model::words::list;
+use pitlane_ports::{Clock, Store};
+use pitlane_reconcile::{Reconciler, World};
 
 use super::stored::{self, Stored};
 use super::telemetry::Metrics;
 use super::{ClusterContext, SystemClock, failed, outside, systemd};
-use crate::adapters::pve::{CephFound, Proxmox};
-use crate::adapters::store::{self, MemoryStore};
-use crate::cli::{Exit, Stop};
-use crate::config::{Config, Whereabouts};
-use crate::model::ids::NodeName;
-use crate::model::rules::CephSetup;
-use crate::model::seen::Seen;
-use crate::model::shown::Judged;
-use crate::model::state::State;
-use crate::model::words::list;
-use crate::ports::{Clock, Store};
-use crate::reconcile::{Reconciler, World};
 
 /// Nodes that are judged at the same time: most of it is waiting, and members have other work.
 const AT_ONCE: usize = 4;

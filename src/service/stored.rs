@@ -3,18 +3,19 @@
 
 use std::sync::Arc;
 
-use super::outside::own_certificate;
-use super::{failed, usage};
-use crate::adapters::store::{
+use pitlane_adapters::store::{
     Keep, MemoryStore, PostgresFleet, PostgresSettings, PostgresStore, SqliteStore, StoreError,
 };
-use crate::cli::Stop;
-use crate::config::{Config, Database};
-use crate::model::ids::ClusterName;
-use crate::net::tls::Trust;
-use crate::ports::{
+use pitlane_cli::Stop;
+use pitlane_config::{Config, Database};
+use pitlane_model::ids::ClusterName;
+use pitlane_net::tls::Trust;
+use pitlane_ports::{
     Archive, Clock, FileLock, Fleet, Inbox, LeaseCheck, NoLease, Outbox, Records, Store, Tickets, random_hex,
 };
+
+use super::outside::own_certificate;
+use super::{failed, usage};
 
 /// Of which cluster alerts are that lead to none. No cluster can have this name.
 const NO_CLUSTER: &str = "*";

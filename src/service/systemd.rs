@@ -7,14 +7,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Shown;
+use pitlane_model::step::{Action, Outcome};
+use pitlane_model::wait::Source;
+use pitlane_ports::Meter;
 use sd_notify::NotifyState;
 use tokio::sync::watch;
 
-use crate::model::seen::Trouble;
-use crate::model::shown::Shown;
-use crate::model::step::{Action, Outcome};
-use crate::model::wait::Source;
-use crate::ports::Meter;
 use crate::service::telemetry::Metrics;
 
 /// The numbers, and a sign of life beside each of them.

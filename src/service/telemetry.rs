@@ -13,20 +13,18 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+pub use backups::Backups;
+pub use lines::{Lines, start};
+use pitlane_model::case::PhaseName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::{InForce, Shown};
+use pitlane_model::step::{Action, Outcome};
+use pitlane_model::wait::Source;
+use pitlane_ports::{Ingested, Meter};
 use prometheus::{
     Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
     Registry,
 };
-
-use crate::model::case::PhaseName;
-use crate::model::seen::Trouble;
-use crate::model::shown::{InForce, Shown};
-use crate::model::step::{Action, Outcome};
-use crate::model::wait::Source;
-use crate::ports::{Ingested, Meter};
-
-pub use backups::Backups;
-pub use lines::{Lines, start};
 
 /// How a delivery of alerts was answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

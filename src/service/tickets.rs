@@ -4,19 +4,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use pitlane_adapters::tickets::hook::{self, Hook};
+use pitlane_adapters::tickets::{
+    Both, HttpConfig, HttpTickets, Mailed, Polled, RequestTracker, RtConfig, Survey, TeamTickets,
+    TicketSystem,
+};
+use pitlane_cli::Stop;
+use pitlane_config::{Config, TicketKind, TicketSettings};
+use pitlane_ports::{Clock, Tickets};
 use tokio::sync::Notify;
 
 use super::notify::post;
 use super::outside::{own_certificate, trust};
 use super::{failed, usage};
-use crate::adapters::tickets::hook::{self, Hook};
-use crate::adapters::tickets::{
-    Both, HttpConfig, HttpTickets, Mailed, Polled, RequestTracker, RtConfig, Survey, TeamTickets,
-    TicketSystem,
-};
-use crate::cli::Stop;
-use crate::config::{Config, TicketKind, TicketSettings};
-use crate::ports::{Clock, Tickets};
 
 /// Limit for checking what the configuration names: shorter than the deadline of a reload's caller.
 const ASKING_MAX: Duration = Duration::from_secs(10);

@@ -3,6 +3,13 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use pitlane_adapters::alertmanager;
+use pitlane_adapters::store::{self, PostgresFleet, SqliteStore};
+use pitlane_cli::Stop;
+use pitlane_config::Config;
+use pitlane_model::ids::ClusterName;
+use pitlane_ports::{Clock, Configuration, CorrectedClock, Fleet};
+use pitlane_reconcile::last_word;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -12,23 +19,15 @@ use super::leadership::{Leadership, Term};
 use super::lease_watch::LeaseWatch;
 use super::stored::{Shared, Stored, retention};
 use super::{ClusterContext, copies, failed, lead, notify, outside, rights, tickets};
-use crate::adapters::alertmanager;
-use crate::adapters::store::{self, PostgresFleet, SqliteStore};
-use crate::cli::Stop;
-use crate::config::Config;
-use crate::model::ids::ClusterName;
-use crate::ports::{Clock, Configuration, CorrectedClock, Fleet};
-use crate::reconcile::last_word;
 use crate::service::reload::{Cluster, ReloadHandle};
 use crate::service::systemd;
 use crate::service::telemetry::Metrics;
-use crate::web;
 
 /// What the clusters of one process share.
 #[derive(Clone)]
 pub struct Common {
     pub clock: Arc<dyn Clock>,
-    pub pace: Arc<web::Pace>,
+    pub pace: Arc<pitlane_web::Pace>,
     pub reload: Arc<ReloadHandle>,
     /// `None` where there is no file to be read again.
     pub configuration: Option<Arc<dyn Configuration>>,

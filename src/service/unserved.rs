@@ -7,23 +7,23 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use axum::{Json, Router};
+use pitlane_adapters::store;
+use pitlane_cli::Stop;
+use pitlane_config::{Config, Service, state_of};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::rules::Mode;
+use pitlane_model::shared::Place;
+use pitlane_model::shown::Shown;
+use pitlane_ports::Fleet;
+use pitlane_reconcile::delivery::Delivery;
+use pitlane_reconcile::last_word;
+use pitlane_web::Member;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::running::FleetParts;
 use super::{SystemClock, failed, notify};
-use crate::adapters::store;
-use crate::cli::Stop;
-use crate::config::{Config, Service, state_of};
-use crate::model::ids::ClusterName;
-use crate::model::rules::Mode;
-use crate::model::shared::Place;
-use crate::model::shown::Shown;
-use crate::ports::Fleet;
-use crate::reconcile::delivery::Delivery;
-use crate::reconcile::last_word;
 use crate::service::telemetry::Metrics;
-use crate::web::Member;
 
 /// What of it can be reached.
 ///

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_adapters::store::PostgresFleet;
+use pitlane_model::ids::ClusterName;
+use pitlane_ports::Wakes as _;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::unit::Unit;
-use crate::adapters::store::PostgresFleet;
-use crate::model::ids::ClusterName;
-use crate::ports::Wakes as _;
 
 /// Between two questions who was woken.
 const EVERY: Duration = Duration::from_secs(1);

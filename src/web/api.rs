@@ -6,27 +6,27 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::IntoResponse;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::labels::Labels;
+use pitlane_model::note::Note;
+use pitlane_model::plan::Effect;
+use pitlane_model::recovery::Colour;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::{
+    CaseLine, CaseView, InForce, Judged, NodeLine, OwedView, PartHistory, Progress, Recorded, RefusedConfig,
+    Shown, Status, StoryLine, Unreadable, moves,
+};
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
 use serde::Deserialize;
 
 use super::Shared;
 use super::auth::Who;
 use super::error::Refusal;
 use super::extract::{Path, Query};
-use crate::model::case::{Case, Phase};
-use crate::model::fault::Fault;
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::labels::Labels;
-use crate::model::note::Note;
-use crate::model::plan::Effect;
-use crate::model::recovery::Colour;
-use crate::model::seen::Trouble;
-use crate::model::shown::{
-    CaseLine, CaseView, InForce, Judged, NodeLine, OwedView, PartHistory, Progress, Recorded, RefusedConfig,
-    Shown, Status, StoryLine, Unreadable, moves,
-};
-use crate::model::time::Time;
-use crate::model::wait::Wait;
-use crate::model::words::list;
 
 /// A look has its own deadlines below this one.
 const JUDGE_WITHIN: Duration = Duration::from_secs(15);

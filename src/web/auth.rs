@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
+use pitlane_model::access::{KnownClient, KnownToken, Right, Role};
+use pitlane_model::ids::{ClusterName, Person};
 use sha2::{Digest, Sha256};
 use subtle::{ConditionallySelectable, ConstantTimeEq};
 
 use super::error::Refusal;
-use crate::model::access::{KnownClient, KnownToken, Right, Role};
-use crate::model::ids::{ClusterName, Person};
 
 pub const COOKIE: &str = "pitlane";
 

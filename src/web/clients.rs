@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use pitlane_model::access::KnownClient;
 use rustls::RootCertStore;
 use rustls::client::verify_server_name;
 use rustls::pki_types::{CertificateDer, ServerName};
@@ -12,7 +13,6 @@ use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 
 use super::serve::{BadTls, certificates};
-use crate::model::access::KnownClient;
 
 /// Who needs no token.
 #[derive(Clone, Debug, Default)]

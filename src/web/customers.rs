@@ -8,20 +8,20 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use pitlane_model::customers::{
+    AnswerLink, Answers, CustomerAnswer, CustomerData, CustomerId, CustomerLedger, Letter, LinkOpened,
+    Message, Occasion, Preview, RecordedAnswer, Route, RouteOutcome, Thread, worse,
+};
+use pitlane_model::ids::CaseId;
+use pitlane_model::record::{Record, Select};
+use pitlane_model::rules::Mode;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Mailing, random_hex};
 
 use super::auth::Who;
 use super::error::Refusal;
 use super::extract::Path;
 use super::{App, Shared};
-use crate::model::customers::{
-    AnswerLink, Answers, CustomerAnswer, CustomerData, CustomerId, CustomerLedger, Letter, LinkOpened,
-    Message, Occasion, Preview, RecordedAnswer, Route, RouteOutcome, Thread, worse,
-};
-use crate::model::ids::CaseId;
-use crate::model::record::{Record, Select};
-use crate::model::rules::Mode;
-use crate::model::seen::Trouble;
-use crate::ports::{Mailing, random_hex};
 
 /// In place of the token: an operator must not be able to answer as the customer.
 const NO_TOKEN: &str = "preview";
@@ -179,7 +179,7 @@ pub async fn write_down(
             .route
             .address
             .clone();
-        let why = format!("reported by {}{}", who.name, crate::model::words::because(&said.text));
+        let why = format!("reported by {}{}", who.name, pitlane_model::words::because(&said.text));
         letters.iter_mut().for_each(|letter| letter.delivery.came_back(&address, &why));
         shared.records.write(letters.iter().map(Record::put).collect()).await?;
     }

@@ -9,12 +9,12 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{HeaderMap, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
+use pitlane_model::access::{KnownClient, Right};
+use pitlane_model::ids::ClusterName;
 
 use super::auth::{Access, Who, bearer, cookie};
 use super::error::Refusal;
 use super::pace::{Pace, Peer};
-use crate::model::access::{KnownClient, Right};
-use crate::model::ids::ClusterName;
 
 /// What it takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,10 +6,9 @@ use axum::Json;
 use axum::extract::rejection::BytesRejection;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
 use serde_json::json;
-
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
 
 /// Why a request gets no answer. What it shows is for whoever asked; insides stay inside.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

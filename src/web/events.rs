@@ -11,6 +11,8 @@ use axum::response::Sse;
 use axum::response::sse::{Event, KeepAlive};
 use futures::Stream;
 use futures::stream::unfold;
+use pitlane_model::shown::{Shown, StoryLine};
+use pitlane_ports::Archive;
 use serde::Deserialize;
 use tokio::sync::watch;
 
@@ -18,8 +20,6 @@ use super::Shared;
 use super::error::Refusal;
 use super::extract::Query;
 use super::judgements::Judgements;
-use crate::model::shown::{Shown, StoryLine};
-use crate::ports::Archive;
 
 /// Entries that are read at once.
 const PAGE: usize = 100;

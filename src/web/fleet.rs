@@ -14,6 +14,11 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use maud::{Markup, html};
+use pitlane_model::access::Right::{Deliver, Operate, See};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::rules::Mode;
+use pitlane_model::shown::{ClusterLine, InForce, Shown, Unreadable};
+use pitlane_ports::{Archive, Clock, Configuration};
 use prometheus::proto::MetricFamily;
 use tokio::sync::watch;
 use tower::ServiceExt;
@@ -26,11 +31,6 @@ use super::entries::{self, Entry, Gate};
 use super::error::{self, Refusal};
 use super::requests::read_again;
 use super::{ANSWER_WITHIN, BODY_MAX, Pace, harden, health};
-use crate::model::access::Right::{Deliver, Operate, See};
-use crate::model::ids::ClusterName;
-use crate::model::rules::Mode;
-use crate::model::shown::{ClusterLine, InForce, Shown, Unreadable};
-use crate::ports::{Archive, Clock, Configuration};
 
 /// What a fleet's own addresses need. Those below `/clusters/NAME` are each cluster's own.
 pub const FLEET_ENTRIES: [(&str, &str, Entry); 13] = [

@@ -6,11 +6,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::shown::{LastVerdict, NodeLine, NodeState};
+use pitlane_model::time::age;
+use pitlane_model::verdict::Verdict;
+
 use super::Shared;
-use crate::model::ids::NodeName;
-use crate::model::shown::{LastVerdict, NodeLine, NodeState};
-use crate::model::time::age;
-use crate::model::verdict::Verdict;
 
 const OLD: Duration = Duration::from_secs(300);
 /// Judged for one view of the overview; the next view goes on.

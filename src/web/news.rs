@@ -6,6 +6,11 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::HeaderMap;
+use pitlane_model::hex;
+use pitlane_model::news::{Draft, ID_BYTES, NewsView, PageSettings, Post, Shift, ShiftDraft, names_in};
+use pitlane_model::record::{Record, Select};
+use pitlane_model::words::list;
+use pitlane_ports::random_hex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -15,10 +20,6 @@ use super::Shared;
 use super::auth::Who;
 use super::error::Refusal;
 use super::requests::idempotency_key;
-use crate::model::news::{Draft, ID_BYTES, NewsView, PageSettings, Post, Shift, ShiftDraft, names_in};
-use crate::model::record::{Record, Select};
-use crate::model::words::list;
-use crate::ports::random_hex;
 
 const SHIFTS_SHOWN: usize = 10;
 
@@ -141,7 +142,7 @@ fn settings(shared: &Shared) -> Result<PageSettings, Refusal> {
 fn id(who: &Who, draft: &impl Serialize, key: Option<&str>) -> String {
     let Some(key) = key else { return random_hex::<ID_BYTES>() };
     let hash = Sha256::digest(json!([who.name, key, draft]).to_string());
-    hash[..ID_BYTES].iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&hash[..ID_BYTES])
 }
 
 pub fn read<T: DeserializeOwned>(body: Body, example: &str) -> Result<T, Refusal> {

@@ -13,11 +13,11 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use pitlane_model::access::Role;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::auth::{Access, Who};
 use super::error::Refusal;
-use crate::model::access::Role;
 
 /// The address of whoever connected, as a block that one customer holds: IPv6 by its first half.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -205,10 +205,10 @@ impl Pace {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::access::KnownToken;
     use sha2::{Digest, Sha256};
 
     use super::*;
-    use crate::model::access::KnownToken;
 
     fn access() -> Access {
         let token = |name: &str, role| KnownToken {

@@ -7,12 +7,12 @@ use std::path::{Path as FilePath, PathBuf};
 use axum::extract::{Multipart, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use pitlane_model::ids::CaseId;
+use pitlane_model::seen::Trouble;
 
 use super::Shared;
 use super::error::Refusal;
 use super::extract::Path;
-use crate::model::ids::CaseId;
-use crate::model::seen::Trouble;
 
 /// Bytes of one: a phone's best are smaller.
 pub const SIZE_MAX: usize = 20 << 20;
@@ -106,7 +106,7 @@ async fn one(form: &mut Multipart, dir: &FilePath) -> Result<Option<String>, Ref
 /// Under the next free number. It gets its name when it is whole.
 fn write(dir: &FilePath, ending: &str, bytes: &[u8]) -> std::io::Result<String> {
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
-    let half = dir.join(format!("half-{}", crate::ports::random_hex::<8>()));
+    let half = dir.join(format!("half-{}", pitlane_ports::random_hex::<8>()));
     let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&half)?;
     let written =
         file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| named(dir, ending, &half));

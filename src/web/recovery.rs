@@ -2,13 +2,13 @@
 
 use axum::Json;
 use axum::extract::State;
+use pitlane_model::access::Right;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 
 use super::Shared;
 use super::auth::Who;
 use super::error::Refusal;
 use super::extract::Query;
-use crate::model::access::Right;
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
 
 pub async fn show(
     State(shared): State<Shared>,

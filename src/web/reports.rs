@@ -2,17 +2,17 @@
 
 use axum::Json;
 use axum::extract::State;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::note::Note;
+use pitlane_model::report::{Report, Reports, Summary};
+use pitlane_model::time::{Period, age};
 use serde::Deserialize;
 
 use super::Shared;
 use super::api::{LIST_MAX, whole_story};
 use super::error::Refusal;
 use super::extract::{Path, Query};
-use crate::model::case::{Case, Phase};
-use crate::model::ids::CaseId;
-use crate::model::note::Note;
-use crate::model::report::{Report, Reports, Summary};
-use crate::model::time::{Period, age};
 
 /// Where nobody names a span.
 const SPAN_DEFAULT: &str = "30d";
@@ -66,7 +66,7 @@ pub async fn of_span(shared: &Shared, span: &Span) -> Result<Reports, Refusal> {
     }
     let cut = wanted.len() > REPORTS_MAX || wanted.len() == LIST_MAX;
     let span = jiff::SignedDuration::try_from(since.0).unwrap_or(jiff::SignedDuration::MAX);
-    let since = now.saturating_sub(span).unwrap_or(crate::model::time::Time::MIN);
+    let since = now.saturating_sub(span).unwrap_or(pitlane_model::time::Time::MIN);
     Ok(Reports { since, until: now, cases, cut })
 }
 

@@ -8,18 +8,19 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::{HeaderMap, StatusCode};
+use pitlane_model::access::Right;
+use pitlane_model::hex;
+use pitlane_model::ids::{PlanHash, RequestId};
+use pitlane_model::request::{Ask, Reply, Request};
+use pitlane_model::round::{RoundAsk, check_name};
+use pitlane_model::shown::{Answered, InForce, Receipt};
+use pitlane_ports::{Configuration, random_hex};
 use sha2::{Digest, Sha256};
 
 use super::Shared;
 use super::auth::Who;
 use super::error::Refusal;
 use super::extract::Path;
-use crate::model::access::Right;
-use crate::model::ids::{PlanHash, RequestId};
-use crate::model::request::{Ask, Reply, Request};
-use crate::model::round::{RoundAsk, check_name};
-use crate::model::shown::{Answered, InForce, Receipt};
-use crate::ports::{Configuration, random_hex};
 
 /// Characters of reasons, notes and the like. Forms allow as many, and browsers send two for the end of a line.
 const TEXT_MAX: usize = 4_000;
@@ -81,7 +82,7 @@ pub async fn submit(shared: &Shared, who: &Who, ask: Ask, key: Option<&str>) -> 
     let id = RequestId(match key {
         Some(key) => {
             let what = serde_json::to_vec(&(&who.name, key, &ask)).unwrap_or_default();
-            Sha256::digest(what)[..16].iter().map(|byte| format!("{byte:02x}")).collect()
+            hex::encode(&Sha256::digest(what)[..16])
         }
         None => random_hex::<16>(),
     });

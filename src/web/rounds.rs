@@ -8,15 +8,15 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::StatusCode;
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use pitlane_model::record::Select;
+use pitlane_model::report::Report;
+use pitlane_model::round::{Round, RoundFile, RoundReport, RoundView};
 use tower_http::timeout::TimeoutLayer;
 
 use super::api::whole_story;
 use super::error::Refusal;
 use super::extract::Path;
 use super::{BODY_MAX, Shared};
-use crate::model::record::Select;
-use crate::model::report::Report;
-use crate::model::round::{Round, RoundFile, RoundReport, RoundView};
 
 /// A plan looks at every guest of every node.
 const ANSWER_WITHIN: Duration = Duration::from_secs(300);

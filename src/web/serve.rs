@@ -10,6 +10,7 @@ use std::time::Duration;
 use axum::Router;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use pitlane_model::encoding::unmarked;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -22,7 +23,6 @@ use tokio_util::task::TaskTracker;
 use super::clients::Clients;
 use super::pace::Peer;
 use super::patient::Patient;
-use crate::model::encoding::unmarked;
 
 /// What a surface bears.
 #[derive(Clone, Copy, Debug)]

@@ -8,14 +8,14 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, Response, StatusCode, header};
 use axum::routing::post;
+use fakes::{NOON, Parts, at, parts};
 use http_body_util::BodyExt;
+use pitlane_model::access::{KnownToken, Role};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tower::ServiceExt;
 
-use crate::model::access::{KnownToken, Role};
-use crate::web::Access;
-use fakes::{NOON, Parts, at, parts};
+use crate::Access;
 
 pub(super) async fn send(parts: &Parts, request: Request<Body>) -> Response<Body> {
     let alerts = Router::new().route("/alerts/alertmanager", post(|| async { "stored" }));
@@ -407,7 +407,7 @@ async fn a_certificate_that_may_deliver_alerts_does_nothing_else() {
         let (mut head, body) = request.into_parts();
         let name = "am1.example.org".to_owned();
         head.extensions
-            .insert(crate::model::access::KnownClient { name, role: crate::model::access::Role::Alerts });
+            .insert(pitlane_model::access::KnownClient { name, role: pitlane_model::access::Role::Alerts });
         Request::from_parts(head, body)
     };
     let deliver = || Request::post("/alerts/alertmanager").body(Body::empty()).expect("a valid request");

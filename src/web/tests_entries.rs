@@ -2,14 +2,14 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::access::{KnownClient, Right, Role};
+use pitlane_model::request::Ask;
 use serde_json::json;
 use tower::ServiceExt;
 
 use super::entries::{ENTRIES, Entry};
 use super::tests::fakes::{Parts, parts};
 use super::tests::{ask, send, text};
-use crate::model::access::{KnownClient, Right, Role};
-use crate::model::request::Ask;
 
 /// How somebody comes.
 #[derive(Clone, Copy, Debug)]
@@ -97,7 +97,7 @@ async fn each_address_takes_those_whom_its_entry_names_and_nobody_else() {
 #[test]
 fn every_address_of_the_router_stands_in_the_table() {
     let sources = [
-        include_str!("mod.rs"),
+        include_str!("lib.rs"),
         include_str!("console/mod.rs"),
         include_str!("customers.rs"),
         include_str!("rounds.rs"),
@@ -208,7 +208,7 @@ async fn who_asks_too_often_is_told_when_to_come_again() {
 /// The escaping is the template's. Two files go around it for drawings that stand in them, and one for a page that is whole.
 #[test]
 fn no_page_goes_around_the_escaping() {
-    let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/web/console");
+    let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("console");
     let mut around = Vec::new();
     for entry in std::fs::read_dir(dir).expect("the pages") {
         let path = entry.expect("readable").path();
@@ -226,7 +226,7 @@ async fn a_reload_lets_nobody_look_more_often() {
     let parts = parts();
     let pace = parts.app.pace.clone();
     let verdict = || {
-        let reloaded = crate::web::router(parts.app.clone(), axum::Router::new());
+        let reloaded = crate::router(parts.app.clone(), axum::Router::new());
         let request = Request::get("/api/v1/nodes/pve1/verdict").header(header::AUTHORIZATION, "Bearer read");
         reloaded.oneshot(request.body(Body::empty()).expect("a valid request"))
     };

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::ids::CaseId;
+use pitlane_model::jobs::{Jobs, Machine};
+use pitlane_model::request::Ask;
 
 use super::tests::fakes::{Parts, parts};
 use super::tests::{send, text};
-use crate::model::ids::CaseId;
-use crate::model::jobs::{Jobs, Machine};
-use crate::model::request::Ask;
 
 fn with_a_machine() -> (Parts, String) {
     let mut parts = parts();

@@ -2,13 +2,13 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::news::{PageSettings, Post};
+use pitlane_model::record::Select;
+use pitlane_model::texts::{Language, Texts};
 use serde_json::{Value, json};
 
 use super::tests::fakes::{Parts, parts};
 use super::tests::{send, text};
-use crate::model::news::{PageSettings, Post};
-use crate::model::record::Select;
-use crate::model::texts::{Language, Texts};
 
 fn with_a_page() -> Parts {
     let parts = parts();

@@ -2,18 +2,18 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::case::{Claim, ClaimPlace, Ending, Handover, Phase};
+use pitlane_model::ids::{CaseId, PlanHash};
+use pitlane_model::recovery::RecoveryAsk;
+use pitlane_model::request::Ask;
+use pitlane_model::round::RoundAsk;
+use pitlane_model::rules::Mode;
+use pitlane_model::shown::ClusterLine;
+use pitlane_model::wait::Wait;
 
 use super::entries::ENTRIES;
 use super::tests::fakes::{Parts, at, parts};
 use super::tests::{send, text};
-use crate::model::case::{Claim, ClaimPlace, Ending, Handover, Phase};
-use crate::model::ids::{CaseId, PlanHash};
-use crate::model::recovery::RecoveryAsk;
-use crate::model::request::Ask;
-use crate::model::round::RoundAsk;
-use crate::model::rules::Mode;
-use crate::model::shown::ClusterLine;
-use crate::model::wait::Wait;
 
 const PAGES: [&str; 7] =
     ["/", "/nodes/pve1", "/nodes/pve2", "/cases", "/cases/7", "/cases/7/report", "/reports?since=30d"];

@@ -27,12 +27,11 @@ use pitlane::reconcile::Reconciler;
 use pitlane::sim::world::{Call, Mishap};
 use pitlane::sim::{SimulatedPorts, World};
 use pitlane::web::{self, Access, App, Listening};
+use plain::outside;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
-
-use plain::outside;
 
 const LOOKS: usize = 200;
 const GUESTS_PER_NODE: u32 = 10;

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use pitlane::sim::http::Token;
 use serde_json::{Value, json};
 
 use crate::contracts::sim_world::{Lab, SECRET, data_folder, recorded_world};
-use pitlane::sim::http::Token;
 
 /// Every call that the simulated API serves. pitlane's client uses all of them; a call that is not here answers 501.
 const SERVED: &[(&str, &str)] = &[

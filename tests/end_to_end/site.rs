@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use pitlane::model::hex;
 use pitlane::model::ids::GuestId;
 use pitlane::model::observed::GuestKind;
 use pitlane::model::time::Time;
@@ -99,7 +100,7 @@ impl Site {
         let mut tokens = String::from("tokens:\n");
         for (name, role) in PEOPLE {
             site.put(name, &format!("{name}\n"));
-            let sha256: String = Sha256::digest(name).iter().map(|byte| format!("{byte:02x}")).collect();
+            let sha256 = hex::encode(Sha256::digest(name));
             tokens += &format!("  - {{name: {name}, role: {role}, sha256: {sha256}}}\n");
         }
         site.put("tokens.yaml", &tokens);

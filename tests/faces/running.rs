@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use pitlane::model::hex;
 use sha2::{Digest, Sha256};
 
 use super::said;
@@ -28,7 +29,7 @@ impl Drop for Service {
 }
 
 pub fn hash(token: &str) -> String {
-    Sha256::digest(token.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(token.as_bytes()))
 }
 
 /// `tls`: what stands in the section `http` beside address and tokens.

@@ -15,8 +15,8 @@ import time
 
 # Name, and which tests of the one program. What is slow is asked only about what nothing else noticed.
 STAGES = [
-    ("units of the planner", ["decide::planner::"]),
-    ("units", ["decide::", "model::", "--skip", "decide::planner::"]),
+    ("units of the planner", ["planner::"]),
+    ("units", ["decide::", "model::", "--skip", "planner::"]),
     ("stories", ["told::stories"]),
     ("learning, late, makespan, two out", ["learning::", "late::", "makespan::", "two_out::", "giving_back::", "watchdog::", "--skip", "decide::"]),
     ("faces and loop", ["cli::", "web::", "reconcile::", "config::", "wiring::", "sim::", "demo::", "reload::"]),
@@ -53,7 +53,7 @@ class Trial:
         for stage in stages:
             name, tests = STAGES[stage]
             # The planner uses nothing of the rest, so its units have nothing to say about the rest.
-            if stage == 0 and not file.startswith("src/decide/planner/"):
+            if stage == 0 and not file.startswith("src/planner/"):
                 continue
             asked = self.by_fame(file) if stage == STORIES else [None]
             for story in asked:

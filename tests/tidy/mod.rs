@@ -7,23 +7,25 @@ use std::path::{Path, PathBuf};
 /// A look at 400 lines, a stop at 500.
 const LINES_MAX: usize = 500;
 
-/// Layer → what it may use of ours.
-const LAYERS: [(&str, &[&str]); 10] = [
-    ("model", &["model"]),
-    ("decide", &["model", "decide"]),
-    ("ports", &["model", "ports"]),
-    ("reconcile", &["model", "decide", "ports", "reconcile"]),
-    ("net", &["model", "net"]),
-    ("adapters", &["model", "ports", "net", "adapters"]),
-    ("sim", &["model", "ports", "sim"]),
-    ("cli", &["model", "ports", "decide", "config", "net", "cli"]),
-    ("web", &["model", "ports", "web"]),
-    ("config", &["model", "config", "decide"]),
+/// The crates of ours that each layer may depend on. The compiler keeps the code to its manifest; this keeps the manifests.
+const LAYERS: [(&str, &[&str]); 11] = [
+    ("model", &[]),
+    ("planner", &[]),
+    ("decide", &["model", "planner"]),
+    ("ports", &["model"]),
+    ("reconcile", &["model", "decide", "ports"]),
+    ("net", &["model"]),
+    ("adapters", &["model", "ports", "net"]),
+    ("sim", &["model", "ports"]),
+    ("config", &["model", "planner"]),
+    ("web", &["model", "ports"]),
+    ("cli", &["model", "planner", "ports", "decide", "config", "net"]),
 ];
 
-/// What the pure layers may use of others.
-const PURE_CRATES: [&str; 8] =
-    ["std", "serde", "serde_json", "jiff", "regex", "thiserror", "sha2", "schemars"];
+const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];
+
+/// The libraries that the pure layers may depend on.
+const PURE_CRATES: [&str; 7] = ["serde", "serde_json", "jiff", "regex", "thiserror", "sha2", "schemars"];
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -70,22 +72,29 @@ fn used<'a>(text: &'a str, prefix: &str) -> BTreeSet<&'a str> {
         .collect()
 }
 
+/// The names under `[dependencies]` in a layer's manifest.
+fn layer_dependencies(layer: &str) -> Vec<String> {
+    let manifest = read(&root().join("src").join(layer).join("Cargo.toml"));
+    let section = manifest.lines().skip_while(|line| *line != "[dependencies]").skip(1);
+    section
+        .take_while(|line| !line.starts_with('['))
+        .filter_map(|line| line.split(['.', ' ']).next())
+        .filter(|name| !name.is_empty() && !name.starts_with('#'))
+        .map(str::to_owned)
+        .collect()
+}
+
 #[test]
 fn each_layer_uses_only_what_lies_below_it() {
     let mut wrong = Vec::new();
-    for (layer, may) in LAYERS {
-        for path in files(&root().join("src"), &[".rs"]) {
-            let name = short(&path);
-            let inside = name.starts_with(&format!("src/{layer}/")) || name == format!("src/{layer}.rs");
-            if !inside || name.ends_with("tests.rs") || name.contains("/tests/") {
-                continue;
-            }
-            for module in used(&code(&read(&path)), "crate::") {
-                // An adapter's wire formats may be shared with the simulated cluster, never its logic.
-                let wire = layer == "sim" && module == "adapters";
-                if !may.contains(&module) && !wire {
-                    wrong.push(format!("{name} uses crate::{module}"));
-                }
+    for (layer, allowed) in LAYERS {
+        for dependency in layer_dependencies(layer) {
+            let is_allowed = match dependency.strip_prefix("pitlane-") {
+                Some(other) => allowed.contains(&other),
+                None => !PURE_LAYERS.contains(&layer) || PURE_CRATES.contains(&dependency.as_str()),
+            };
+            if !is_allowed {
+                wrong.push(format!("src/{layer}/Cargo.toml depends on {dependency}"));
             }
         }
     }
@@ -98,11 +107,11 @@ fn no_adapter_knows_another() {
     for path in files(&root().join("src/adapters"), &[".rs"]) {
         let name = short(&path);
         let own = name.split('/').nth(2).unwrap_or_default().trim_end_matches(".rs").to_owned();
-        for other in used(&code(&read(&path)), "crate::adapters::") {
+        for other in used(&code(&read(&path)), "crate::") {
             // `child` runs a program for an adapter, `smtp` brings letters, `template` fills requests, `text` cleans; tools, no
             // systems.
             let tool = ["child", "smtp", "template", "text"].contains(&other);
-            if other != own && own != "mod" && !tool {
+            if other != own && own != "lib" && !tool {
                 wrong.push(format!("{name} uses adapters::{other}"));
             }
         }
@@ -129,25 +138,13 @@ fn deciding_is_pure() {
         "unsafe",
     ];
     let mut wrong = Vec::new();
-    for layer in ["src/model", "src/decide"] {
-        for path in files(&root().join(layer), &[".rs"]) {
+    for layer in PURE_LAYERS {
+        for path in files(&root().join("src").join(layer), &[".rs"]) {
             // An address is a value; what may not be used is the network.
             let text = code(&read(&path)).replace("std::net::IpAddr", "std::IpAddr");
             for word in forbidden {
                 if text.contains(word) {
                     wrong.push(format!("{} contains {word}", short(&path)));
-                }
-            }
-            for line in text.lines().filter(|line| line.starts_with("use ")) {
-                let name = line
-                    .trim_start_matches("use ")
-                    .split("::")
-                    .next()
-                    .unwrap_or_default()
-                    .trim_end_matches(';');
-                let ours = ["crate", "super", "self"].contains(&name);
-                if !ours && !PURE_CRATES.contains(&name) && !text.contains(&format!("mod {name};")) {
-                    wrong.push(format!("{} uses {name}", short(&path)));
                 }
             }
         }

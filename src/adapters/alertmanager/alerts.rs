@@ -5,14 +5,13 @@
 use std::fmt;
 use std::marker::PhantomData;
 
+use pitlane_model::alert::Episode;
+use pitlane_model::ids::Fingerprint;
+use pitlane_model::labels::Labels;
+use pitlane_model::time::Time;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, SeqAccess, Visitor};
 use serde_json::Value;
-
-use crate::model::alert::Episode;
-use crate::model::ids::Fingerprint;
-use crate::model::labels::Labels;
-use crate::model::time::Time;
 
 /// Alerts in one body. The largest genuine ones measured have 10,000 in 4.6 MB; 64 MiB hold some 150,000.
 const ALERTS_MAX: usize = 200_000;

@@ -1,8 +1,7 @@
 //! Every question and order for Alertmanager's API: a closed list.
 
+use pitlane_model::reach::{Call, Effect, System};
 use reqwest::{Method, Url};
-
-use crate::model::reach::{Call, Effect, System};
 
 /// One call below `/api/v2/`.
 #[derive(Clone, Copy, Debug)]

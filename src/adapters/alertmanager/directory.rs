@@ -8,15 +8,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use async_trait::async_trait;
-
-use crate::model::ids::ClusterName;
-use crate::model::matcher::Labels;
-use crate::model::observed::AlarmsView;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::silence::{Silence, SilencesView};
-use crate::model::time::Time;
-use crate::model::words::list;
-use crate::ports::{Alarms, EndSilence};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::AlarmsView;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::silence::{Silence, SilencesView};
+use pitlane_model::time::Time;
+use pitlane_model::words::list;
+use pitlane_ports::{Alarms, EndSilence};
 
 /// Does this cluster have the node that the labels name? `None`: its members are not known yet.
 pub type HasNode = Arc<dyn Fn(&Labels) -> Option<bool> + Send + Sync>;

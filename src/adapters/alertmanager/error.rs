@@ -1,9 +1,8 @@
 //! What goes wrong when an Alertmanager is asked.
 
+use pitlane_model::seen::Trouble;
+use pitlane_net::http::{Failure, Setup};
 use reqwest::{StatusCode, Url};
-
-use crate::model::seen::Trouble;
-use crate::net::http::{Failure, Setup};
 
 #[derive(Debug, thiserror::Error)]
 pub enum PollError {

@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
+use pitlane_ports::{Inbox, Ingested};
 use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 
 use super::parse::{Bad, NotADelivery, Parsed, parse};
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
-use crate::ports::{Inbox, Ingested};
 
 /// Bigger bodies leave the async threads to be parsed: a millisecond of parsing is some hundred kilobytes.
 const INLINE_MAX: usize = 256 * 1024;

@@ -5,13 +5,13 @@
 
 use std::io::Read;
 
+use pitlane_model::alert::Listed;
+use pitlane_model::matcher::Labels;
+use pitlane_model::time::Time;
 use serde::de::DeserializeSeed;
 use serde_json::value::RawValue;
 
 use super::alerts::{Alert, Alerts};
-use crate::model::alert::Listed;
-use crate::model::matcher::Labels;
-use crate::model::time::Time;
 
 /// What one member lists.
 #[derive(Debug, Default, PartialEq)]

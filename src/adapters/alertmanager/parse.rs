@@ -6,16 +6,16 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::fmt;
 
+use pitlane_model::alert::Episode;
+use pitlane_model::encoding;
+use pitlane_model::ids::Fingerprint;
+use pitlane_model::time::Time;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::de::Read;
 use serde_json::value::RawValue;
 
 use super::alerts::{Alert, Alerts};
-use crate::model::alert::Episode;
-use crate::model::encoding;
-use crate::model::ids::Fingerprint;
-use crate::model::time::Time;
 
 /// Of the bad alerts of one body, this much is kept for people.
 const BAD_BYTES_MAX: usize = 64 * 1024;

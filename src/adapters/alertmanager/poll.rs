@@ -10,21 +10,21 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::join_all;
+use pitlane_model::alert::{EpisodeKey, Listed};
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::AlarmsView;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::silence::{Silence, SilencesView};
+use pitlane_model::time::Time;
+use pitlane_net::http::{Client, Failure, Login, Settings};
+use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_ports::{Alarms, Clock, EndSilence};
 use reqwest::{StatusCode, Url};
 use tokio::sync::mpsc;
 
 use super::calls::ApiCall;
 use super::error::PollError;
 use super::listing::{Listing, read};
-use crate::model::alert::{EpisodeKey, Listed};
-use crate::model::matcher::Labels;
-use crate::model::observed::AlarmsView;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::silence::{Silence, SilencesView};
-use crate::model::time::Time;
-use crate::net::http::{Client, Failure, Login, Settings};
-use crate::net::tls::{OwnCertificate, Trust};
-use crate::ports::{Alarms, Clock, EndSilence};
 
 /// From the first packet to the last byte; below the loop's own 11 s. A hundred thousand alerts were measured at 7.7 s.
 const LIMIT: Duration = Duration::from_secs(10);

@@ -1,14 +1,14 @@
 //! Does the configured receiver exist? Alertmanager answers a query for an unknown receiver with an empty list, which looks as if
 //! nothing fires.
 
+use pitlane_model::plain::plain;
+use pitlane_model::words::list;
 use reqwest::StatusCode;
 use serde::Deserialize;
 
 use super::calls::ApiCall;
 use super::error::PollError;
 use super::poll::{Alertmanagers, Member};
-use crate::model::plain::plain;
-use crate::model::words::list;
 
 /// A large installation has hundreds of receivers.
 const NAMES_SHOWN: usize = 8;

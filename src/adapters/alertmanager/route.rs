@@ -9,13 +9,13 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
+use pitlane_model::access::{KnownClient, KnownToken, Role};
+use pitlane_ports::{Clock, Inbox};
 use sha2::{Digest, Sha256};
 use subtle::{Choice, ConstantTimeEq};
 use tokio::sync::Notify;
 
 use super::intake::{Answer, Intake};
-use crate::model::access::{KnownClient, KnownToken, Role};
-use crate::ports::{Clock, Inbox};
 
 /// Seconds after which a sender that was told "not now" may come again.
 const RETRY_AFTER: HeaderValue = HeaderValue::from_static("2");

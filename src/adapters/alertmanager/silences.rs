@@ -9,6 +9,11 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use futures::future::join_all;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::silence::{CREATED_BY, Silence, SilenceMark, SilenceMatcher, Silenced, SilencesView};
+use pitlane_model::time::Time;
+use pitlane_net::http::Failure;
+use pitlane_ports::EndSilence;
 use reqwest::{RequestBuilder, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -16,11 +21,6 @@ use serde_json::{Value, json};
 use super::calls::ApiCall;
 use super::error::PollError;
 use super::poll::{Alertmanagers, Member, named, refusal};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::silence::{CREATED_BY, Silence, SilenceMark, SilenceMatcher, Silenced, SilencesView};
-use crate::model::time::Time;
-use crate::net::http::Failure;
-use crate::ports::EndSilence;
 
 /// Of ours. A cluster has one for each node that is out; the ended ones of some days beside them.
 const OURS_MAX: usize = 1_000;

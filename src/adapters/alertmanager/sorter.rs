@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::join_all;
+use pitlane_model::alert::Episode;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::matcher::Labels;
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
+use pitlane_ports::{Clock, Inbox, Ingested};
 use tokio::sync::Notify;
-
-use crate::model::alert::Episode;
-use crate::model::ids::ClusterName;
-use crate::model::matcher::Labels;
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
-use crate::ports::{Clock, Inbox, Ingested};
 
 use super::directory::{NoCluster, SharedDirectory};
 
@@ -98,9 +97,10 @@ impl Sorter {
 mod tests {
     use std::sync::Mutex;
 
+    use pitlane_model::ids::Fingerprint;
+
     use super::*;
-    use crate::adapters::alertmanager::directory::{Directory, HasNode};
-    use crate::model::ids::Fingerprint;
+    use crate::alertmanager::directory::{Directory, HasNode};
 
     #[derive(Default)]
     struct Received {

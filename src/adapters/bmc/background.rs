@@ -5,11 +5,10 @@
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::Period;
+use pitlane_ports::Clock;
 use tokio_util::task::AbortOnDropHandle;
-
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::Period;
-use crate::ports::Clock;
 
 /// So long the first answer is worth waiting for. A sick node does not wait longer for a slow controller.
 const FIRST_MAX: Duration = Duration::from_secs(120);
@@ -86,10 +85,10 @@ fn first<T>(took: Duration) -> Seen<T> {
 mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
 
+    use pitlane_model::time::Time;
     use tokio::sync::Semaphore;
 
     use super::*;
-    use crate::model::time::Time;
 
     /// A clock that only the test moves.
     #[derive(Default)]

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use pitlane_model::seen::Trouble;
+use pitlane_net::http::{Failure, Setup};
 use reqwest::StatusCode;
 
-use crate::adapters::child::ChildError;
-use crate::model::seen::Trouble;
-use crate::net::http::{Failure, Setup};
+use crate::child::ChildError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BmcError {

@@ -15,18 +15,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-
+use background::Background;
 pub use error::BmcError;
 pub use ipmi::IpmiConfig;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{BmcView, Inventory, LocateTarget};
+use pitlane_model::reach::Call;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::Switch;
+use pitlane_ports::{Bmc, Clock};
 pub use redfish::RedfishConfig;
-
-use crate::model::ids::NodeName;
-use crate::model::observed::{BmcView, Inventory, LocateTarget};
-use crate::model::reach::Call;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::Switch;
-use crate::ports::{Bmc, Clock};
-use background::Background;
 
 /// One whole list of parts: a drive may take eleven seconds, a first list of sensors minutes.
 const LIST_MAX: Duration = Duration::from_secs(420);

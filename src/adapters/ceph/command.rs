@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::ids::{HostName, OsdId};
-use crate::model::reach::{Call, Effect, System};
-use crate::model::step::Switch;
+use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_model::step::Switch;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {

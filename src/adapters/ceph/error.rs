@@ -4,9 +4,10 @@
 
 use std::time::Duration;
 
+use pitlane_model::seen::Trouble;
+
 use super::runner::Answer;
-use crate::adapters::child::{ChildError, last_words};
-use crate::model::seen::Trouble;
+use crate::child::{ChildError, last_words};
 
 #[derive(Debug, thiserror::Error)]
 pub enum CephError {

@@ -5,11 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::Osd;
+
 use super::command::Command;
 use super::error::CephError;
 use super::wire::{Metadata, Tree, TreeNode};
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::Osd;
 
 /// Every OSD in the tree. Stray ones hold no data by CRUSH's rules and are in no bucket: they are left out.
 ///

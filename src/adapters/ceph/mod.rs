@@ -24,20 +24,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+pub use command::Command;
+pub use error::CephError;
+use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::observed::{CephView, OkToStop};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::Switch;
+use pitlane_ports::{Ceph, Clock};
+use remembered::{Marks, machines, strangers};
+pub use runner::{Answer, CephProgram, Runner};
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout_at};
-
-pub use command::Command;
-pub use error::CephError;
-pub use runner::{Answer, CephProgram, Runner};
-
-use crate::model::ids::{HostName, OsdId};
-use crate::model::observed::{CephView, OkToStop};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::Switch;
-use crate::ports::{Ceph, Clock};
-use remembered::{Marks, machines, strangers};
 use wire::{
     DaemonMetadata, Dump, Flags, FsDump, Metadata, MgrDump, OkBody, OsdDf, QuorumStatus, Rule, Status, Tree,
 };

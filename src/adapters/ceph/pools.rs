@@ -1,9 +1,10 @@
 //! What the pools promise: how many copies, how many of them suffice, and over what they are spread.
 
+use pitlane_model::observed::{Pool, PoolKind, spreads_over_hosts};
+
 use super::command::Command;
 use super::error::CephError;
 use super::wire::{Dump, DumpPool, Rule, RuleStep};
-use crate::model::observed::{Pool, PoolKind, spreads_over_hosts};
 
 /// The failure domain of a rule that has no single one. No bucket type has this name, so it never equals `host`.
 const MIXED: &str = "mixed";

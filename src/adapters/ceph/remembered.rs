@@ -4,11 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use pitlane_model::ids::HostName;
+use pitlane_model::observed::CephView;
+use pitlane_model::time::{Time, age};
+
 use super::wire::{DaemonMetadata, FsDump, Metadata, MgrDump, Named, QuorumStatus};
-use crate::adapters::ceph::hosts::short;
-use crate::model::ids::HostName;
-use crate::model::observed::CephView;
-use crate::model::time::{Time, age};
+use crate::ceph::hosts::short;
 
 /// A quiet turn looks once a minute. After a longer gap a new mark may have been there for as long as the gap.
 const WATCHED: Duration = Duration::from_secs(300);
@@ -83,7 +84,7 @@ mod tests {
     use super::*;
 
     fn at(secs: u64) -> Time {
-        crate::model::time::after(Time::UNIX_EPOCH, Duration::from_secs(secs))
+        pitlane_model::time::after(Time::UNIX_EPOCH, Duration::from_secs(secs))
     }
 
     #[test]

@@ -4,12 +4,12 @@
 //! that nothing in Ceph can have: "access denied" is a missing capability, every other answer is a right that is there. What
 //! remains is an entry in Ceph's audit log and, for `mgr fail`, a new number of the same manager map.
 
+use pitlane_model::rights::CephRights;
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::Switch;
 use tokio::time::Instant;
 
 use super::{CephClient, CephError, Command};
-use crate::model::rights::CephRights;
-use crate::model::seen::Trouble;
-use crate::model::step::Switch;
 
 /// CRUSH takes no name with a colon, and Proxmox names a daemon as its node.
 const NOBODY: &str = "pitlane:asks-for-its-rights";

@@ -10,7 +10,7 @@ use async_trait::async_trait;
 
 use super::command::Command;
 use super::error::CephError;
-use crate::adapters::child::{ChildError, Run, run};
+use crate::child::{ChildError, Run, run};
 
 /// Seconds to find a monitor. Five suffice on any network that a Ceph can live on.
 const CONNECT_SECS: &str = "5";
@@ -19,7 +19,7 @@ const CONNECT_SECS: &str = "5";
 const OUTPUT_MAX: usize = 64 << 20;
 
 /// What came back, whatever the exit code: Ceph puts a body on stdout beside EBUSY and EAGAIN.
-pub type Answer = crate::adapters::child::Output;
+pub type Answer = crate::child::Output;
 
 #[async_trait]
 pub trait Runner: Send + Sync {

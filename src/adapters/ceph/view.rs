@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::HostName;
+use pitlane_model::observed::{CephView, HealthCheck, Mds};
+
 use super::error::CephError;
 use super::wire::{Dump, FsDump, Health, Metadata, MgrDump, PgMap, QuorumStatus, Rule, Status, Tree};
 use super::{hosts, pools};
-use crate::model::ids::HostName;
-use crate::model::observed::{CephView, HealthCheck, Mds};
 
 /// The answers of one round, in the order in which they were asked for.
 pub struct Round {

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use crate::adapters::child::{ChildError, Output, last_words};
-use crate::model::ids::NodeName;
-use crate::model::seen::Trouble;
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::Trouble;
+
+use crate::child::{ChildError, Output, last_words};
 
 #[derive(Debug, thiserror::Error)]
 pub enum HelperError {

@@ -14,22 +14,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use futures::stream::{self, StreamExt as _};
-use serde::Deserialize;
-use tokio::time::Instant;
-
 pub use error::HelperError;
+use futures::stream::{self, StreamExt as _};
+use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::observed::software::Software;
+use pitlane_model::observed::{HelperVersion, HelperView};
+use pitlane_model::round::Job;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::Switch;
+use pitlane_ports::{Clock, Helper};
+use serde::Deserialize;
 pub use ssh::{HelperConfig, Member};
+use tokio::time::Instant;
 pub use verb::Verb;
 use verb::word;
-
-use crate::model::ids::{HostName, NodeName};
-use crate::model::observed::software::Software;
-use crate::model::observed::{HelperVersion, HelperView};
-use crate::model::round::Job;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::Switch;
-use crate::ports::{Clock, Helper};
 
 /// Of the script beside this file. It rises with each change that members have to take over.
 const VERSION: u64 = 2;

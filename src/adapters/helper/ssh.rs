@@ -5,9 +5,10 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use pitlane_model::ids::NodeName;
+
 use super::error::HelperError;
-use crate::adapters::child::{ChildError, Output, Run, run};
-use crate::model::ids::NodeName;
+use crate::child::{ChildError, Output, Run, run};
 
 /// `show` with a large manager_status is a few hundred KiB.
 const OUTPUT_MAX: usize = 8 << 20;

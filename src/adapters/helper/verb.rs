@@ -1,7 +1,7 @@
 //! Everything that is ever asked of the helper: a closed list. Its own list of verbs is a second one, on the other side.
 
-use crate::model::reach::{Call, Effect, System};
-use crate::model::step::Switch;
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_model::step::Switch;
 
 /// One request. The caller checks the names.
 #[derive(Clone, Copy, Debug)]

@@ -1,11 +1,12 @@
 //! `pitlane-work` on the node itself, with a key of its own. No other member can answer for it.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::Software;
+use pitlane_model::round::Job;
+use pitlane_model::seen::Trouble;
+
 use super::verb::Verb;
 use super::{HelperConfig, HelperError, plain};
-use crate::model::ids::NodeName;
-use crate::model::observed::software::Software;
-use crate::model::round::Job;
-use crate::model::seen::Trouble;
 
 pub async fn look(config: &HelperConfig, node: &NodeName) -> Result<Software, Trouble> {
     let garbled = |why: String| HelperError::Garbled { member: node.clone(), why };

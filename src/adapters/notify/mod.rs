@@ -4,11 +4,10 @@ mod service;
 mod smtp;
 mod webhook;
 
+use pitlane_model::reach::{Call, Effect, System};
 pub use service::{Service, ServiceConfig};
 pub use smtp::MailChannel;
 pub use webhook::{Webhook, WebhookConfig, WebhookError};
-
-use crate::model::reach::{Call, Effect, System};
 
 /// What pitlane can say to people.
 pub fn statement() -> Vec<Call> {

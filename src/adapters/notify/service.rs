@@ -8,19 +8,19 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use minijinja::Value as Given;
+use pitlane_model::customers::{Message, RouteOutcome};
+use pitlane_model::notice::{Notice, NoticeId, Urgency};
+use pitlane_model::notice_template::{NoticeMethod, NoticeTemplate, Taken};
+use pitlane_model::seen::Trouble;
+use pitlane_net::http::{Client, Failure};
+use pitlane_ports::{CustomerChannel, Notifier};
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::webhook::{WebhookConfig, WebhookError, client, key};
-use crate::adapters::template::{Fill, FillError, at, text_of, words};
-use crate::adapters::text::{cut, one_line, plain};
-use crate::model::customers::{Message, RouteOutcome};
-use crate::model::notice::{Notice, NoticeId, Urgency};
-use crate::model::notice_template::{NoticeMethod, NoticeTemplate, Taken};
-use crate::model::seen::Trouble;
-use crate::net::http::{Client, Failure};
-use crate::ports::{CustomerChannel, Notifier};
+use crate::template::{Fill, FillError, at, text_of, words};
+use crate::text::{cut, one_line, plain};
 
 /// Incidents that are closed beside each other, so that many of them end within one delivery.
 const CLOSED_AT_ONCE: usize = 8;

@@ -2,12 +2,12 @@
 //! second sending is the same letter, and a case 1 after the state was lost is another than the case 1 before.
 
 use async_trait::async_trait;
+use pitlane_model::customers::{Message, RouteOutcome};
+use pitlane_model::notice::{Notice, Urgency};
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{CustomerChannel, Notifier};
 
-use crate::adapters::smtp::{Letter, Missed, Post, PostConfig, SmtpError};
-use crate::model::customers::{Message, RouteOutcome};
-use crate::model::notice::{Notice, Urgency};
-use crate::model::seen::Trouble;
-use crate::ports::{CustomerChannel, Notifier};
+use crate::smtp::{Letter, Missed, Post, PostConfig, SmtpError};
 
 /// One channel of mailboxes.
 pub struct MailChannel {

@@ -6,17 +6,18 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::customers::{Message, RouteOutcome};
+use pitlane_model::hex;
+use pitlane_model::notice::Notice;
+use pitlane_model::seen::Trouble;
+use pitlane_net::http::{Client, Failure, Login, Settings, Setup};
+use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_ports::{CustomerChannel, Notifier};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::service::not_now;
-use crate::model::customers::{Message, RouteOutcome};
-use crate::model::notice::Notice;
-use crate::model::seen::Trouble;
-use crate::net::http::{Client, Failure, Login, Settings, Setup};
-use crate::net::tls::{OwnCertificate, Trust};
-use crate::ports::{CustomerChannel, Notifier};
 
 const LIMIT: Duration = Duration::from_secs(15);
 
@@ -101,7 +102,7 @@ pub fn key(id: &str) -> String {
     if id.len() <= 200 && id.chars().all(plain) {
         return id.to_owned();
     }
-    Sha256::digest(id.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(id.as_bytes()))
 }
 
 #[async_trait]

@@ -5,6 +5,12 @@
 
 use std::sync::PoisonError;
 
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::{GuestKind, Power};
+use pitlane_model::plan::How;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::Migration;
+
 use super::{
     calls::{self, GuestAt, LxcMove, QemuMove, TaskFilter},
     client::Route,
@@ -16,11 +22,6 @@ use super::{
     views::is,
     wire::{Preconditions, Text},
 };
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::{GuestKind, Power};
-use crate::model::plan::How;
-use crate::model::seen::Trouble;
-use crate::ports::Migration;
 
 /// How far a node's clock may have run away from what we last saw of it.
 const CLOCK_SLACK_SECS: i64 = 5;

@@ -5,8 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::observed::{GuestKind, Storage};
+
 use super::wire::GuestConfig;
-use crate::model::observed::{GuestKind, Storage};
 
 /// The keys of a virtual machine's disks and discs, without their numbers.
 pub(super) const DRIVES: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];

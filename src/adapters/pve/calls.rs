@@ -5,9 +5,9 @@
 //! What nothing in pitlane asks or orders does not stand here: `tests/contracts/reach.rs` looks.
 
 use http::Method;
+pub use pitlane_model::observed::GuestKind;
 
 use super::{request::Call, upid::Upid, wire::*};
-pub use crate::model::observed::GuestKind;
 
 /// Virtual machines and containers have a half of the API each, alike but for small things.
 fn half(kind: GuestKind) -> &'static str {

@@ -12,6 +12,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use pitlane_net::http::Failure;
 use serde::de::DeserializeOwned;
 use tokio::{
     sync::Semaphore,
@@ -26,7 +27,6 @@ use super::{
     transport::{HttpTransport, TransportError},
     wire::Envelope,
 };
-use crate::net::http::Failure;
 
 /// Bounds of every call.
 #[derive(Debug, Clone, Copy)]

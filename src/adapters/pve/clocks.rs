@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::join_all;
+use pitlane_model::ids::NodeName;
 
 use super::{calls, client::Route, proxmox::Proxmox};
-use crate::model::ids::NodeName;
 
 /// Enough for a majority that two wrong clocks do not change.
 const MEMBERS_MAX: usize = 5;

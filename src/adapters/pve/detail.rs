@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::{
+    GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, Power, Storage, Task, TaskEnd,
+};
+use pitlane_model::time::Time;
+
 use super::{
     bindings,
     views::{guest_id, is, power, time},
     wire,
 };
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::{
-    GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, Power, Storage, Task, TaskEnd,
-};
-use crate::model::time::Time;
 
 /// The answers of one node about itself.
 pub struct NodeAnswers {

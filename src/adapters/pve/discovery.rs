@@ -12,6 +12,10 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Privileges;
+use pitlane_net::tls::{Fingerprint, Trust};
+
 use super::{
     calls,
     client::{Client, Limits, Route},
@@ -23,9 +27,6 @@ use super::{
     views,
     wire::ClusterStatus,
 };
-use crate::model::ids::NodeName;
-use crate::model::observed::Privileges;
-use crate::net::tls::{Fingerprint, Trust};
 
 /// Members found in one cluster; Proxmox allows fewer.
 const MEMBERS_MAX: usize = 256;

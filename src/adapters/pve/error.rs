@@ -5,8 +5,9 @@
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
+use pitlane_model::words::list;
+
 use super::transport::TransportError;
-use crate::model::words::list;
 
 /// A cause from a library below us, kept for the error chain.
 type Cause = Box<dyn std::error::Error + Send + Sync>;

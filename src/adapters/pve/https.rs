@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use pitlane_net::http::{self, Client, Failure};
+use pitlane_net::tls::Trust;
 
 use super::endpoint::Endpoint;
 use super::error::PveError;
 use super::pins::PinWatch;
 use super::transport::{HttpTransport, TransportError};
-use crate::net::http::{self, Client, Failure};
-use crate::net::tls::Trust;
 
 /// Above the longest deadline of [`super::client`], which drops the call.
 const DEADLINE: Duration = Duration::from_secs(130);

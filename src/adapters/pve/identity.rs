@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::observed::{GuestIdentity, GuestKind};
+use pitlane_model::time::Time;
+
 use super::bindings;
 use super::wire::GuestConfig;
-use crate::model::observed::{GuestIdentity, GuestKind};
-use crate::model::time::Time;
 
 pub fn of(kind: GuestKind, config: &GuestConfig) -> GuestIdentity {
     let option = |key: &str, name: &str| config.get(key)?.split(',').find_map(|part| part.strip_prefix(name));

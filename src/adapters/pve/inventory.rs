@@ -5,10 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::observed::{Inventory, Part, PartKey, PartKind};
+use pitlane_model::seen::{Seen, Trouble};
+
 use super::{calls, client::Route, proxmox::Proxmox, views::is, wire};
-use crate::model::ids::{NodeName, OsdId};
-use crate::model::observed::{Inventory, Part, PartKey, PartKind};
-use crate::model::seen::{Seen, Trouble};
 
 /// Words of Proxmox's disk list for "smartctl did not say".
 const UNTOLD: [&str; 3] = ["unknown", "n/a", ""];

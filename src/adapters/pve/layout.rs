@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Addresses, CephStorage, ClusterLayout};
+use pitlane_model::seen::Trouble;
+
 use super::{calls, client::Route, proxmox::Proxmox, survey, views, wire};
-use crate::model::ids::NodeName;
-use crate::model::observed::{Addresses, CephStorage, ClusterLayout};
-use crate::model::seen::Trouble;
 
 pub(super) async fn layout(pve: &Proxmox, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble> {
     let route = Route::avoiding(avoid.iter().map(NodeName::as_str));

@@ -8,6 +8,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{HaRules, HaScheduler, HaView, Opinion, Privileges, PveView, Votes};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::Time;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -22,10 +26,6 @@ use super::{
     views,
     wire::HaGroup,
 };
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{HaRules, HaScheduler, HaView, Opinion, Privileges, PveView, Votes};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::Time;
 
 /// Nobody waits longer for a detail of the forecast.
 const RELEASE_WITHIN: Duration = Duration::from_secs(2);

@@ -9,6 +9,9 @@ use std::{
 };
 
 use futures::{StreamExt, future::join_all, stream};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, LiveState, NodeDetail, Opinion, PveView, Replica};
+use pitlane_model::seen::{Seen, Trouble};
 use tokio::sync::OnceCell;
 
 use super::{
@@ -20,9 +23,6 @@ use super::{
     survey,
     wire::Preconditions,
 };
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, LiveState, NodeDetail, Opinion, PveView, Replica};
-use crate::model::seen::{Seen, Trouble};
 
 /// Guests read side by side; the two places at every node are the real limit.
 const GUESTS_AT_ONCE: usize = 16;
@@ -155,7 +155,7 @@ impl Round<'_> {
         let at = self.pve.clock.now();
         // A live migration keeps the hardware that the guest was started with, whatever was set since.
         let migrates_live =
-            guest.kind == GuestKind::Qemu && guest.power != crate::model::observed::Power::Stopped;
+            guest.kind == GuestKind::Qemu && guest.power != pitlane_model::observed::Power::Stopped;
         let config =
             if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
         let config = self.ask(config, &self.route).await?.value;

@@ -1,10 +1,11 @@
 //! What HA's manager notes down of nodes and guests, in the model's words. Pure.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{HaNode, HaNodeState, HaService, HaView, LrmMode};
+use pitlane_model::seen::Trouble;
+
 use super::views::{is, sid_guest, time};
 use super::wire::{Flag, ManagerStatus, ServiceStatus, Text};
-use crate::model::ids::NodeName;
-use crate::model::observed::{HaNode, HaNodeState, HaService, HaView, LrmMode};
-use crate::model::seen::Trouble;
 
 /// A node of which nothing is said yet.
 const UNSEEN: HaNode =

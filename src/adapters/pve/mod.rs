@@ -43,12 +43,12 @@ pub mod upid;
 pub mod views;
 pub mod wire;
 
-pub use crate::net::tls::{Fingerprint, Trust};
 pub use client::{Answer, Client, Limits, Route};
 pub use discovery::{CephFound, TrustOthers, name_behind};
 pub use endpoint::Endpoint;
 pub use error::{PveError, Refusal};
 pub use https::{ConnectionLimits, Https};
+pub use pitlane_net::tls::{Fingerprint, Trust};
 pub use proxmox::{Member, Proxmox, Settings};
 pub use request::{ApiToken, Call};
 pub use transport::{HttpTransport, TransportError};

@@ -5,12 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::address;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Capacity, Guest, GuestKind, NodeRow, Opinion, Storage};
+use pitlane_model::seen::Trouble;
+
 use super::views::{guest_id, is, power, seconds, small, whole};
 use super::wire::{self, Resource};
-use crate::model::address;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Capacity, Guest, GuestKind, NodeRow, Opinion, Storage};
-use crate::model::seen::Trouble;
 
 fn nonsense(what: String) -> Trouble {
     Trouble::Nonsense(what)

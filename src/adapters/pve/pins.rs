@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::ids::NodeName;
+use pitlane_net::tls::{Trust, pin_state};
 
 use super::endpoint::Endpoint;
-use crate::model::certificate_pin::PinState;
-use crate::model::ids::NodeName;
-use crate::net::tls::{Trust, pin_state};
 
 /// Certificates change every few weeks, and each reading costs a member one TLS handshake.
 const READ_EVERY: Duration = Duration::from_secs(3600);

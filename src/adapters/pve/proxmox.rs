@@ -7,6 +7,15 @@ use std::{
 };
 
 use async_trait::async_trait;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::layout::{Addresses, ClusterLayout};
+use pitlane_model::observed::{
+    BackupJob, Guest, GuestKind, GuestSetup, Inventory, PveView, Replica, Survey, Task, TaskLog,
+};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_net::tls::Trust;
+use pitlane_ports::{Clock, Migration, Pve};
 
 use super::{
     calls::{self, TaskFilter},
@@ -21,15 +30,6 @@ use super::{
     views,
     wire::ClusterStatus,
 };
-use crate::model::certificate_pin::PinState;
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::layout::{Addresses, ClusterLayout};
-use crate::model::observed::{
-    BackupJob, Guest, GuestKind, GuestSetup, Inventory, PveView, Replica, Survey, Task, TaskLog,
-};
-use crate::model::seen::{Seen, Trouble};
-use crate::net::tls::Trust;
-use crate::ports::{Clock, Migration, Pve};
 
 /// A member of the cluster that may be asked.
 #[derive(Debug, Clone)]
@@ -205,7 +205,10 @@ impl Pve for Proxmox {
         Ok(super::wire::StorageStatus::names_of_inactive(rows.into_iter()))
     }
 
-    async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<crate::model::observed::HaRules, Trouble> {
+    async fn ha_rules(
+        &self,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<pitlane_model::observed::HaRules, Trouble> {
         super::look::read_ha_rules(self, avoid).await
     }
 

@@ -7,9 +7,9 @@ use std::{fmt, marker::PhantomData, time::Duration};
 
 use bytes::Bytes;
 use http::{HeaderValue, Method, header};
+use pitlane_net::http::encoded;
 
 use super::error::PveError;
-use crate::net::http::encoded;
 
 /// The name of a parameter and its value, not yet encoded.
 pub type Parameter = (&'static str, String);

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{FileRole, GuestKind, Requirements, ResourceMapping};
+
 use super::bindings::{DRIVES, Drive, is_cloudinit};
 use super::wire::{GuestConfig, Preconditions};
-use crate::model::ids::NodeName;
-use crate::model::observed::{FileRole, GuestKind, Requirements, ResourceMapping};
 
 pub fn read(kind: GuestKind, config: &GuestConfig) -> Requirements {
     let files = files(config);

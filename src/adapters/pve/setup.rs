@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::customers::customer_in_notes;
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{BackupJob, Disk, GuestKind, GuestSetup, JobGuests};
+
 use super::bindings::{self, DRIVES, Drive};
 use super::views::is;
 use super::wire::{BackupJobRow, Flag, GuestConfig, Text};
-use crate::model::customers::customer_in_notes;
-use crate::model::ids::GuestId;
-use crate::model::observed::{BackupJob, Disk, GuestKind, GuestSetup, JobGuests};
 
 pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
     let order = |part: &str| part.trim_start_matches("order=").parse().ok();

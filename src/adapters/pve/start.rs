@@ -4,6 +4,10 @@
 //! is asked beside it after a while.
 
 use futures::{StreamExt, stream::FuturesUnordered};
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
+use pitlane_model::words::list;
 use tokio::time::timeout;
 
 use super::{
@@ -15,10 +19,6 @@ use super::{
     views,
     wire::ClusterStatus,
 };
-use crate::model::ids::NodeName;
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
-use crate::model::words::list;
 
 /// Of the time for a look a member has this part for itself. Healthy ones answer within a tenth of a second.
 const SHARE: u32 = 5;

@@ -3,10 +3,11 @@
 //!
 //! It must hold every call: `tests/contracts/reach.rs` compares the names.
 
+use pitlane_model::observed::GuestKind;
+use pitlane_model::reach::{self, Effect, System};
+
 use super::calls::{self, GuestAt, LxcMove, QemuMove, TaskFilter};
 use super::request::{Call, Parameter};
-use crate::model::observed::GuestKind;
-use crate::model::reach::{self, Effect, System};
 
 /// The newest version that the calls are for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,16 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::{StreamExt, future::join_all, stream};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Backup, Machine, Replica, Store, Survey, storage_of};
+use pitlane_model::plain::plain;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::Time;
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout_at};
 
 use super::{calls, client::Route, proxmox::Proxmox, request::Call, views::is, wire};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Backup, Machine, Replica, Store, Survey, storage_of};
-use crate::model::plain::plain;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::Time;
 
 /// Members asked about their processors side by side.
 const MACHINES_AT_ONCE: usize = 16;
@@ -313,7 +313,7 @@ pub(super) fn store(row: &wire::StorageConfig) -> Store {
         row.content.0.iter().map(|kind| kind.to_string()).collect(),
         row.encryption_key.as_ref().map(|key| key.0.clone()),
     );
-    let on_storage = row.base.as_deref().map(|volume| crate::model::observed::storage_of(volume).to_owned());
+    let on_storage = row.base.as_deref().map(|volume| pitlane_model::observed::storage_of(volume).to_owned());
     let ceph = super::layout::ceph_storage(row);
     Store {
         kind,

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{NodeName, Upid};
+use pitlane_model::observed::TaskLog;
+use pitlane_model::seen::Trouble;
+
 use super::{calls, client::Route, proxmox::Proxmox, upid};
-use crate::model::ids::{NodeName, Upid};
-use crate::model::observed::TaskLog;
-use crate::model::seen::Trouble;
 
 /// A migration writes its beginning in some thirty lines and then one or two each second. What is longer than this is read
 /// at both ends.

@@ -6,9 +6,9 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use pitlane_net::http::Failure;
 
 use super::endpoint::Endpoint;
-use crate::net::http::Failure;
 
 /// Sends one request to one endpoint.
 #[async_trait]

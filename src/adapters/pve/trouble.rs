@@ -1,7 +1,8 @@
 //! What an error of this adapter is at the port.
 
+use pitlane_model::seen::Trouble;
+
 use super::error::{Credentials, ProxyFailure, PveError};
-use crate::model::seen::Trouble;
 
 impl From<PveError> for Trouble {
     fn from(error: PveError) -> Trouble {

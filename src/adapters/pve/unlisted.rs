@@ -7,14 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::PveView;
+use pitlane_model::seen::{Seen, Trouble};
 
 use super::calls::{self, GuestKind};
 use super::look::Round;
 use super::look_closer::Lives;
 use super::views::guest_id;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::PveView;
-use crate::model::seen::{Seen, Trouble};
 
 /// Members asked side by side.
 const MEMBERS_AT_ONCE: usize = 16;

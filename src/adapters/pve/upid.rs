@@ -68,8 +68,9 @@ impl fmt::Display for Upid {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn a_recorded_name_is_taken_apart_and_put_together_again() {

@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::wire::{self, Flag, Int, Stat};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
     Affinity, Datacenter, HaResource, HaRules, HaScheduler, NodeAffinity, Power, Privileges,
     ResourceAffinity, Votes,
 };
-use crate::model::time::Time;
+use pitlane_model::time::Time;
+
+use super::wire::{self, Flag, Int, Stat};
 
 /// What a list says of a guest's power. A paused guest occupies its node like a running one.
 pub fn power(status: Option<&str>) -> Power {

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, TryStreamExt, stream};
+use pitlane_model::coverage::{Coverage, Gap};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::Policy;
+use pitlane_model::seen::Trouble;
 
 use super::{Prometheus, SensorError, naming, template};
-use crate::model::coverage::{Coverage, Gap};
-use crate::model::fault::FaultKey;
-use crate::model::ids::NodeName;
-use crate::model::rules::Policy;
-use crate::model::seen::Trouble;
 
 /// Questions at the same time.
 const AT_ONCE: usize = 4;

@@ -12,23 +12,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use naming::Naming;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::observed::Reading;
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_model::rules::{Mapping, SensorQuery};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::{Time, after};
+use pitlane_net::http::{Client, Failure, Login, Settings, Setup};
+use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_ports::{Clock, Sensors};
 use reqwest::header::HeaderMap;
 use reqwest::{Method, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::Value;
-
-use naming::Naming;
 pub use template::BadQuery;
-
-use crate::model::fault::FaultKey;
-use crate::model::observed::Reading;
-use crate::model::reach::{Call, Effect, System};
-use crate::model::rules::{Mapping, SensorQuery};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::{Time, after};
-use crate::net::http::{Client, Failure, Login, Settings, Setup};
-use crate::net::tls::{OwnCertificate, Trust};
-use crate::ports::{Clock, Sensors};
 
 /// A reading from the future means that the clocks disagree, and then its age says nothing.
 const AHEAD_MAX: Duration = Duration::from_secs(10);

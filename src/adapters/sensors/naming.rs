@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::ids::NodeName;
-use crate::model::rules::Mapping;
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::Mapping;
 
 /// How policies ask for a node's samples.
 const ASKED: &str = r#"node="{{ node }}""#;
@@ -80,8 +80,9 @@ fn matcher(label: &str, pattern: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::alert::site::Site;
+
     use super::*;
-    use crate::model::alert::site::Site;
 
     #[test]
     fn the_same_question_is_asked_by_every_label_that_may_name_the_node() {

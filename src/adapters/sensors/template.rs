@@ -4,7 +4,7 @@
 //! A placeholder therefore stands inside the quoted value of a label matcher and nowhere else; there every character
 //! can be made to mean itself. `\` and quotes are escaped, and in `=~` and `!~` so are the regular expression's signs.
 
-use crate::model::fault::FaultKey;
+use pitlane_model::fault::FaultKey;
 
 /// What is wrong with a query, and what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -2,11 +2,11 @@
 
 use std::sync::Mutex;
 
+use pitlane_model::seen::Blind;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use super::*;
-use crate::model::seen::Blind;
 
 const NOW: i64 = 1_800_000_000;
 
@@ -84,7 +84,7 @@ fn prometheus(url: Url, limit: Duration) -> Prometheus {
         url,
         login: Login::Bearer("s3cret".into()),
         headers: [("X-Scope-OrgID".to_owned(), "lab".to_owned())].into(),
-        trust: crate::net::tls::Trust::System,
+        trust: pitlane_net::tls::Trust::System,
         certificate: None,
     };
     let mut prometheus = Prometheus::new(config, Arc::new(Stopped)).expect("a good configuration");
@@ -259,8 +259,8 @@ async fn whoever_checks_the_configuration_learns_which_nodes_have_no_sample() {
         _ => vector(""),
     };
     let (url, _) = serve(answer).await;
-    let mut mistakes = crate::config::Mistakes::default();
-    let mut policies = crate::config::policy::load(None, &mut mistakes);
+    let mut mistakes = pitlane_config::Mistakes::default();
+    let mut policies = pitlane_config::policy::load(None, &mut mistakes);
     policies.retain(|policy| ["fan", "storage-controller"].contains(&policy.name.as_str()));
     let nodes = ["pve1".into(), "pve2".into()].into();
     let found =

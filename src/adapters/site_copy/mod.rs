@@ -6,11 +6,11 @@ mod write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::child::{self, Run, last_words};
-use crate::model::reach::{Call, Effect, System};
-
+use pitlane_model::reach::{Call, Effect, System};
 pub use read::{Contents, read};
 pub use write::{lock, replace, update};
+
+use super::child::{self, Run, last_words};
 
 const OUTPUT_MAX: usize = 10 << 20;
 

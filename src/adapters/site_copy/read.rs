@@ -4,10 +4,9 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use pitlane_model::news::{POSTS_DIR, Post, STATE_FILE, Site};
+use pitlane_model::texts::is_language_code;
 use serde::de::DeserializeOwned;
-
-use crate::model::news::{POSTS_DIR, Post, STATE_FILE, Site};
-use crate::model::texts::is_language_code;
 
 const STATE_MAX: u64 = 32 << 20;
 const POST_MAX: u64 = 64 << 10;

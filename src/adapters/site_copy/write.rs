@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::Path;
 
-use crate::model::news::{Files, POSTS_DIR};
+use pitlane_model::news::{Files, POSTS_DIR};
 
 /// Replaces the whole site at once. `link` points to one of two directories beside it; the other one is written, and then
 /// the link is turned.

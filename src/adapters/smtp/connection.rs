@@ -11,6 +11,8 @@ use std::time::Duration;
 use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::commands::Starttls;
 use lettre::transport::smtp::extension::ClientId;
+use pitlane_model::mail::MailTls;
+use pitlane_net::tls::reason;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, lookup_host};
@@ -18,8 +20,6 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 use super::{PostConfig, SmtpError, not_there};
-use crate::model::mail::MailTls;
-use crate::net::tls::reason;
 
 /// Where the mail server is, and whom to believe there.
 pub(super) struct Server {

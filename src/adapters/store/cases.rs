@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::state::Decision;
+use pitlane_model::time::Time;
+
 use super::documents::{from_json, instant, stamp, to_json};
 use super::error::StoreError;
 use super::meta::Meta;
 use super::seal::{Seal, seal};
 use super::sql::{Query, Row, Transaction, query};
-use crate::model::case::{Case, Phase};
-use crate::model::ids::CaseId;
-use crate::model::note::{Note, Noted};
-use crate::model::state::Decision;
-use crate::model::time::Time;
 
 /// Writes the cases of a decision: each only if nobody has changed it since it was read. Revision 0 is a new case.
 ///

@@ -6,6 +6,7 @@
 //! Old entries are let go where the configuration says so: always from the beginning on, and what follows still hangs on the
 //! hash of the last one that went, which is kept.
 
+use pitlane_model::note::Note;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -13,7 +14,6 @@ use sha2::{Digest, Sha256};
 use super::documents::{stamp, to_json};
 use super::error::StoreError;
 use super::seal::hex;
-use crate::model::note::Note;
 
 /// Where the chain stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use pitlane_model::time::Time;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::error::StoreError;
-use crate::model::time::Time;
 
 /// How long closed cases, ended episodes and answered requests are kept for decisions: the memory of faults.
 pub(super) const MEMORY: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -4,15 +4,16 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
+use pitlane_model::alert::firings::{self, News};
+use pitlane_model::alert::{Episode, EpisodeKey, Listed};
+use pitlane_model::ids::Fingerprint;
+use pitlane_model::time::Time;
+use pitlane_ports::Ingested;
+
 use super::documents::{from_json, instant, stamp, to_json};
 use super::error::StoreError;
 use super::seal::of_episode;
 use super::sql::{Query, Row, Transaction, query};
-use crate::model::alert::firings::{self, News};
-use crate::model::alert::{Episode, EpisodeKey, Listed};
-use crate::model::ids::Fingerprint;
-use crate::model::time::Time;
-use crate::ports::Ingested;
 
 /// A delivery of alerts.
 pub fn deliver(tx: &mut dyn Transaction, alerts: &[Episode]) -> Result<Ingested, StoreError> {

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use crate::model::ids::{ClusterName, RequestId};
-use crate::model::notice::NoticeId;
-use crate::model::seen::Trouble;
-use crate::model::step::StepId;
-use crate::net::in_full;
-use crate::ports::Uncommitted;
+use pitlane_model::ids::{ClusterName, RequestId};
+use pitlane_model::notice::NoticeId;
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::StepId;
+use pitlane_net::in_full;
+use pitlane_ports::Uncommitted;
 
 /// Why the store could not do what it was asked. Nothing was written, unless it says [`StoreError::Late`].
 #[derive(Debug, thiserror::Error)]

@@ -5,14 +5,15 @@
 
 use std::time::Duration;
 
+use pitlane_model::state::EARLIER_MAX;
+use pitlane_model::time::{Time, after};
+
 use super::documents::{MEMORY, before, stamp};
 use super::error::StoreError;
 use super::meta::Meta;
 use super::patience::Patience;
 use super::sql::{Query, Transaction, query};
 use super::{journal, notices, records};
-use crate::model::state::EARLIER_MAX;
-use crate::model::time::{Time, after};
 
 /// Between two times.
 const EVERY: Duration = Duration::from_secs(3600);

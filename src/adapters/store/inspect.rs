@@ -3,6 +3,11 @@
 //! It must never repair: what is stored is what the cluster is owed, and a guess about that is worth less than nothing. Pages and
 //! indexes are the database's own business.
 
+use pitlane_model::note::Note;
+use pitlane_model::notice::Notice;
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::step::Outcome;
+use pitlane_model::time::Time;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -11,11 +16,6 @@ use super::documents::from_json;
 use super::error::StoreError;
 use super::sql::{Query, Row, Transaction, query};
 use super::{cases, episodes, journal, notices, records, requests, state, steps, unreadable, work_orders};
-use crate::model::note::Note;
-use crate::model::notice::Notice;
-use crate::model::request::{Reply, Request};
-use crate::model::step::Outcome;
-use crate::model::time::Time;
 
 /// What stands in a store that is whole.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

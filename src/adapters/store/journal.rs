@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::CaseId;
+use pitlane_model::note::Note;
+
 use super::chain::{Entry, Head, Walk, link};
 use super::documents::{from_json, to_json};
 use super::error::StoreError;
 use super::meta::Meta;
 use super::seal::hex;
 use super::sql::{Row, Transaction, query};
-use crate::model::ids::CaseId;
-use crate::model::note::Note;
 
 /// The last entry, kept apart from the entries, so that a journal whose end was cut off does not look whole.
 const HEAD: &str = "journal_head";

@@ -1,9 +1,10 @@
 //! How fast guests moved. Only for forecasts, so a row that cannot be read is left out.
 
+use pitlane_model::rates::{MEASURED_MAX, Measured};
+
 use super::documents::{from_json, stamp, to_json};
 use super::error::StoreError;
 use super::sql::{Transaction, query};
-use crate::model::rates::{MEASURED_MAX, Measured};
 
 /// Each task once, whatever is said of it the second time; and no more than the newest.
 pub fn keep(tx: &mut dyn Transaction, measured: &[Measured]) -> Result<(), StoreError> {

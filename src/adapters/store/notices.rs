@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, SILENT_TRIES, Silent, Undelivered};
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::Outcome;
+use pitlane_model::time::Time;
+
 use super::documents::{from_json, instant, stamp, to_json};
 use super::error::StoreError;
 use super::sql::{Query, Row, Transaction, query};
-use crate::model::notice::{ChannelName, Notice, NoticeId, SILENT_TRIES, Silent, Undelivered};
-use crate::model::seen::Trouble;
-use crate::model::step::Outcome;
-use crate::model::time::Time;
 
 /// Of each channel; more are read with the next round.
 const READ_MAX: usize = 1_000;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use crate::model::time::{Time, after};
+use pitlane_model::time::{Time, after};
 
 const LEAP: Duration = Duration::from_secs(2 * 24 * 3600);
 const REST: Duration = Duration::from_secs(7 * 24 * 3600);

@@ -1,11 +1,12 @@
 //! Places in the budgets that clusters share, the same for every database. Here `?1` is the cluster whose place it is.
 
+use pitlane_model::ids::{BudgetName, CaseId, ClusterName, NodeName};
+use pitlane_model::shared::Place;
+use pitlane_ports::Claimed;
+
 use super::documents::{instant, stamp};
 use super::error::StoreError;
 use super::sql::{Query, Row, Transaction, query};
-use crate::model::ids::{BudgetName, CaseId, ClusterName, NodeName};
-use crate::model::shared::Place;
-use crate::ports::Claimed;
 
 pub fn all() -> Query {
     query!("SELECT budget, cluster, node, case_id, since FROM places ORDER BY budget, cluster, node")

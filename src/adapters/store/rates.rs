@@ -2,8 +2,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::model::rates::{Measured, Rates};
-use crate::model::time::Time;
+use pitlane_model::rates::{Measured, Rates};
+use pitlane_model::time::Time;
 
 /// What follows from the measurements, so that a turn does not go through all of them again.
 #[derive(Default)]

@@ -1,10 +1,11 @@
-//! [Records](crate::model::record) of all kinds, in one table.
+//! [Records](pitlane_model::record) of all kinds, in one table.
+
+use pitlane_model::record::{Record, RecordWrite, Select};
 
 use super::documents::from_json;
 use super::error::StoreError;
 use super::seal::{Seal, seal};
 use super::sql::{Query, Row, Transaction, query};
-use crate::model::record::{Record, RecordWrite, Select};
 
 /// A question whose rows [`document`] reads.
 macro_rules! select {

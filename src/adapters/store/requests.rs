@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::RequestId;
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::time::Time;
+
 use super::documents::{from_json, stamp, to_json};
 use super::error::StoreError;
 use super::seal::of_request;
 use super::sql::{Query, Row, Transaction, query};
 use super::work_orders;
-use crate::model::ids::RequestId;
-use crate::model::request::{Reply, Request};
-use crate::model::time::Time;
 
 /// Requests without an answer. The loop answers within a turn; a thousand waiting mean that it stands still.
 const WAITING_MAX: usize = 1000;

@@ -8,6 +8,7 @@
 //! Sealed are cases, steps, requests, alerts, records and the store's own record. Notices, work orders and measurements are not: no decision is
 //! made from them.
 
+use pitlane_model::hex;
 use sha2::{Digest, Sha256};
 
 /// SHA-256, as it is stored beside its row.
@@ -45,5 +46,5 @@ pub(super) fn of_episode(
 }
 
 pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(bytes)
 }

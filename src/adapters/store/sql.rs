@@ -17,9 +17,9 @@ pub struct Query {
 /// A statement and its values in their order.
 macro_rules! query {
     ($text:expr $(, $value:expr)* $(,)?) => {
-        $crate::adapters::store::sql::Query {
+        $crate::store::sql::Query {
             text: $text,
-            values: vec![$($crate::adapters::store::sql::Value::from($value)),*],
+            values: vec![$($crate::store::sql::Value::from($value)),*],
             for_update: false,
         }
     };
@@ -230,6 +230,6 @@ pub trait Database: Send + Sync + 'static {
         T: Send + 'static,
         F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static;
 
-    /// As [`crate::ports::Store::written`].
+    /// As [`pitlane_ports::Store::written`].
     fn written(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
 }

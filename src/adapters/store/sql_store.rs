@@ -4,6 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
+use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed};
+use pitlane_model::case::Case;
+use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::note::Note;
+use pitlane_model::notice::{ChannelName, NoticeId, Undelivered};
+use pitlane_model::rates::{Measured, Rates};
+use pitlane_model::record::{RecordWrite, Select};
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::Unreadable;
+use pitlane_model::state::{Decision, State};
+use pitlane_model::step::{Attempt, Outcome, StepId};
+use pitlane_model::time::Time;
+use pitlane_ports::{Archive, Clock, Ingested, Outbox, Records, Store, Uncommitted};
 
 use super::chain::Head;
 use super::error::StoreError;
@@ -13,20 +27,6 @@ use super::rates::RatesCache;
 use super::sql::{Access, Database, Transaction};
 use super::work_orders::Board;
 use super::{episodes, journal, measured, notices, records, requests, state, steps, unreadable};
-use crate::model::alert::{Episode, EpisodeKey, Episodes, Listed};
-use crate::model::case::Case;
-use crate::model::ids::{CaseId, RequestId};
-use crate::model::note::Note;
-use crate::model::notice::{ChannelName, NoticeId, Undelivered};
-use crate::model::rates::{Measured, Rates};
-use crate::model::record::{RecordWrite, Select};
-use crate::model::request::{Reply, Request};
-use crate::model::seen::Trouble;
-use crate::model::shown::Unreadable;
-use crate::model::state::{Decision, State};
-use crate::model::step::{Attempt, Outcome, StepId};
-use crate::model::time::Time;
-use crate::ports::{Archive, Clock, Ingested, Outbox, Records, Store, Uncommitted};
 
 /// Cheap to clone.
 pub struct SqlStore<D> {

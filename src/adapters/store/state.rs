@@ -3,6 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::{self, Case, Phase};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::CaseId;
+use pitlane_model::rates::Rates;
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{CardCounts, Outage, Trial};
+use pitlane_model::round::Round;
+use pitlane_model::state::{ArchivedCase, ClosedCase, Decision, EARLIER_COUNT_MAX, EARLIER_MAX, State};
+use pitlane_model::time::Time;
 use serde::Deserialize;
 
 use super::documents::{MEMORY, before, from_json, instant, to_json};
@@ -10,15 +19,6 @@ use super::error::StoreError;
 use super::meta::Meta;
 use super::sql::{Row, Transaction, query};
 use super::{cases, journal, notices, records, requests, steps};
-use crate::model::case::{self, Case, Phase};
-use crate::model::fault::FaultKey;
-use crate::model::ids::CaseId;
-use crate::model::rates::Rates;
-use crate::model::record::Record as _;
-use crate::model::recovery::{CardCounts, Outage, Trial};
-use crate::model::round::Round;
-use crate::model::state::{ArchivedCase, ClosedCase, Decision, EARLIER_COUNT_MAX, EARLIER_MAX, State};
-use crate::model::time::Time;
 
 const PAUSE: &str = "pause";
 

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::CaseId;
+use pitlane_model::step::{Attempt, Ledger, Outcome, Step, StepId};
+use pitlane_model::time::Time;
+
 use super::documents::{from_json, instant, stamp, to_json};
 use super::error::StoreError;
 use super::seal::of_step;
 use super::sql::{Query, Row, Transaction, query};
-use crate::model::ids::CaseId;
-use crate::model::step::{Attempt, Ledger, Outcome, Step, StepId};
-use crate::model::time::Time;
 
 pub fn owe(tx: &mut dyn Transaction, steps: &[Step], at: Time) -> Result<(), StoreError> {
     let mut tries: BTreeMap<&StepId, u32> = BTreeMap::new();

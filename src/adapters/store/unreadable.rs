@@ -1,10 +1,11 @@
 //! Deliveries of alerts that could not be read: kept for people, the beginning of the newest ones.
 
+use pitlane_model::shown::{Unread, Unreadable};
+use pitlane_model::time::Time;
+
 use super::documents::{instant, stamp};
 use super::error::StoreError;
 use super::sql::{Row, Transaction, query};
-use crate::model::shown::{Unread, Unreadable};
-use crate::model::time::Time;
 
 /// Of one delivery so much is kept: enough to see what it was.
 const BYTES_MAX: usize = 64 * 1024;

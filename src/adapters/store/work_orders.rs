@@ -8,17 +8,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
+use pitlane_model::request::{Ask, Request};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_model::time::Time;
+use pitlane_ports::{Clock, Tickets};
 
 use super::documents::{from_json, instant, stamp, to_json};
 use super::error::StoreError;
 use super::sql::{Access, Database, Query, Row, Transaction, query};
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::observed::{WorkOrderStatus, WorkOrderView};
-use crate::model::request::{Ask, Request};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::model::time::Time;
-use crate::ports::{Clock, Tickets};
 
 /// A work order with everything that was said about it: the technician's sheet.
 #[derive(Clone, Debug, PartialEq, Eq)]

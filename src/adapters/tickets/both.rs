@@ -4,12 +4,11 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::observed::WorkOrderView;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::ports::Tickets;
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::WorkOrderView;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_ports::Tickets;
 
 /// Both, as one.
 pub struct Both {

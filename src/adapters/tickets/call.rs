@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use pitlane_net::http::{Client, Settings};
+use pitlane_net::tls::{OwnCertificate, Trust};
 use reqwest::header::{ETAG, HeaderMap};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::error::{TicketError, short};
-use crate::net::http::{Client, Settings};
-use crate::net::tls::{OwnCertificate, Trust};
 
 /// From the first packet to the last byte. Request Tracker takes up to a second for a call; the loop gives a look 11 s.
 const LIMIT: Duration = Duration::from_secs(9);

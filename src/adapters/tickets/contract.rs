@@ -14,15 +14,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_model::tickets::correlation;
+use pitlane_model::time::{Time, age};
+use pitlane_ports::{Clock, Tickets};
 
 use super::error::TicketError;
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::observed::{WorkOrderStatus, WorkOrderView};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::model::tickets::correlation;
-use crate::model::time::{Time, age};
-use crate::ports::{Clock, Tickets};
 
 /// One ticket as its system shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use pitlane_model::seen::Trouble;
+use pitlane_net::http::Failure;
 use reqwest::StatusCode;
 
-use crate::adapters::template::FillError;
-use crate::model::seen::Trouble;
-use crate::net::http::Failure;
+use crate::template::FillError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum TicketError {

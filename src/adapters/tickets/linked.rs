@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::jobs::Jobs;
-use crate::model::observed::WorkOrderView;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::ports::Tickets;
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::jobs::Jobs;
+use pitlane_model::observed::WorkOrderView;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_ports::Tickets;
 
 /// Writes the link into each order that is opened. Where nobody said how people reach the pages, there is none.
 pub struct Linked {

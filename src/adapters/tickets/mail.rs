@@ -8,14 +8,14 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::WorkOrderView;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_model::tickets::correlation;
+use pitlane_ports::{Clock, Tickets};
 
-use crate::adapters::smtp::{Letter, Missed, Post, PostConfig, SmtpError};
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::observed::WorkOrderView;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::model::tickets::correlation;
-use crate::ports::{Clock, Tickets};
+use crate::smtp::{Letter, Missed, Post, PostConfig, SmtpError};
 
 /// The board, and a letter for everything that is written on it.
 pub struct Mailed {

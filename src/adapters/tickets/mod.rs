@@ -20,10 +20,9 @@ pub use error::TicketError;
 pub use http::{HttpConfig, HttpTickets};
 pub use linked::Linked;
 pub use mail::Mailed;
+use pitlane_model::reach::{Call, Effect, System};
 pub use polled::Polled;
 pub use rt::{RequestTracker, RtConfig};
-
-use crate::model::reach::{Call, Effect, System};
 
 /// What pitlane can say to ticket systems. What a template says stands in the template, which the operator wrote; the
 /// configuration refuses one that would delete anything but its own session.

@@ -5,13 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::observed::WorkOrderView;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::model::time::{Time, age};
-use crate::ports::{Clock, Tickets};
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::WorkOrderView;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_model::time::{Time, age};
+use pitlane_ports::{Clock, Tickets};
 
 /// After a failure it is asked again sooner.
 const AGAIN_MAX: Duration = Duration::from_secs(15);

@@ -5,14 +5,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::ids::{CaseId, NodeName, TicketRef};
+use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_model::time::{Time, after};
+use pitlane_ports::{Clock, Tickets};
 
 use super::{Both, Polled};
-use crate::model::ids::{CaseId, NodeName, TicketRef};
-use crate::model::observed::{WorkOrderStatus, WorkOrderView};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::{StepId, WorkOrder};
-use crate::model::time::{Time, after};
-use crate::ports::{Clock, Tickets};
 
 /// A ticket system that counts, and may be down.
 #[derive(Default)]

@@ -1,10 +1,10 @@
 //! Privileges that single features need. Proxmox hides what a token may not see, so such a feature fails without an error.
 
-use crate::config::Config;
-use crate::model::customers::OwnerSource;
-use crate::model::observed::Privileges;
-use crate::model::rights::unhelped;
-use crate::model::rules::{ImmovablePolicy, Required};
+use pitlane_config::Config;
+use pitlane_model::customers::OwnerSource;
+use pitlane_model::observed::Privileges;
+use pitlane_model::rights::unhelped;
+use pitlane_model::rules::{ImmovablePolicy, Required};
 
 const INIT: &str = "pitlane init MEMBER gives it";
 const BACKUPS: &str = "the commands are in docs/ACCESS.md#backups";

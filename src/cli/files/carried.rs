@@ -2,16 +2,15 @@
 
 use std::borrow::Cow;
 
+use pitlane_config::calendar_test::CalendarTests;
+use pitlane_config::policy_test::PolicyTests;
+use pitlane_config::shipped::{CALENDAR_TESTS, CALENDARS, NOTICES, POLICIES, POLICY_TESTS, TICKETS};
+use pitlane_config::{ConfigFile, TokensFile, schema_of, texts};
+use pitlane_model::calendar::Calendar;
+use pitlane_model::round::RoundFile;
+use pitlane_model::rules::Policy;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::config::calendar_test::CalendarTests;
-use crate::config::policy_test::PolicyTests;
-use crate::config::shipped::{CALENDAR_TESTS, CALENDARS, NOTICES, POLICIES, POLICY_TESTS, TICKETS};
-use crate::config::{ConfigFile, TokensFile, schema_of, texts};
-use crate::model::calendar::Calendar;
-use crate::model::round::RoundFile;
-use crate::model::rules::Policy;
 
 #[derive(Clone, Debug, Serialize)]
 pub struct Carried {
@@ -127,7 +126,7 @@ mod tests {
     #[test]
     fn nothing_that_the_documents_offer_is_left_out() {
         let carried: BTreeSet<String> = all().into_iter().map(|file| file.path).collect();
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         for directory in
             ["policies", "docs/prometheus", "docs/grafana", "docs/notices", "docs/tickets", "docs/texts"]
         {

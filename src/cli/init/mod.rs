@@ -16,6 +16,10 @@ use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::Path;
 use std::process::Stdio;
 
+use pitlane_config::shipped;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::hex;
+use place::Place;
 use sha2::{Digest as _, Sha256};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
@@ -26,9 +30,6 @@ use super::discover::{Ready, yaml};
 use super::exit::{Ended, Exit, Stop};
 use super::files::HELPER;
 use super::{Global, Local, Say, input, unit};
-use crate::config::shipped;
-use crate::model::certificate_pin::PinState;
-use place::Place;
 
 const MEMBER_SCRIPT: &str = include_str!("member.sh");
 /// What both scripts begin with.
@@ -158,7 +159,7 @@ async fn make(global: &Global, args: &InitArgs, place: &Place, local: &dyn Local
 
 /// Says when the first of the pinned certificates expires.
 async fn warn_of_pins(global: &Global, local: &dyn Local, say: Say) {
-    let Ok(service) = crate::config::serve(&global.config) else { return };
+    let Ok(service) = pitlane_config::serve(&global.config) else { return };
     let Ok(config) = service.cluster(global.cluster.as_deref()) else { return };
     let pins = local.test_pins(config).await;
     let first = pins.iter().min_by_key(|(_, pin)| match pin {
@@ -221,7 +222,7 @@ fn parameters(key: &str, needs_token: bool) -> String {
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let here: String = host.trim().chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
     // The key is this installation's own; machines may have the same name.
-    let id: String = Sha256::digest(key).iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let id = hex::encode(&Sha256::digest(key)[..4]);
     format!(
         "TOKEN={token}\nHERE={}\nID={id}\nKEY={}\nHELPER={}\n",
         quoted(&here),
@@ -322,10 +323,11 @@ fn pairs(parts: &BTreeMap<String, String>, name: &str) -> BTreeMap<String, Strin
 
 #[cfg(test)]
 mod tests {
+    use pitlane_decide::NEEDED_PRIVILEGES;
+    use pitlane_model::observed::Privileges;
+    use pitlane_model::rights::{CEPH_CAPABILITIES, TokenRights};
+
     use super::{MEMBER_SCRIPT, root_login};
-    use crate::decide::NEEDED_PRIVILEGES;
-    use crate::model::observed::Privileges;
-    use crate::model::rights::{CEPH_CAPABILITIES, TokenRights};
 
     fn found(on_root: &[&str], on_vms: &[&str]) -> TokenRights {
         let owned = |all: &[&str]| all.iter().map(|&one| one.to_owned()).collect();

@@ -6,8 +6,8 @@ use futures::future::join_all;
 
 use super::pairs;
 use super::place::Place;
-use crate::cli::Local;
-use crate::cli::args::DiscoverArgs;
+use crate::Local;
+use crate::args::DiscoverArgs;
 
 /// What `hostname -d` says on the members.
 pub fn domains(parts: &BTreeMap<String, String>) -> BTreeSet<String> {

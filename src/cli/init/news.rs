@@ -1,8 +1,7 @@
 //! What `init` found that the existing configuration does not say. Comments, order and a person's own settings are no news.
 
+use pitlane_config::{ConfigFile, Mistakes, read};
 use serde_json::Value;
-
-use crate::config::{ConfigFile, Mistakes, read};
 
 /// The settings that `init` finds out or makes files for, beside the endpoints.
 const FOUND: [&str; 8] = [
@@ -63,8 +62,8 @@ fn new_endpoint(existing: &Value, found: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::keys;
-    use crate::cli::args::DiscoverArgs;
-    use crate::cli::discover::{Ceph, Discovered, Ready, yaml};
+    use crate::args::DiscoverArgs;
+    use crate::discover::{Ceph, Discovered, Ready, yaml};
 
     fn found_through(member: usize, members: usize) -> String {
         let name = |n| format!("pve{n}").as_str().into();

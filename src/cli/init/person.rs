@@ -2,14 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use pitlane_config::secret_in;
+use pitlane_model::hex;
+use pitlane_ports::random_hex;
 use sha2::{Digest as _, Sha256};
 
 use super::place::Place;
 use super::usage;
-use crate::cli::client::own_token_file;
-use crate::cli::exit::Stop;
-use crate::config::secret_in;
-use crate::ports::random_hex;
+use crate::client::own_token_file;
+use crate::exit::Stop;
 
 /// Writes `tokens.yaml`, unless there is one. The file with the token, if one was made.
 pub fn admit(place: &Place) -> Result<Option<PathBuf>, Stop> {
@@ -23,7 +24,7 @@ pub fn admit(place: &Place) -> Result<Option<PathBuf>, Stop> {
         .find_map(|name| std::env::var(name).ok())
         .filter(|name| !name.is_empty());
     let name = serde_json::to_string(&name.unwrap_or_else(|| "root".to_owned())).unwrap_or_default();
-    let sha256: String = Sha256::digest(token.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect();
+    let sha256 = hex::encode(Sha256::digest(token.as_bytes()));
     let text = format!(
         "# Who may ask what: docs/ACCESS.md#tokens. Only the hash of a token stands here.\ntokens:\n  - {{name: {name}, role: operate, \
          sha256: {}}}\n",

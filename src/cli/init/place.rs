@@ -4,8 +4,8 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 
-use crate::cli::exit::{Exit, Stop};
-use crate::cli::whole_file;
+use crate::exit::{Exit, Stop};
+use crate::whole_file;
 
 /// The system user that the package makes.
 const USER: &str = "pitlane";

@@ -2,12 +2,12 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::rules::Declared;
+use pitlane_model::words::list;
+
 use super::{Global, InitArgs, usage};
-use crate::cli::exit::Stop;
-use crate::config;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::rules::Declared;
-use crate::model::words::list;
+use crate::exit::Stop;
 
 const QUESTION: &str =
     "pitlane must not drain the node that it runs on. Is this machine outside of the cluster?
@@ -34,7 +34,7 @@ pub async fn find(global: &Global, args: &InitArgs, members: &[&NodeName]) -> Re
 }
 
 fn configured(global: &Global) -> Option<Declared> {
-    let service = config::serve(&global.config).ok()?;
+    let service = pitlane_config::serve(&global.config).ok()?;
     Some(service.cluster(global.cluster.as_deref()).ok()?.rules.own.declared.clone())
 }
 

@@ -3,13 +3,14 @@
 
 use std::io::Write as _;
 
+use pitlane_config::Whereabouts;
+use pitlane_model::shown::OwedView;
+
 use super::place::Place;
 use super::{agree, on_member, script, usage};
-use crate::cli::args::InitArgs;
-use crate::cli::exit::{Ended, Exit, Stop};
-use crate::cli::{CASES_MAX, Global, Local, Say, state_dir, unit};
-use crate::config::Whereabouts;
-use crate::model::shown::OwedView;
+use crate::args::InitArgs;
+use crate::exit::{Ended, Exit, Stop};
+use crate::{CASES_MAX, Global, Local, Say, state_dir, unit};
 
 const SCRIPT: &str = include_str!("undo.sh");
 /// Worthless without what they opened; a later `init` makes new ones.
@@ -32,7 +33,7 @@ pub async fn run(global: &Global, args: &InitArgs, place: &Place, local: &dyn Lo
     }
     nothing_owed(global, local).await?;
     let text = match (&args.answer, &args.member) {
-        (Some(file), _) => crate::cli::input::text(file)?,
+        (Some(file), _) => crate::input::text(file)?,
         (None, Some(member)) => {
             agree(member, QUESTION, args.yes)?;
             // Whatever of the rest is done, the token is the first to go.
@@ -71,7 +72,7 @@ async fn nothing_owed(global: &Global, local: &dyn Local) -> Result<(), Stop> {
     if never_ran(&state) {
         return Ok(());
     }
-    let unseen = |trouble: crate::model::seen::Trouble| {
+    let unseen = |trouble: pitlane_model::seen::Trouble| {
         Stop::new(
             Exit::Unseen,
             format!("{trouble}; so it is unknown whether something is still taken from the cluster"),

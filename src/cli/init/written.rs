@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
+use pitlane_model::words::list;
+
 use super::place::Place;
 use super::{Global, news};
-use crate::cli::exit::Stop;
-use crate::config;
-use crate::model::words::list;
+use crate::exit::Stop;
 
 pub struct Written {
     /// What was found now.
@@ -27,7 +27,7 @@ pub fn configuration(global: &Global, place: &Place, text: &str) -> Result<Writt
     }
     let existing = std::fs::read_to_string(&file).unwrap_or_default();
     let news = news::keys(&existing, text);
-    if existing == text || news.is_empty() && config::serve(&global.config).is_ok() {
+    if existing == text || news.is_empty() && pitlane_config::serve(&global.config).is_ok() {
         let text = format!("{shown} says all this already, and is unchanged.");
         return Ok(Written { file, text });
     }
@@ -43,7 +43,7 @@ pub fn configuration(global: &Global, place: &Place, text: &str) -> Result<Writt
 
 /// Of the file that is there.
 fn how_it_stands(global: &Global) -> String {
-    match config::serve(&global.config) {
+    match pitlane_config::serve(&global.config) {
         Err(_) => "; but it has mistakes, which pitlane config check tells".to_owned(),
         Ok(service) => match service.cluster(global.cluster.as_deref()) {
             Ok(config) => format!(", in mode {}", config.mode),

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-
-use crate::model::news::{Draft, Impact, Sentence};
+use pitlane_model::news::{Draft, Impact, Sentence};
 
 #[derive(Debug, Subcommand)]
 pub enum NewsCommand {

@@ -4,17 +4,16 @@ mod args;
 
 use std::path::Path;
 
+pub use args::NewsCommand;
+use args::Transfer;
+use pitlane_model::news::{Draft, ID_BYTES, NewsView, Post, STATE_FILE, Shift, ShiftDraft, Site};
+use pitlane_model::time::Time;
+use pitlane_model::words::count;
+use pitlane_ports::random_hex;
 use serde_json::{Value, json};
 
 use super::client::Client;
 use super::{Ended, Exit, Global, Local, Say, Stop};
-use crate::model::news::{Draft, ID_BYTES, NewsView, Post, STATE_FILE, Shift, ShiftDraft, Site};
-use crate::model::time::Time;
-use crate::model::words::count;
-use crate::ports::random_hex;
-use args::Transfer;
-
-pub use args::NewsCommand;
 
 const NEWS: &str = "/api/v1/news";
 /// Bytes of posts in one request; below the service's limit.

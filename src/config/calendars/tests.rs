@@ -1,7 +1,7 @@
 //! What a calendar file may get wrong, each with its place.
 
 use super::*;
-use crate::config::tests::each_is_told_once;
+use crate::tests::each_is_told_once;
 
 const GOOD: &str = "calendar: staffed-hours
 zone: Europe/Berlin
@@ -37,7 +37,7 @@ fn a_good_file_becomes_a_calendar() {
 #[test]
 fn the_shipped_ones_are_good_and_are_not_named_by_shipped_policies() {
     let mut mistakes = Mistakes::default();
-    let (policies, calendars) = crate::config::policy::load_all(None, &mut mistakes);
+    let (policies, calendars) = crate::policy::load_all(None, &mut mistakes);
     assert!(mistakes.is_empty(), "{mistakes}");
     let names: Vec<&str> = calendars.iter().map(|calendar| calendar.name.as_str()).collect();
     assert_eq!(names, ["nights", "staffed-hours"]);
@@ -125,14 +125,14 @@ fn one_that_never_opens_is_told() {
 /// A directory with a policy that names `named`, and these files beside it.
 fn beside(named: &str, files: &[(&str, &str)]) -> String {
     let dir = tempfile::tempdir().expect("a directory");
-    let fan = crate::config::shipped::policy("fan").expect("it is shipped");
+    let fan = crate::shipped::policy("fan").expect("it is shipped");
     let fan = fan.replace("mode: approve", &format!("mode: approve, when: {named}"));
     std::fs::write(dir.path().join("fan.yaml"), fan).expect("writable");
     for (name, text) in files {
         std::fs::write(dir.path().join(name), text).expect("writable");
     }
     let mut mistakes = Mistakes::default();
-    let (policies, _) = crate::config::policy::load_all(Some(dir.path()), &mut mistakes);
+    let (policies, _) = crate::policy::load_all(Some(dir.path()), &mut mistakes);
     let when = policies.iter().find(|p| p.name.as_str() == "fan").and_then(|p| p.respond.when.clone());
     match mistakes.or(Some(())) {
         Ok(()) => when.map_or_else(|| "no calendar".to_owned(), |calendar| calendar.name.to_string()),

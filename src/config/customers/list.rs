@@ -8,20 +8,20 @@ use std::path::Path;
 use std::sync::Arc;
 
 use csv::StringRecord;
+use pitlane_model::calendar::Zone;
+use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRules, Route, has_holidays};
+use pitlane_model::ids::GuestId;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::plain::plain;
+use pitlane_model::texts::Texts;
+use pitlane_model::time::Period;
+use pitlane_model::words::list;
 use serde_json::{Map, Value};
 
-use crate::config::file::ConfigFile;
-use crate::config::files::text_within;
-use crate::config::mistakes::{Mistakes, Place, meant};
-use crate::config::table::Table;
-use crate::model::calendar::Zone;
-use crate::model::customers::{Customer, CustomerId, CustomerList, CustomerRules, Route, has_holidays};
-use crate::model::ids::GuestId;
-use crate::model::notice::ChannelName;
-use crate::model::plain::plain;
-use crate::model::texts::Texts;
-use crate::model::time::Period;
-use crate::model::words::list;
+use crate::file::ConfigFile;
+use crate::files::text_within;
+use crate::mistakes::{Mistakes, Place, meant};
+use crate::table::Table;
 
 /// Bytes: room for 100,000 customers.
 pub const LIST_MAX: usize = 16 << 20;

@@ -6,16 +6,15 @@ mod tests;
 
 use std::path::PathBuf;
 
+pub use list::{LIST_MAX, ListReader};
+use pitlane_model::customers::{CustomerRules, Holiday};
+use pitlane_model::notice::ChannelName;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::{MailAddress, Sha256, in_the_clear};
 use super::section::Section;
-use crate::model::customers::{CustomerRules, Holiday};
-use crate::model::notice::ChannelName;
-
-pub use list::{LIST_MAX, ListReader};
 
 /// Who owns the guests, and how they learn of work. It needs the section `public`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -1,7 +1,8 @@
+use pitlane_model::customers::CustomerList;
+
 use super::*;
-use crate::config::Mistakes;
-use crate::config::tests::{each_is_told_once, mistakes_beside, notes_beside, read_beside};
-use crate::model::customers::CustomerList;
+use crate::Mistakes;
+use crate::tests::{each_is_told_once, mistakes_beside, notes_beside, read_beside};
 
 const GOOD: &str = "public: {provider: A, url: 'https://a.example', mail: help@a.example}
 notify:

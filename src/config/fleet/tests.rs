@@ -43,7 +43,7 @@ fn each_cluster_has_its_own_state_and_what_the_fleet_says() {
     let service = serve(&path).unwrap_or_else(|m| panic!("{m}"));
     let names: Vec<_> = service.clusters().iter().filter_map(|config| config.cluster.as_deref()).collect();
     assert_eq!(names, ["berlin", "paris"]);
-    let hints = crate::config::hints_of(&service);
+    let hints = crate::hints_of(&service);
     assert_eq!(
         hints.iter().filter(|hint| hint.contains("paris.yaml.txt is not read")).count(),
         1,
@@ -53,7 +53,7 @@ fn each_cluster_has_its_own_state_and_what_the_fleet_says() {
     assert_eq!(berlin.state, dir.path().join("state/clusters/berlin"));
     assert_eq!(berlin.kill_files, [dir.path().join("stop"), dir.path().join("clusters/own")]);
     assert_eq!(berlin.tokens, service.front().tokens);
-    assert_eq!(berlin.rules.mode, crate::model::rules::Mode::Approve);
+    assert_eq!(berlin.rules.mode, pitlane_model::rules::Mode::Approve);
     assert!(berlin.rules.shared.is_none());
     assert!(service.cluster(None).expect_err("which one?").contains("berlin and paris"));
     assert!(service.cluster(Some("oslo")).expect_err("no such one").contains("berlin and paris"));
@@ -135,6 +135,6 @@ fn a_fleet_without_clusters_and_a_cluster_with_a_fleets_keys_are_refused() {
     assert!(wrong(FLEET, &[]).contains("no NAME.yaml is in"));
     assert!(wrong(&FLEET.replace("clusters: clusters", "clusters: nowhere"), &[]).contains("cannot read"));
     let (_dir, path) = written(FLEET, &tokens(""), &[("berlin.yaml", "")]);
-    let told = crate::config::load(&path).expect_err("one cluster was asked for").to_string();
+    let told = crate::load(&path).expect_err("one cluster was asked for").to_string();
     assert!(told.contains("--cluster"), "{told}");
 }

@@ -2,8 +2,9 @@
 
 use std::collections::HashMap;
 
+use pitlane_planner::instance::{Guest, Instance, Kind, Node, Params, Role, Rule, Storage};
+
 use super::wire::{GuestFile, InstanceFile, NodeFile, NodeStateFile};
-use crate::decide::planner::instance::{Guest, Instance, Kind, Node, Params, Role, Rule, Storage};
 
 /// Something that is wrong: where (a dotted path), and what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq)]

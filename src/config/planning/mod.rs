@@ -7,13 +7,13 @@ mod convert;
 mod wire;
 mod written;
 
+use pitlane_planner::Instance;
 use wire::InstanceFile;
 pub use written::plan as plan_file;
 
 use super::mistakes::{Mistakes, Place};
 use super::reader::read;
 use super::tree;
-use crate::decide::planner::Instance;
 
 /// Told of one file, at most: whoever has made more of them sees the pattern.
 const TOLD_MAX: usize = 40;

@@ -1,6 +1,7 @@
+use pitlane_planner::instance::NPlusOne;
+use pitlane_planner::{Admission, Wishes, check, plan};
+
 use super::*;
-use crate::decide::planner::instance::NPlusOne;
-use crate::decide::planner::{Admission, Wishes, check, plan};
 
 const SMALL: &str = r#"{"format":"pitlane-plan-instance/1","id":"t","kind":"drain",
 "params":{"cpu_overcommit":4,"n_plus_one":"off","slots_out":4,"slots_in":2,"max_parallel":null,"stream_mbps":8000,"setup_s":3,"restart_s":12,"cold_s":45,"offline_s":2},
@@ -90,7 +91,7 @@ const PUBLIC: [(&str, f64); 6] = [
 #[test]
 fn the_public_instances_are_planned_close_to_the_bound() {
     for (name, ratio) in PUBLIC {
-        let path = format!("{}/tests/data/planner/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/../../tests/data/planner/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let text = std::fs::read_to_string(&path).expect(&path);
         let inst = instance(&text, name).unwrap_or_else(|wrong| panic!("{wrong}"));
         let planned = plan(&inst, &Wishes::default()).unwrap_or_else(|refused| panic!("{name}: {refused}"));

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_planner::instance::{Kind, NPlusOne, RuleKind, Way};
 use schemars::JsonSchema;
 use serde::Deserialize;
-
-use crate::decide::planner::instance::{Kind, NPlusOne, RuleKind, Way};
 
 /// The only format that is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]

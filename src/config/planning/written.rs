@@ -1,9 +1,8 @@
 //! A plan as `pitlane-plan/1`: names for places in lists, figures rounded to what they are good for.
 
+use pitlane_planner::Planned;
+use pitlane_planner::instance::Instance;
 use serde_json::{Value, json};
-
-use crate::decide::planner::Planned;
-use crate::decide::planner::instance::Instance;
 
 /// The plan as it is written.
 pub fn plan(inst: &Instance, planned: &Planned) -> Value {

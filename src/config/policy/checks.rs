@@ -1,11 +1,12 @@
 //! Rules across the keys of a policy file, and what its texts and queries may name.
 
-use crate::config::calendars::ENDING;
-use crate::config::mistakes::meant;
-use crate::config::section::Section;
-use crate::config::{exporters, query};
-use crate::model::time::Period;
-use crate::model::words::list;
+use pitlane_model::time::Period;
+use pitlane_model::words::list;
+
+use crate::calendars::ENDING;
+use crate::mistakes::meant;
+use crate::section::Section;
+use crate::{exporters, query};
 
 /// What `{{ … }}` may name in queries.
 const PLACEHOLDERS: [&str; 2] = ["node", "component"];

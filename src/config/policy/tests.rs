@@ -1,9 +1,10 @@
 //! What a policy file may get wrong, each with its place.
 
+use pitlane_model::rules::{ContainerPolicy, Response};
+use pitlane_model::time::Period;
+
 use super::*;
-use crate::config::tests::each_is_told_once;
-use crate::model::rules::{ContainerPolicy, Response};
-use crate::model::time::Period;
+use crate::tests::each_is_told_once;
 
 const GOOD: &str = r#"policy: fan
 match: ['alarm_class="fan"']

@@ -1,10 +1,11 @@
 //! Channels with a template, and mail without a password.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::mail::{MailLogin, MailTls};
+use pitlane_model::notice::ChannelHome;
+
 use super::{each_is_told_once, mistakes_beside, read_beside};
-use crate::config::notice_template::SHIPPED;
-use crate::model::ids::GuestId;
-use crate::model::mail::{MailLogin, MailTls};
-use crate::model::notice::ChannelHome;
+use crate::notice_template::SHIPPED;
 
 const GOOD: &str = "notify:
   channels:

@@ -1,10 +1,11 @@
 //! Every section but `tickets`.
 
+use pitlane_model::mail::{MailLogin, MailTls};
+use pitlane_model::rules::{AlarmsSetup, Budgets, HelperSetup, Limits, Mode, Packing};
+use pitlane_model::time::Period;
+
 use super::{each_is_told_once, mistakes_beside, read_beside};
-use crate::config::{Config, load};
-use crate::model::mail::{MailLogin, MailTls};
-use crate::model::rules::{AlarmsSetup, Budgets, HelperSetup, Limits, Mode, Packing};
-use crate::model::time::Period;
+use crate::{Config, load};
 
 const GOOD: &str = r#"mode: approve
 state: state
@@ -67,7 +68,7 @@ fn limits_are_read_in_the_units_that_people_write() {
     let recovery = &config.rules.limits.recovery;
     assert_eq!(
         (recovery.restore_rate, recovery.required),
-        (Some(100 << 20), crate::model::rules::Required::Yes)
+        (Some(100 << 20), pitlane_model::rules::Required::Yes)
     );
     assert_eq!(config.rules.limits.ceph_benign.len(), 1);
     let packing = &config.rules.packing;

@@ -2,9 +2,10 @@
 
 use std::fs;
 
+use pitlane_model::time::Period;
+
 use super::{CERTIFICATE, SSH_KEY, each_is_told_once, mistakes_beside, notes_beside, read_beside};
-use crate::config::{Mistakes, hints, load, policy};
-use crate::model::time::Period;
+use crate::{Mistakes, hints, load, policy};
 
 const TOKEN: &str = "pitlane@pve!ctl=12345678-1234-1234-1234-123456789abc";
 const PROXMOX: &str =

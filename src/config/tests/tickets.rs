@@ -1,11 +1,12 @@
 //! `tickets`, and the template that it may name.
 
+use pitlane_model::mail::MailTls;
+use pitlane_model::tickets::StatusWords;
+use pitlane_model::time::Period;
+
 use super::{each_is_told_once, mistakes_beside, read_beside};
-use crate::config::ticket_template::SHIPPED;
-use crate::config::{Config, TicketKind, hints};
-use crate::model::mail::MailTls;
-use crate::model::tickets::StatusWords;
-use crate::model::time::Period;
+use crate::ticket_template::SHIPPED;
+use crate::{Config, TicketKind, hints};
 
 const RT: &str = "name: lab
 tickets:
@@ -191,7 +192,7 @@ fn secrets_that_everybody_may_read_are_hinted_at() {
         (&mail, "tickets.smtp.password_file"),
     ] {
         write("pitlane.yaml", text);
-        let config = crate::config::load(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
+        let config = crate::load(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
         let mut hints = hints(&config);
         hints.retain(|hint| hint.contains("(mode 0644)"));
         assert!(hints.len() == 1 && hints[0].starts_with(&format!("{key}: everybody")), "{key}: {hints:?}");

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::decide::view::View;
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{CephView, NodeRow, Osd, Pool, PoolKind, spreads_over_hosts};
-use crate::model::wait::Wait;
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{CephView, NodeRow, Osd, Pool, PoolKind, spreads_over_hosts};
+use pitlane_model::wait::Wait;
+
+use crate::view::View;
 
 /// What stops in Ceph when a node dies.
 #[derive(Clone, Debug, PartialEq, Eq)]

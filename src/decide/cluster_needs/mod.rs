@@ -10,11 +10,11 @@ pub(super) mod served_storage;
 pub(super) mod spare_nodes;
 pub(super) mod storage_servers;
 
-use super::view::View;
-use crate::model::ids::NodeName;
-use crate::model::wait::Wait;
-
+use pitlane_model::ids::NodeName;
+use pitlane_model::wait::Wait;
 pub use served_storage::{READING_AGE_MAX, has_storage_server, running_guests, serves_guests};
+
+use super::view::View;
 
 /// Why the node must stay on; nothing once it is off. Hours may lie between the verdict and the switch, in which a monitor or the
 /// quorum device may fail, or a guest may be started on a storage of the node.

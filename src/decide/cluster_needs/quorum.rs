@@ -1,9 +1,10 @@
 //! The cluster needs a majority of corosync's votes. Without one no guest starts, and nodes with guests of HA reset themselves.
 
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::Votes;
-use crate::model::wait::{Source, Wait};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Votes;
+use pitlane_model::wait::{Source, Wait};
+
+use crate::view::View;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VoteCount {

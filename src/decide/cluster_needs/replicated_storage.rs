@@ -1,9 +1,10 @@
 //! Shared storage that may keep its copies on the members: DRBD, Gluster and the like. Proxmox does not tell whether the other
 //! copies are complete, so pitlane can only say that it does not know.
 
+use pitlane_model::observed::Store;
+use pitlane_model::recovery::RecoveryRules;
+
 use super::storage_servers::Host;
-use crate::model::observed::Store;
-use crate::model::recovery::RecoveryRules;
 
 /// Types with one server that the configuration names, or that pitlane judges in another way. Shared LVM lies on a SAN.
 const WITHOUT_OWN_COPIES: [&str; 9] =

@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::storage_servers::{Candidate, Server, ServerFinder};
-use crate::decide::view::{View, not_asked};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
     ClusterLayout, Guest, GuestKind, Opinion, Power, PveView, StorageReadings, Store,
 };
-use crate::model::rules::Rules;
-use crate::model::seen::Seen;
-use crate::model::wait::{Source, Wait};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::Seen;
+use pitlane_model::wait::{Source, Wait};
+
+use super::storage_servers::{Candidate, Server, ServerFinder};
+use crate::view::{View, not_asked};
 
 /// Configuration changes seldom, and it is read again every minute while it can be.
 pub const READING_AGE_MAX: Duration = Duration::from_secs(600);

@@ -1,8 +1,9 @@
 //! Members that are meant to be off (`budgets.spare_nodes`). The cluster does not count on them, except for their votes and OSDs.
 
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Opinion, Power};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Opinion, Power};
+
+use crate::view::View;
 
 /// It is a spare and offline, and no guest went down with it. A spare that is on, or died at work, is a node like any other.
 pub fn is_off_on_purpose(node: &NodeName, cluster: &Opinion, view: &View) -> bool {

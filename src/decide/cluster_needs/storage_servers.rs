@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{NodeRow, Store};
-use crate::model::recovery::RecoveryRules;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{NodeRow, Store};
+use pitlane_model::recovery::RecoveryRules;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Server {

@@ -1,9 +1,11 @@
-use super::*;
-use crate::decide::fixture::rules;
-use crate::model::alert::Episode;
-use crate::model::labels::Labels;
-use crate::model::time::after;
 use std::time::Duration;
+
+use pitlane_model::alert::Episode;
+use pitlane_model::labels::Labels;
+use pitlane_model::time::after;
+
+use super::*;
+use crate::fixture::rules;
 
 fn at(minute: u64) -> Time {
     let noon: Time = "2026-03-01T12:00:00Z".parse().expect("an instant");

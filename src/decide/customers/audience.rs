@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use crate::decide::schedule::harm_of;
-use crate::decide::view::View;
-use crate::model::case::Case;
-use crate::model::customers::{
+use pitlane_model::case::Case;
+use pitlane_model::customers::{
     Customer, CustomerId, CustomerList, CustomerRules, EffectRule, GuestEffect, GuestEffects, worst,
 };
-use crate::model::ids::GuestId;
-use crate::model::maintenance::Harm;
-use crate::model::plan::{Effect, Plan};
-use crate::model::time::Period;
-use crate::model::wait::{Source, Wait};
+use pitlane_model::ids::GuestId;
+use pitlane_model::maintenance::Harm;
+use pitlane_model::plan::{Effect, Plan};
+use pitlane_model::time::Period;
+use pitlane_model::wait::{Source, Wait};
+
+use crate::schedule::harm_of;
+use crate::view::View;
 
 pub struct Audience<'a> {
     pub owners: BTreeMap<&'a CustomerId, Owner<'a>>,

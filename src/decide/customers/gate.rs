@@ -3,17 +3,18 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::Case;
+use pitlane_model::customers::{CustomerId, OnSilence, Standing, Thread, worse, worst};
+use pitlane_model::maintenance::Harm;
+use pitlane_model::plan::Plan;
+use pitlane_model::time::{Period, after};
+use pitlane_model::wait::Wait;
+
 use super::audience::{Audience, Owner};
 use super::is_emergency;
-use crate::decide::schedule::{harms, time_left};
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::Case;
-use crate::model::customers::{CustomerId, OnSilence, Standing, Thread, worse, worst};
-use crate::model::maintenance::Harm;
-use crate::model::plan::Plan;
-use crate::model::time::{Period, after};
-use crate::model::wait::Wait;
+use crate::schedule::{harms, time_left};
+use crate::turn::Turn;
+use crate::view::View;
 
 /// Why a customer holds the work up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,21 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::audience::{self, Audience};
-use crate::decide::preflight::channels_on;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::Case;
-use crate::model::customers::{
+use pitlane_model::case::Case;
+use pitlane_model::customers::{
     CustomerRules, Daytime, GuestEffect, GuestEffects, Letter, LetterDelivery, Occasion, Standing, Thread,
     worse, worst,
 };
-use crate::model::maintenance::{Eta, Harm, Stage, Update};
-use crate::model::note::Noted;
-use crate::model::notice::ChannelName;
-use crate::model::record::Record as _;
-use crate::model::state::Decision;
-use crate::model::time::{Period, after};
+use pitlane_model::maintenance::{Eta, Harm, Stage, Update};
+use pitlane_model::note::Noted;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::record::Record as _;
+use pitlane_model::state::Decision;
+use pitlane_model::time::{Period, after};
+
+use super::audience::{self, Audience};
+use crate::preflight::channels_on;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// A reminder does not follow sooner after another letter.
 const REMINDER_GAP: Duration = Duration::from_secs(3600);

@@ -10,18 +10,18 @@ mod news;
 
 use std::time::Duration;
 
+use audience::Audience;
+pub(super) use gate::agree;
+use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::customers::Outlook;
+use pitlane_model::note::Noted;
+use pitlane_model::plan::Plan;
+use pitlane_model::record::Record as _;
+use pitlane_model::state::Decision;
+
 use super::clock::is_time_unknown;
 use super::schedule::time_left;
 use super::turn::Turn;
-use crate::model::case::{Case, Origin, Phase};
-use crate::model::customers::Outlook;
-use crate::model::note::Noted;
-use crate::model::plan::Plan;
-use crate::model::record::Record as _;
-use crate::model::state::Decision;
-use audience::Audience;
-
-pub(super) use gate::agree;
 
 /// Publishes what has changed in this turn, and writes the letters that are due.
 pub(super) fn follow(turn: &mut Turn, out: &mut Decision) {

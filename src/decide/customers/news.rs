@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::maintenance::{Change, Eta, Harm, Maintenance, Stage, Update};
+use pitlane_model::plan::Plan;
+use pitlane_model::time::{Time, after};
+
 use super::is_emergency;
-use crate::decide::clock::is_date_missed;
-use crate::decide::schedule::harms;
-use crate::decide::time_box;
-use crate::decide::view::View;
-use crate::model::case::{Case, Phase};
-use crate::model::maintenance::{Change, Eta, Harm, Maintenance, Stage, Update};
-use crate::model::plan::Plan;
-use crate::model::time::{Time, after};
+use crate::clock::is_date_missed;
+use crate::schedule::harms;
+use crate::time_box;
+use crate::view::View;
 
 /// While the end is unknown, the next message comes after this. It doubles with each one, up to 16 hours.
 const NEXT_MESSAGE: Duration = Duration::from_secs(30 * 60);

@@ -4,19 +4,19 @@
 //!
 //! It must never say "alike" of what cannot be seen.
 
-use super::guest::HOME_LOST;
-use crate::decide::ha::keeps_away;
-use crate::decide::placement::host_processor::{missing_features, name_features, sees_host_processor};
-use crate::decide::placement::proxmox_version;
-use crate::decide::turn::Turn;
-use crate::model::ids::GuestId;
-use crate::model::observed::{Guest, GuestKind, Power};
-use crate::model::owed::GuestDebt;
-use crate::model::seen::{Blind, Seen, Trouble};
-use crate::model::time::age;
-use crate::model::wait::{Source, Wait};
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, GuestKind, Power};
+use pitlane_model::owed::GuestDebt;
+use pitlane_model::seen::{Blind, Seen, Trouble};
+use pitlane_model::time::age;
+use pitlane_model::wait::{Source, Wait};
 
 use super::first_home::first_home;
+use super::guest::HOME_LOST;
+use crate::ha::keeps_away;
+use crate::placement::host_processor::{missing_features, name_features, sees_host_processor};
+use crate::placement::proxmox_version;
+use crate::turn::Turn;
 
 /// Writes down what the way home depends on, as soon as it is seen. Who sees its node's own processor: only for them processors
 /// are asked about. Whom HA does not bring back; and who was away from home already.

@@ -1,16 +1,17 @@
 //! Guests that left: have they arrived, have they come back, do they run?
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::guest::{MOVE_SETTLES, set, settled};
 use super::{alike, home, ill, missing, rise, tries};
-use crate::decide::faults::whole_seconds;
-use crate::decide::turn::Turn;
-use crate::model::case::Phase;
-use crate::model::ids::GuestId;
-use crate::model::note::Noted;
-use crate::model::observed::Guest;
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::faults::whole_seconds;
+use crate::turn::Turn;
 
 /// Guests that we owe a way home and that are no longer on the node: have they arrived?
 pub fn follow(turn: &mut Turn) -> Result<(), Wait> {

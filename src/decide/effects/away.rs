@@ -2,6 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::plan::How;
+use pitlane_model::step::Action;
+use pitlane_model::wait::Wait;
+
 use super::course::{Course, Refusal};
 use super::elsewhere::{elsewhere, remember};
 use super::guest::{MOVE_SETTLES, cancel_if_overdue, locked, moving, owe, set};
@@ -10,19 +19,11 @@ use super::replan::replan;
 use super::rise;
 use super::tries::{self, MoveResult};
 use super::watch::{shut_down, watch_ha};
-use crate::decide::emptiness;
-use crate::decide::live::need;
-use crate::decide::plan::{PriorPlan, Within, again};
-use crate::decide::turn::Turn;
-use crate::decide::way::{Targets, Way, way};
-use crate::model::case::Phase;
-use crate::model::ids::GuestId;
-use crate::model::note::Noted;
-use crate::model::observed::Guest;
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::plan::How;
-use crate::model::step::Action;
-use crate::model::wait::Wait;
+use crate::emptiness;
+use crate::live::need;
+use crate::plan::{PriorPlan, Within, again};
+use crate::turn::Turn;
+use crate::way::{Targets, Way, way};
 
 /// Brings every guest of the plan off the node. `Ok`: no guest is left that has to go.
 pub fn away(turn: &mut Turn) -> Result<(), Wait> {
@@ -201,7 +202,7 @@ fn worst(waits: Vec<Wait>) -> Result<(), Wait> {
 /// One guest that is still where it was.
 fn one(turn: &mut Turn, course: &mut Course, id: GuestId, guest: &Guest) -> Result<(), Wait> {
     let policy = turn.view.policy(&turn.case)?;
-    let agreed = crate::decide::plan::agreed(Some(&turn.case), policy, turn.view.rules);
+    let agreed = crate::plan::agreed(Some(&turn.case), policy, turn.view.rules);
     let aboard = Wait::GuestsAboard { guests: vec![id] };
     if course.plan.stops.contains_key(&id) {
         return shut_down(turn, &course.plan, id, guest);

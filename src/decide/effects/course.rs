@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::{Move, Plan};
+use pitlane_model::wait::Wait;
+
 use super::slots::Slots;
-use crate::decide::live::{Closed, Need, Rooms, rooms, under_way};
-use crate::decide::turn::Turn;
-use crate::model::case::Phase;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::Guest;
-use crate::model::owed::Whereabouts;
-use crate::model::plan::{Move, Plan};
-use crate::model::wait::Wait;
+use crate::live::{Closed, Need, Rooms, rooms, under_way};
+use crate::turn::Turn;
 
 /// One turn's account of the moves.
 pub struct Course {

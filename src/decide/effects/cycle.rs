@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::GuestId;
+use pitlane_model::ids::GuestId;
 
 /// Guest → guests of ours, one of which has to leave before there is room for it at home.
 pub type Blocked = BTreeMap<GuestId, BTreeSet<GuestId>>;
@@ -29,8 +29,9 @@ pub fn find(blocked: &Blocked) -> Option<(GuestId, GuestId)> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     fn blocked(pairs: &[(u32, &[u32])]) -> Blocked {
         let set = |all: &[u32]| all.iter().copied().map(GuestId).collect();

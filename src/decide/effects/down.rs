@@ -1,14 +1,15 @@
 //! Why a guest does not run: by our doing, by its node's death, or by its owner's will.
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, Power, Task};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::stopped;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::Phase;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, Power, Task};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// The wait for a guest that is down, with the best reason that there is.
 pub(super) fn down(turn: &Turn, id: GuestId, guest: &Guest) -> Wait {

@@ -5,15 +5,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::GuestId;
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+
 use super::course::Course;
 use super::replan::adopt;
-use crate::decide::plan::{MOVE_FAILED, Planned, PriorPlan, Within, again};
-use crate::decide::turn::Turn;
-use crate::model::case::Phase;
-use crate::model::ids::GuestId;
-use crate::model::owed::Whereabouts;
-use crate::model::time::Time;
-use crate::model::wait::Wait;
+use crate::plan::{MOVE_FAILED, Planned, PriorPlan, Within, again};
+use crate::turn::Turn;
 
 /// The move that was asked for at `since` failed: where it was going is remembered, beside the debt.
 pub fn remember(turn: &mut Turn, course: &mut Course, id: GuestId, since: Time) {

@@ -1,8 +1,9 @@
 //! The first home of a guest that was away already when its node had to leave, too: each ends where it was before both.
 
-use crate::decide::turn::Turn;
-use crate::model::ids::{CaseId, GuestId, NodeName};
-use crate::model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::ids::{CaseId, GuestId, NodeName};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+
+use crate::turn::Turn;
 
 /// Where a guest belongs that another open case took from its home before this one found it. `None`: where this one found it.
 /// Has to be called before the guest leaves: afterwards the other case may be closed.

@@ -6,17 +6,18 @@
 
 use std::time::Duration;
 
-use crate::decide::out::still_within;
-use crate::decide::plan::needs_maintenance;
-use crate::decide::turn::Turn;
-use crate::model::case::{Handover, Phase};
-use crate::model::ids::HostName;
-use crate::model::note::Noted;
-use crate::model::owed::Debt;
-use crate::model::seen::Trouble;
-use crate::model::step::{Action, Outcome, Switch};
-use crate::model::time::{Time, after, age};
-use crate::model::wait::Wait;
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::ids::HostName;
+use pitlane_model::note::Noted;
+use pitlane_model::owed::Debt;
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::{Action, Outcome, Switch};
+use pitlane_model::time::{Time, after, age};
+use pitlane_model::wait::Wait;
+
+use crate::out::still_within;
+use crate::plan::needs_maintenance;
+use crate::turn::Turn;
 
 /// HA's manager writes its status every 10 s.
 const HA_SETTLES: Duration = Duration::from_secs(25);

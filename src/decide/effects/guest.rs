@@ -2,17 +2,18 @@
 
 use std::time::Duration;
 
-use crate::decide::faults::whole_seconds;
-use crate::decide::placement::host_processor::sees_host_processor;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, Power, Task, dated_since};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::step::Action;
-use crate::model::time::{Time, age, just};
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, Power, Task, dated_since};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::step::Action;
+use pitlane_model::time::{Time, age, just};
+use pitlane_model::wait::Wait;
+
+use crate::faults::whole_seconds;
+use crate::placement::host_processor::sees_host_processor;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// A migration that was asked for shows in the task list at once; a repetition within this would be a second one.
 pub(super) const MOVE_SETTLES: Duration = Duration::from_secs(15);

@@ -3,6 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, Power};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::step::Action;
+use pitlane_model::time::{age, just};
+use pitlane_model::wait::Wait;
+
 use super::cycle;
 use super::guest::{
     HOME_LOST, MOVE_SETTLES, cancel_if_overdue, known_to_be_there, left_there, locked, moving, set, stays,
@@ -13,17 +21,10 @@ use super::stopped;
 use super::tries::{self, MoveResult};
 use super::way_home::{KEPT_OUT, WayHome, in_the_way, send_home};
 use super::{alike, first_home, home_by_ha, missing};
-use crate::decide::faults::whole_seconds;
-use crate::decide::live::need_at_home;
-use crate::decide::turn::Turn;
-use crate::decide::way;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, Power};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::step::Action;
-use crate::model::time::{age, just};
-use crate::model::wait::Wait;
+use crate::faults::whole_seconds;
+use crate::live::need_at_home;
+use crate::turn::Turn;
+use crate::way;
 
 /// Proxmox gives a guest three minutes to shut down.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(200);

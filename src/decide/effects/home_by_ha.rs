@@ -6,20 +6,21 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, HaNodeState};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::alike;
 use super::guest::{left_there, set, settled, stays};
 use super::home_storages::wait_for_storages;
 use super::ill::awake;
 use super::way_home::{KEPT_OUT, send_home};
-use crate::decide::ha::{given_up, keeps_away, leaves_on};
-use crate::decide::turn::Turn;
-use crate::decide::way;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, HaNodeState};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::ha::{given_up, keeps_away, leaves_on};
+use crate::turn::Turn;
+use crate::way;
 
 /// Two rounds of HA's manager: what it has not begun by then it does not mean to do.
 const ROUNDS: Duration = Duration::from_secs(20);

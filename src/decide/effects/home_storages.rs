@@ -1,16 +1,17 @@
 //! Guests go back only when their storages are active at home. A node that has just booted needs a moment for that, and a case that
 //! was aborted has no proof that would have waited for it.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::GuestDebt;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::guest::HOME_LOST;
-use crate::decide::ha::keeps_away;
-use crate::decide::placement::storages::{is_down, is_reporting};
-use crate::decide::turn::Turn;
-use crate::decide::way::Targets;
-use crate::model::ids::GuestId;
-use crate::model::observed::Guest;
-use crate::model::owed::GuestDebt;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::ha::keeps_away;
+use crate::placement::storages::{is_down, is_reporting};
+use crate::turn::Turn;
+use crate::way::Targets;
 
 /// After half an hour it stops waiting, and the guest stays where it is.
 ///

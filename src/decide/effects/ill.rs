@@ -3,17 +3,18 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, Power, Wish};
+use pitlane_model::owed::{GuestDebt, Ill, Illness, Whereabouts};
+use pitlane_model::state::State;
+use pitlane_model::step::Action;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::down::{down, on_another_node, our_doing, shall_run, works};
 use super::stopped;
-use crate::decide::turn::Turn;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, Power, Wish};
-use crate::model::owed::{GuestDebt, Ill, Illness, Whereabouts};
-use crate::model::state::State;
-use crate::model::step::Action;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::turn::Turn;
 
 /// A good move shows a frozen guest for two seconds at its end.
 const FROZEN_FOR: Duration = Duration::from_secs(4);

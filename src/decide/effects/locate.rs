@@ -6,14 +6,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{BmcView, LocateTarget, PartKind};
+use pitlane_model::seen::Blind;
+use pitlane_model::step::{Action, Switch};
+use pitlane_model::time::Time;
+use pitlane_model::wait::{Source, Wait};
+
 use super::flags::{debt, may_come_after};
-use crate::decide::turn::Turn;
-use crate::model::note::Noted;
-use crate::model::observed::{BmcView, LocateTarget, PartKind};
-use crate::model::seen::Blind;
-use crate::model::step::{Action, Switch};
-use crate::model::time::Time;
-use crate::model::wait::{Source, Wait};
+use crate::turn::Turn;
 
 /// A slow controller is read for two minutes, while its parts are listed beside it.
 const FRESH_FOR: Duration = Duration::from_secs(300);
@@ -114,7 +115,7 @@ fn targets(turn: &Turn, view: &BmcView) -> BTreeSet<LocateTarget> {
         let disk =
             inside.and_then(|parts| parts.disk(&fault.component)).and_then(|(_, part)| part.serial.as_ref());
         let bay = outside.zip(disk).and_then(|(parts, serial)| {
-            let same = |part: &crate::model::observed::Part| part.serial.as_ref() == Some(serial);
+            let same = |part: &pitlane_model::observed::Part| part.serial.as_ref() == Some(serial);
             parts.parts.iter().find(|(key, part)| key.kind == PartKind::Disk && same(part))
         });
         let bay = bay.map(|(key, _)| LocateTarget::Part(key.clone()));

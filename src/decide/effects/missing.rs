@@ -6,14 +6,15 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::Noted;
+use pitlane_model::owed::{Missing, Whereabouts};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::age;
+use pitlane_model::wait::{Source, Wait};
+
 use super::guest::set;
-use crate::decide::turn::Turn;
-use crate::model::ids::GuestId;
-use crate::model::note::Noted;
-use crate::model::owed::{Missing, Whereabouts};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::age;
-use crate::model::wait::{Source, Wait};
+use crate::turn::Turn;
 
 /// Longer than a move's last moments, a member's lag of some seconds and a row that comes back after a restart of its daemon.
 const MISSING_FOR: Duration = Duration::from_secs(60);

@@ -5,14 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::plan::Move;
+use pitlane_model::wait::Wait;
+
 use super::course::Course;
-use crate::decide::plan::{MOVE_FAILED, PriorPlan, Within, again};
-use crate::decide::turn::Turn;
-use crate::model::case::Phase;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::plan::Move;
-use crate::model::wait::Wait;
+use crate::plan::{MOVE_FAILED, PriorPlan, Within, again};
+use crate::turn::Turn;
 
 /// Finds other targets for those that lost theirs; who has got another one, and what stands in the way of the others.
 ///

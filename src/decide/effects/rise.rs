@@ -3,19 +3,20 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, Power};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::plan::How;
+use pitlane_model::step::Action;
+use pitlane_model::time::{age, just};
+use pitlane_model::wait::Wait;
+
 use super::down::{back, down, node_went_down, on_another_node, our_doing, shall_run, works};
 use super::guest::{MOVE_SETTLES, set, settled};
 use super::tries;
-use crate::decide::turn::Turn;
-use crate::model::case::Phase;
-use crate::model::ids::GuestId;
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, Power};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::plan::How;
-use crate::model::step::Action;
-use crate::model::time::{age, just};
-use crate::model::wait::Wait;
+use crate::turn::Turn;
 
 const START_SETTLES: Duration = Duration::from_secs(30);
 

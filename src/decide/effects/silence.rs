@@ -7,18 +7,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::case::Case;
+use pitlane_model::note::Noted;
+use pitlane_model::rules::Mode;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::silence::{Silence, SilenceDebt, SilenceMark, SilenceRules, Silenced, SilencesView};
+use pitlane_model::state::State;
+use pitlane_model::step::{Action, Outcome, StepId};
+use pitlane_model::time::{Time, after, age};
+use pitlane_model::wait::Wait;
+
 use super::flags::{debt, may_still_come};
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::Case;
-use crate::model::note::Noted;
-use crate::model::rules::Mode;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::silence::{Silence, SilenceDebt, SilenceMark, SilenceRules, Silenced, SilencesView};
-use crate::model::state::State;
-use crate::model::step::{Action, Outcome, StepId};
-use crate::model::time::{Time, after, age};
-use crate::model::wait::Wait;
+use crate::turn::Turn;
+use crate::view::View;
 
 const ON: &str = "silence-on";
 const OFF: &str = "silence-off";

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::decide::turn::Turn;
-use crate::model::ids::NodeName;
-use crate::model::owed::Whereabouts;
-use crate::model::plan::Move;
-use crate::model::wait::Wait;
+use pitlane_model::ids::NodeName;
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::Move;
+use pitlane_model::wait::Wait;
+
+use crate::turn::Turn;
 
 /// How many moves may still begin.
 #[derive(Default)]

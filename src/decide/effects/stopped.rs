@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
-use crate::decide::turn::Turn;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, NodeDetail, Power, Task};
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, NodeDetail, Power, Task};
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
+use crate::turn::Turn;
 
 const STOPS: [&str; 4] = ["qmstop", "qmshutdown", "vzstop", "vzshutdown"];
 const STARTS: [&str; 2] = ["qmstart", "vzstart"];
@@ -125,13 +126,14 @@ pub(super) fn starts(task: &Task) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::Upid;
+    use pitlane_model::observed::{Capacity, TaskEnd};
+    use pitlane_model::seen::Seen;
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{NOW, at, case, change_members, detail, draining, plan, rules, world};
-    use crate::decide::view::View;
-    use crate::model::ids::Upid;
-    use crate::model::observed::{Capacity, TaskEnd};
-    use crate::model::seen::Seen;
-    use crate::model::state::State;
+    use crate::fixture::{NOW, at, case, change_members, detail, draining, plan, rules, world};
+    use crate::view::View;
 
     const C: GuestId = GuestId(7);
 

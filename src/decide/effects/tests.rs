@@ -1,21 +1,20 @@
+use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, Observed, Power, Task};
+use pitlane_model::owed::{GuestDebt, Tries, Whereabouts};
+use pitlane_model::plan::{How, Move};
+use pitlane_model::rules::{HelperSetup, Rules};
+use pitlane_model::seen::Seen;
+use pitlane_model::silence::{SilenceMark, SilenceRules, Silenced, SilencesView};
+use pitlane_model::state::State;
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
+
 use super::guest::moving;
 use super::slots::Slots;
 use super::*;
-use crate::decide::fixture::{
-    NOW, at, case, change_members, detail, draining, guest, migration, plan, rules, world,
-};
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::ids::{CaseId, GuestId};
-use crate::model::observed::{GuestDetail, GuestKind, HaService, HaView, Observed, Power, Task};
-use crate::model::owed::{GuestDebt, Tries, Whereabouts};
-use crate::model::plan::{How, Move};
-use crate::model::rules::{HelperSetup, Rules};
-use crate::model::seen::Seen;
-use crate::model::silence::{SilenceMark, SilenceRules, Silenced, SilencesView};
-use crate::model::state::State;
-use crate::model::time::Period;
-use crate::model::wait::Wait;
+use crate::fixture::{NOW, at, case, change_members, detail, draining, guest, migration, plan, rules, world};
+use crate::turn::Turn;
+use crate::view::View;
 
 /// The guest that these tests are about; it is on `pve2`, and these tasks were seen there.
 const C: GuestId = GuestId(7);
@@ -162,7 +161,7 @@ fn tried_after(tasks: Vec<Task>, accepted: bool) -> (u32, usize) {
 
 /// The same after a failure that was counted already.
 fn tried_again_after(before: Option<Tries>, tasks: Vec<Task>, accepted: bool) -> (Option<Tries>, usize) {
-    use crate::model::step::{Attempt, Outcome, StepId};
+    use pitlane_model::step::{Attempt, Outcome, StepId};
     let (mut state, rules, seen) = (State::default(), rules(), with_tasks(tasks));
     if accepted {
         let last = Attempt { tries: 1, at: at(NOW - 59), outcome: Outcome::Done { ticket: None } };

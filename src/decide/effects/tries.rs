@@ -3,14 +3,15 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::Noted;
+use pitlane_model::owed::Tries;
+use pitlane_model::step::Outcome;
+use pitlane_model::time::{Time, after};
+use pitlane_model::wait::Wait;
+
 use super::guest::Moving;
-use crate::decide::turn::Turn;
-use crate::model::ids::GuestId;
-use crate::model::note::Noted;
-use crate::model::owed::Tries;
-use crate::model::step::Outcome;
-use crate::model::time::{Time, after};
-use crate::model::wait::Wait;
+use crate::turn::Turn;
 
 /// Doubled with each failure …
 const PAUSE: Duration = Duration::from_secs(10);

@@ -2,17 +2,18 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Guest, Power};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::Plan;
+use pitlane_model::step::Action;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::guest::{moving, owe, set};
 use super::stopped;
-use crate::decide::turn::Turn;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Guest, Power};
-use crate::model::owed::Whereabouts;
-use crate::model::plan::Plan;
-use crate::model::step::Action;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::turn::Turn;
 
 /// HA's own guest: journaled when it moves, and reported when HA silently does nothing, or tries for ever.
 pub(super) fn watch_ha(turn: &mut Turn, id: GuestId, home: &NodeName) -> Option<Wait> {

@@ -4,21 +4,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::plan::{How, Move};
+use pitlane_model::step::Action;
+use pitlane_model::wait::Wait;
+
 use super::alike;
 use super::cycle::Blocked;
 use super::guest::{known_to_be_there, set, stays};
 use super::slots::Slots;
-use crate::decide::live::{self, Departure, Need, PlacementRequest, Room, room_at_home};
-use crate::decide::turn::Turn;
-use crate::decide::way;
-use crate::model::case::Phase;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::Guest;
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::plan::{How, Move};
-use crate::model::step::Action;
-use crate::model::wait::Wait;
+use crate::live::{self, Departure, Need, PlacementRequest, Room, room_at_home};
+use crate::turn::Turn;
+use crate::way;
 
 pub const KEPT_OUT: &str = "a person keeps its node in HA maintenance";
 

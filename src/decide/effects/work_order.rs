@@ -4,19 +4,20 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::decide::memory::returned;
-use crate::decide::turn::Turn;
-use crate::model::case::{Case, Handover, Origin, Phase};
-use crate::model::ids::OsdId;
-use crate::model::note::Noted;
-use crate::model::observed::WorkOrderStatus;
-use crate::model::owed::WorkOrderDebt;
-use crate::model::returned::{fill, ordinal};
-use crate::model::seen::{Blind, Seen};
-use crate::model::step::{Action, Outcome, WorkOrder};
-use crate::model::time::{Time, age, in_days};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::list;
+use pitlane_model::case::{Case, Handover, Origin, Phase};
+use pitlane_model::ids::OsdId;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::WorkOrderStatus;
+use pitlane_model::owed::WorkOrderDebt;
+use pitlane_model::returned::{fill, ordinal};
+use pitlane_model::seen::{Blind, Seen};
+use pitlane_model::step::{Action, Outcome, WorkOrder};
+use pitlane_model::time::{Time, age, in_days};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::list;
+
+use crate::memory::returned;
+use crate::turn::Turn;
 
 /// Done once is done for good.
 const NEVER_AGAIN: Duration = Duration::MAX;
@@ -204,7 +205,7 @@ fn order(turn: &Turn) -> Result<WorkOrder, Wait> {
             _ => format!("The guests have left {}. Before you switch it off, ask", case.node),
         },
         case = case.id,
-        shell = crate::model::give_back::shell(&case.node, &case.owed).join("\n"),
+        shell = pitlane_model::give_back::shell(&case.node, &case.owed).join("\n"),
     );
     Ok(WorkOrder {
         node: case.node.clone(),

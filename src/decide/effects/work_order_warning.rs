@@ -5,10 +5,11 @@
 
 use std::time::Duration;
 
-use crate::decide::turn::Turn;
-use crate::model::note::Noted;
-use crate::model::step::Action;
-use crate::model::wait::Wait;
+use pitlane_model::note::Noted;
+use pitlane_model::step::Action;
+use pitlane_model::wait::Wait;
+
+use crate::turn::Turn;
 
 /// Warnings on one work order, at most. After so many the technician has been called.
 const WARNED_MAX: u32 = 5;

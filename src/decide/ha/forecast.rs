@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{HaRules, HaView, Opinion, Power};
+
 use super::{BasicScheduler, moves, places, usable};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{HaRules, HaView, Opinion, Power};
 
 /// What HA will do with the guests of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -33,14 +34,14 @@ pub fn forecast(leaving: &NodeName, cluster: &Opinion, ha: &HaView, rules: &HaRu
 mod tests {
     use std::collections::BTreeSet;
 
+    use pitlane_model::observed::{Affinity, HaScheduler, NodeAffinity, ResourceAffinity};
+    use pitlane_model::step::Switch;
+    use pitlane_sim::World;
+    use pitlane_sim::world::Actor;
     use rand::rngs::StdRng;
     use rand::{RngExt, SeedableRng};
 
     use super::*;
-    use crate::model::observed::{Affinity, HaScheduler, NodeAffinity, ResourceAffinity};
-    use crate::model::step::Switch;
-    use crate::sim::World;
-    use crate::sim::world::Actor;
 
     fn node(n: u32) -> NodeName {
         NodeName(format!("pve{n}"))

@@ -4,10 +4,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Affinity, GuestKind, HaRules, HaScheduler, ResourceAffinity};
+
 use super::forecast::Forecast;
 use super::{allowed_among, sid};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, GuestKind, HaRules, HaScheduler, ResourceAffinity};
 
 /// Where the running guests are before HA moves any.
 pub struct BasicScheduler<'a> {

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::decide::turn::Turn;
-use crate::model::observed::{Inventory, Part, PartKey, PartKind, PartSource};
-use crate::model::parts::Parts;
-use crate::model::seen::Seen;
+use pitlane_model::observed::{Inventory, Part, PartKey, PartKind, PartSource};
+use pitlane_model::parts::Parts;
+use pitlane_model::seen::Seen;
+
+use crate::turn::Turn;
 
 /// Gives recorded parts the names that the controller uses now.
-pub(in crate::decide) fn follow_names(turn: &mut Turn) {
+pub(crate) fn follow_names(turn: &mut Turn) {
     let Some(seen) = turn.view.seen.inventory.get(&turn.case.node) else { return };
     let Seen::Known { value: now, .. } = seen.of(PartSource::Bmc) else { return };
     let parts = &mut turn.case.parts;

@@ -1,6 +1,7 @@
+use pitlane_model::state::State;
+
 use super::*;
-use crate::decide::fixture;
-use crate::model::state::State;
+use crate::fixture;
 
 fn part(serial: Option<&str>, size: Option<u64>) -> Part {
     Part { serial: serial.map(str::to_owned), good: Some(true), size, ..Part::default() }

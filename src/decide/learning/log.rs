@@ -7,11 +7,12 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{GuestKind, Task, TaskLog};
+use pitlane_model::rates::{Measured, Sent};
+use pitlane_model::time::Time;
+
 use super::words::{bytes, span, stamped};
-use crate::model::ids::NodeName;
-use crate::model::observed::{GuestKind, Task, TaskLog};
-use crate::model::rates::{Measured, Sent};
-use crate::model::time::Time;
 
 /// Progress is logged each second. A longer silence is a stall, and no stream's rate.
 const STALL_SECS: i64 = 5;

@@ -1,5 +1,5 @@
 //! Learning how fast guests move: one migration's figures out of its task's log. What follows from many is
-//! [`Rates::of`](crate::model::rates::Rates::of).
+//! [`Rates::of`](pitlane_model::rates::Rates::of).
 //!
 //! Pure, and for forecasts only. Nothing in here may ever hold up a drain or let one begin.
 
@@ -11,12 +11,11 @@ mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{NodeDetail, Task, TaskLog, dated_since};
-use crate::model::rates::Measured;
-use crate::model::seen::Seen;
-use crate::model::state::State;
-
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{NodeDetail, Task, TaskLog, dated_since};
+use pitlane_model::rates::Measured;
+use pitlane_model::seen::Seen;
+use pitlane_model::state::State;
 pub use reason::reason;
 
 /// Tasks worth reading: migrations that went well, the newest first. HA's tasks as well as ours; of the rest of the node's
@@ -38,7 +37,7 @@ pub fn worth_reading(nodes: &BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<Task> 
 /// it, since its case was opened. The newest first.
 pub fn worth_explaining<'a>(state: &State, nodes: &'a BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<&'a Task> {
     let owed = |guest: GuestId, task: &Task| {
-        let owes = |case: &&crate::model::case::Case| case.owed.guests.contains_key(&guest);
+        let owes = |case: &&pitlane_model::case::Case| case.owed.guests.contains_key(&guest);
         state.cases.iter().find(owes).is_some_and(|case| dated_since(task.started, case.active_since()))
     };
     let mut failed: Vec<&Task> = nodes

@@ -1,8 +1,9 @@
 //! Why a task failed, from its log. Its exit status is two words for everybody ("migration aborted"), and the line that
 //! helps stands somewhere above.
 
+use pitlane_model::observed::TaskLog;
+
 use super::words::stamped;
-use crate::model::observed::TaskLog;
 
 /// A page has room for one sentence.
 const CHARS_MAX: usize = 200;

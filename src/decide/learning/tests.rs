@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, Upid};
+use pitlane_model::observed::TaskEnd;
+use pitlane_model::rates::Sent;
+use pitlane_model::time::{Time, after};
+
 use super::*;
-use crate::model::ids::{GuestId, Upid};
-use crate::model::observed::TaskEnd;
-use crate::model::rates::Sent;
-use crate::model::time::{Time, after};
 
 const MIB: u64 = 1 << 20;
 

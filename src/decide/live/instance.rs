@@ -2,24 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::decide::placement::{self, memory};
-use crate::decide::planner::instance::{
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Affinity, Guest, GuestKind, HaRules, Power};
+use pitlane_model::plan::How;
+use pitlane_model::rates::{STREAM_DEFAULT, WIRE_DEFAULT};
+use pitlane_model::rules::NPlusOne;
+use pitlane_model::wait::Wait;
+use pitlane_planner::instance::{
     Guest as GuestIn, GuestAt, Instance, Kind, NPlusOne as Spare, Node, NodeAt, Params, Role, Rule, RuleKind,
     Storage, StorageAt, Way,
 };
-use crate::decide::planner::{Effort, Foreign, Wishes};
-use crate::decide::view::View;
-use crate::decide::way::{Obstacle, Targets};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, Guest, GuestKind, HaRules, Power};
-use crate::model::plan::How;
-use crate::model::rates::{STREAM_DEFAULT, WIRE_DEFAULT};
-use crate::model::rules::NPlusOne;
-use crate::model::wait::Wait;
+use pitlane_planner::{Effort, Foreign, Wishes};
 
 use super::real_use::{most_arriving, worth_moving};
 use super::room::{demand, disks};
 use super::{Closed, Departure, Live, PlacementRequest, Room, Rooms, kind, room_at_home, rooms, under_way};
+use crate::placement::{self, memory};
+use crate::view::View;
+use crate::way::{Obstacle, Targets};
 
 const MIB: u64 = 1 << 20;
 /// Mbit/s in one byte per second.
@@ -120,7 +120,7 @@ impl Live {
         let coming = request.promised.iter().filter(|(_, to)| *to == name);
         let coming: Vec<_> = coming.filter_map(|(id, _)| Some(disks(view.guest(*id).ok()?))).collect();
         let promised = |on: &String| coming.iter().filter_map(|disks| disks.get(on)).sum::<u64>();
-        let left = |on: &String, storage: &crate::model::observed::Storage| {
+        let left = |on: &String, storage: &pitlane_model::observed::Storage| {
             storage.free.map(|free| (free.saturating_sub(promised(on)) / MIB) as i64)
         };
         let storages: Vec<(String, i64)> = row
@@ -230,7 +230,7 @@ impl Live {
 
     /// Where HA could start a guest after a loss. A rule that is not strict falls back to every node.
     fn restarts(&self, id: GuestId, row: &Guest, rules: &HaRules) -> Option<Vec<NodeAt>> {
-        let strict = |rule: &&crate::model::observed::NodeAffinity| {
+        let strict = |rule: &&pitlane_model::observed::NodeAffinity| {
             rule.strict && rule.guests.contains(&id) && !rules.broken.contains_key(&rule.rule)
         };
         let rule = rules.nodes.iter().find(strict).filter(|_| row.ha)?;

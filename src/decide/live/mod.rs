@@ -11,16 +11,15 @@ mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::plan::How;
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::plan::How;
+use pitlane_model::wait::Wait;
+use pitlane_planner::instance::{Instance, Kind};
+use pitlane_planner::{Effort, Planned, Reason, Wishes, plan_steadily};
+pub use room::{Closed, Need, Room, Rooms, need, need_at_home, room_at_home, rooms, under_way};
 
-use super::planner::instance::{Instance, Kind};
-use super::planner::{Effort, Planned, Reason, Wishes, plan_steadily};
 use super::view::View;
 use super::way::Obstacle;
-
-pub use room::{Closed, Need, Room, Rooms, need, need_at_home, room_at_home, rooms, under_way};
 
 /// Which guests move, and where they may go.
 #[derive(Clone, Debug, Default)]
@@ -111,7 +110,7 @@ pub fn place_guests(request: &PlacementRequest, view: &View) -> Result<Placement
     let mut live = Live::of(request, view)?;
     let quick = live.plan()?;
     // Only a crowded cluster is worth a long search: most are done at the first attempt.
-    let hard = |left: &super::planner::Left| !matches!(left.why, Reason::Immovable | Reason::NodeClosed);
+    let hard = |left: &pitlane_planner::Left| !matches!(left.why, Reason::Immovable | Reason::NodeClosed);
     if !quick.left.iter().any(hard) || !request.keep.is_empty() {
         return Ok(live.named(&quick));
     }

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Opinion, Power};
+use pitlane_model::plan::How;
+use pitlane_model::rules::Packing;
+use pitlane_model::wait::Wait;
+
 use super::room::demand;
 use super::{PlacementRequest, Rooms};
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Opinion, Power};
-use crate::model::plan::How;
-use crate::model::rules::Packing;
-use crate::model::wait::Wait;
+use crate::view::View;
 
 /// The most memory that one node can be asked for: every guest that moves, and then the HA guests of one more node.
 pub(super) fn most_arriving(request: &PlacementRequest, cluster: &Opinion, packing: &Packing) -> u64 {

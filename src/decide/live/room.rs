@@ -5,15 +5,15 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, HaNodeState, Power, Storage, storage_of};
-use crate::model::owed::Whereabouts;
-use crate::model::plan::How;
-use crate::model::rules::Packing;
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, HaNodeState, Power, Storage, storage_of};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plan::How;
+use pitlane_model::rules::Packing;
+use pitlane_model::wait::Wait;
 
-use crate::decide::placement::memory::{self, MemoryDemand, MemoryRoom};
-use crate::decide::view::View;
+use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
+use crate::view::View;
 
 /// Guests on their way to another node, moved by us or others: they count on both sides until they have arrived.
 pub fn under_way(view: &View) -> BTreeMap<GuestId, NodeName> {

@@ -1,8 +1,9 @@
+use pitlane_model::observed::{Guest, GuestDetail, HaRules, NodeAffinity, Observed, Storage};
+use pitlane_model::seen::Seen;
+use pitlane_model::state::State;
+
 use super::*;
-use crate::decide::fixture::{NOW, at, change_members, guest, rules, world};
-use crate::model::observed::{Guest, GuestDetail, HaRules, NodeAffinity, Observed, Storage};
-use crate::model::seen::Seen;
-use crate::model::state::State;
+use crate::fixture::{NOW, at, change_members, guest, rules, world};
 
 const C: GuestId = GuestId(7);
 

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::decide::planner::instance::{GuestAt, NodeAt, Way};
-use crate::decide::planner::{Planned, Reason};
-use crate::decide::way::Obstacle;
-use crate::model::ids::{GuestId, NodeName};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_planner::instance::{GuestAt, NodeAt, Way};
+use pitlane_planner::{Planned, Reason};
 
 use super::Live;
+use crate::way::Obstacle;
 
 impl Live {
     /// Guests that have a way and no place, each with every node and why not: open nodes first.

@@ -1,14 +1,15 @@
 //! Notices to operators about planned work and its customers.
 
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::customers::{AnswerChoice, Thread};
+use pitlane_model::note::Noted;
+use pitlane_model::notice::Urgency::{Page, Tell};
+use pitlane_model::wait::{Source, Wait};
+
 use super::table::{NoticeText, notice_text};
-use crate::decide::clock::{is_date_missed, is_time_unknown};
-use crate::decide::schedule::time_left;
-use crate::decide::turn::Turn;
-use crate::model::case::{Case, Phase};
-use crate::model::customers::{AnswerChoice, Thread};
-use crate::model::note::Noted;
-use crate::model::notice::Urgency::{Page, Tell};
-use crate::model::wait::{Source, Wait};
+use crate::clock::{is_date_missed, is_time_unknown};
+use crate::schedule::time_left;
+use crate::turn::Turn;
 
 const WAITS: &str = "does not begin while this is so.";
 

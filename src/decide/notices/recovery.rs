@@ -1,19 +1,20 @@
 //! Notices about red cards, outages and the vendor.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::note::Noted;
+use pitlane_model::notice::Urgency::{Page, Tell};
+use pitlane_model::notice::{NoticeId, Recipients};
+use pitlane_model::plain::one_line;
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{Outage, PlanLine, RecoveryView, TrialPlan, VendorEntry, Way};
+use pitlane_model::state::Decision;
+use pitlane_model::time::to_the_second;
+use pitlane_model::words::{self, count, list, upper};
+
 use super::table::{NoticeText, notice_text};
 use super::{Draft, add, case_notice, note};
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::note::Noted;
-use crate::model::notice::Urgency::{Page, Tell};
-use crate::model::notice::{NoticeId, Recipients};
-use crate::model::plain::one_line;
-use crate::model::record::Record as _;
-use crate::model::recovery::{Outage, PlanLine, RecoveryView, TrialPlan, VendorEntry, Way};
-use crate::model::state::Decision;
-use crate::model::time::to_the_second;
-use crate::model::words::{self, count, list, upper};
+use crate::turn::Turn;
+use crate::view::View;
 
 /// Findings in one page and in the journal.
 const FINDINGS_MAX: usize = 20;
@@ -132,7 +133,7 @@ pub fn replication_turns(outage: &Outage, line: &PlanLine, view: &View, out: &mu
 
 /// It wakes a person only while guests are down.
 pub fn of_vendor(entry: &VendorEntry, turn: &Turn, out: &mut Decision) {
-    if crate::decide::clock::is_time_unknown(turn.view) {
+    if crate::clock::is_time_unknown(turn.view) {
         return;
     }
     let urgency = if turn.down.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
@@ -160,9 +161,10 @@ pub fn of_vendor(entry: &VendorEntry, turn: &Turn, out: &mut Decision) {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{at, rules, world};
-    use crate::model::state::State;
+    use crate::fixture::{at, rules, world};
 
     #[test]
     fn the_end_of_an_outage_ends_the_incident_of_its_page() {

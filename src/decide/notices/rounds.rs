@@ -1,12 +1,13 @@
 //! Notices about rounds. They run at night: a person is woken only for a node that is out and cannot go on, or goes down.
 
+use pitlane_model::case::Case;
+use pitlane_model::note::Noted;
+use pitlane_model::notice::Urgency::{Page, Tell};
+use pitlane_model::plain::one_line;
+use pitlane_model::round::NodeWork;
+use pitlane_model::wait::Wait;
+
 use super::table::{NoticeText, notice_text, short_hash};
-use crate::model::case::Case;
-use crate::model::note::Noted;
-use crate::model::notice::Urgency::{Page, Tell};
-use crate::model::plain::one_line;
-use crate::model::round::NodeWork;
-use crate::model::wait::Wait;
 
 /// For an entry of the round's own story.
 pub(super) fn of_round(what: &Noted) -> Option<NoticeText> {

@@ -2,17 +2,18 @@
 //!
 //! It must never decide anything: what is in the journal has happened.
 
+use pitlane_model::case::Case;
+use pitlane_model::give_back;
+use pitlane_model::hex;
+use pitlane_model::ids::HostName;
+use pitlane_model::note::Noted;
+use pitlane_model::notice::Urgency::{self, Page, Tell};
+use pitlane_model::time::to_the_second;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
 use sha2::{Digest as _, Sha256};
 
-use crate::decide::preflight::only_the_hour;
-use crate::model::case::Case;
-use crate::model::give_back;
-use crate::model::ids::HostName;
-use crate::model::note::Noted;
-use crate::model::notice::Urgency::{self, Page, Tell};
-use crate::model::time::to_the_second;
-use crate::model::wait::Wait;
-use crate::model::words::count;
+use crate::preflight::only_the_hour;
 
 /// What a notice says, before it has an id and recipients.
 pub(super) struct NoticeText {
@@ -35,7 +36,7 @@ pub(super) fn notice_text(
 
 /// So that each call is a notice of its own, and the same one sent twice is not.
 pub(super) fn short_hash(text: &str) -> String {
-    Sha256::digest(text).iter().take(4).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&Sha256::digest(text)[..4])
 }
 
 /// The notice for an entry of the journal, if it has one.
@@ -361,10 +362,11 @@ fn holds_noout(case: &Case) -> Option<&HostName> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::case::Phase;
+    use pitlane_model::owed::Debt;
+
     use super::*;
-    use crate::decide::fixture::{NOW, at, case};
-    use crate::model::case::Phase;
-    use crate::model::owed::Debt;
+    use crate::fixture::{NOW, at, case};
 
     #[test]
     fn the_page_of_a_death_says_whether_ceph_heals() {

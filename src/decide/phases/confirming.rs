@@ -1,18 +1,19 @@
 //! Is it true? Nothing is touched. Steady long enough or failing often enough is believed; quiet *and* seen to be
 //! good is a false alarm. Quiet alone is nothing: a BMC that hangs is quiet, too.
 
+use pitlane_model::case::{Ending, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::rules::{ProofCheck, Response};
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::presence::died;
-use crate::decide::disks;
-use crate::decide::faults::episodes_in_window;
-use crate::decide::in_place::{belief, wanted};
-use crate::decide::inventory::{self, PartsMismatch};
-use crate::decide::turn::Turn;
-use crate::decide::witness;
-use crate::model::case::{Ending, Phase};
-use crate::model::note::Noted;
-use crate::model::rules::{ProofCheck, Response};
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::disks;
+use crate::faults::episodes_in_window;
+use crate::in_place::{belief, wanted};
+use crate::inventory::{self, PartsMismatch};
+use crate::turn::Turn;
+use crate::witness;
 
 pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     // Back here from a service in place, noout is still held.

@@ -1,20 +1,21 @@
 //! The node leaves: manager moved off, HA maintenance on, noout held, guests away; then seen empty twice.
 
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::proof::{Drained, EmptyRead};
+use pitlane_model::rates::DrainTimes;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::presence::died;
 use super::second_failure;
-use crate::decide::cluster_needs::{obstacle_to_power_off, served_storage};
-use crate::decide::effects::{
+use crate::cluster_needs::{obstacle_to_power_off, served_storage};
+use crate::effects::{
     ahead, away, follow, ha_still_fits, hold_maintenance, hold_noout, hold_silence, move_mgr,
     none_down_unreported, owe_all, warn_on_work_order,
 };
-use crate::decide::emptiness;
-use crate::decide::turn::Turn;
-use crate::model::case::{Handover, Phase};
-use crate::model::note::Noted;
-use crate::model::proof::{Drained, EmptyRead};
-use crate::model::rates::DrainTimes;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::emptiness;
+use crate::turn::Turn;
 
 pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     let next = drain(turn);

@@ -1,21 +1,22 @@
 //! Everything goes back: noout when the OSDs are up and clean, then HA maintenance, then the guests, then the work
 //! order. The one way back; success, abort and false alarm all walk it.
 
+use pitlane_model::case::{Ending, Handover, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::proof::Settled;
+use pitlane_model::rules::Response;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::presence;
 use super::proving::back_to_the_technician;
-use crate::decide::effects::{
+use crate::effects::{
     close_work_order, give_maintenance_back, give_noout_back, give_silence_back, ha_may_bring_home, home,
     leave_lit, put_out, wait_for_storages_of_ha,
 };
-use crate::decide::emptiness;
-use crate::decide::turn::Turn;
-use crate::model::case::{Ending, Handover, Phase};
-use crate::model::note::Noted;
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::proof::Settled;
-use crate::model::rules::Response;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::emptiness;
+use crate::turn::Turn;
 
 pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     if turn.case.owed.nothing() {
@@ -166,7 +167,7 @@ fn close(turn: &mut Turn) -> Result<Phase, Wait> {
     let Some(paid) = Settled::of(&turn.case.owed) else { return Err(Wait::WorkOrderPending) };
     let Phase::GivingBack { why, .. } = &turn.case.phase else { return Err(Wait::WorkOrderPending) };
     let ending = why.clone();
-    let took = crate::decide::faults::whole_seconds(age(turn.view.now, turn.case.opened_at));
+    let took = crate::faults::whole_seconds(age(turn.view.now, turn.case.opened_at));
     turn.note(Noted::Closed { ending: ending.clone(), took, stay: turn.case.owed.stay() });
     Ok(Phase::Closed { at: turn.view.now, ending, paid })
 }

@@ -5,24 +5,25 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::{Case, Claim, ClaimPlace, Handover, Phase};
+use pitlane_model::ids::{OsdId, Person, TicketRef};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::WorkOrderStatus;
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+
 use super::presence::{self, died};
 use super::second_failure;
-use crate::decide::cluster_needs::obstacle_to_power_off;
-use crate::decide::effects::{
+use crate::cluster_needs::obstacle_to_power_off;
+use crate::effects::{
     comment_called_off, give_noout_back, give_silence_back, hold, hold_silence, light, open_work_order,
     warn_on_work_order, work_order_shown,
 };
-use crate::decide::emptiness;
-use crate::decide::in_place::find;
-use crate::decide::plan::needs_maintenance;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Case, Claim, ClaimPlace, Handover, Phase};
-use crate::model::ids::{OsdId, Person, TicketRef};
-use crate::model::note::Noted;
-use crate::model::observed::WorkOrderStatus;
-use crate::model::time::Time;
-use crate::model::wait::Wait;
+use crate::emptiness;
+use crate::in_place::find;
+use crate::plan::needs_maintenance;
+use crate::turn::Turn;
+use crate::view::View;
 
 pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     let in_place = matches!(&turn.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
@@ -245,9 +246,10 @@ fn pull(case: &Case, osds: &BTreeSet<OsdId>, view: &View) -> Result<Time, Wait> 
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::seen::Blind;
+    use pitlane_model::wait::Source;
+
     use super::*;
-    use crate::model::seen::Blind;
-    use crate::model::wait::Source;
 
     #[test]
     fn a_dark_lamp_is_told_only_where_nothing_but_the_technicians_word_is_awaited() {

@@ -13,8 +13,8 @@ mod storages_back;
 mod stranded;
 mod working;
 
-use crate::model::case::Phase;
-use crate::model::wait::Wait;
+use pitlane_model::case::Phase;
+use pitlane_model::wait::Wait;
 
 use super::effects::start_elsewhere;
 use super::inventory::follow_names;

@@ -1,13 +1,14 @@
 //! The work of a round that takes too long: a node that stays away, does not go down, or does not get on. A person is called;
 //! pitlane never switches power and ends no job.
 
-use crate::decide::turn::Turn;
-use crate::model::observed::software::Software;
-use crate::model::round::{NodeWork, WorkStage};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::step::Switch;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use pitlane_model::observed::software::Software;
+use pitlane_model::round::{NodeWork, WorkStage};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::step::Switch;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
+use crate::turn::Turn;
 
 /// sshd may start later than corosync.
 const JUST_BOOTED_SECS: u64 = 300;

@@ -4,32 +4,33 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::case::{Approval, Case, Origin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::note::Noted;
+use pitlane_model::plan::Plan;
+use pitlane_model::proof::Clearance;
+use pitlane_model::returned::Returned;
+use pitlane_model::rules::{Mode, Policy};
+use pitlane_model::seen::Blind;
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::{Source, Wait};
+
 use super::confirming::false_alarm;
 use super::presence::died;
-use crate::decide::customers;
-use crate::decide::effects::all_at_home;
-use crate::decide::inventory;
-use crate::decide::memory::returned;
-use crate::decide::plan::Planned;
-use crate::decide::preflight::{Hour, hour, judge, judge_in_place, only_the_hour};
-use crate::decide::queue;
-use crate::decide::resolve::unknown_domain;
-use crate::decide::rounds;
-use crate::decide::schedule;
-use crate::decide::second_person;
-use crate::decide::time_box;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Approval, Case, Origin, Phase};
-use crate::model::fault::Fault;
-use crate::model::note::Noted;
-use crate::model::plan::Plan;
-use crate::model::proof::Clearance;
-use crate::model::returned::Returned;
-use crate::model::rules::{Mode, Policy};
-use crate::model::seen::Blind;
-use crate::model::verdict::Verdict;
-use crate::model::wait::{Source, Wait};
+use crate::customers;
+use crate::effects::all_at_home;
+use crate::inventory;
+use crate::memory::returned;
+use crate::plan::Planned;
+use crate::preflight::{Hour, hour, judge, judge_in_place, only_the_hour};
+use crate::queue;
+use crate::resolve::unknown_domain;
+use crate::rounds;
+use crate::schedule;
+use crate::second_person;
+use crate::time_box;
+use crate::turn::Turn;
+use crate::view::View;
 
 pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     if matches!(turn.case.origin, Origin::Alarm { .. })

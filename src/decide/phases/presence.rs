@@ -1,12 +1,13 @@
 //! Is the case's node there: back, gone from the cluster, or dead with guests aboard?
 
-use crate::decide::emptiness;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::Phase;
-use crate::model::ids::NodeName;
-use crate::model::note::Noted;
-use crate::model::wait::Wait;
+use pitlane_model::case::Phase;
+use pitlane_model::ids::NodeName;
+use pitlane_model::note::Noted;
+use pitlane_model::wait::Wait;
+
+use crate::emptiness;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// The node is a member: the case does not go on without it.
 pub(super) fn back(turn: &Turn) -> Result<(), Wait> {

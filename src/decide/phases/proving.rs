@@ -4,23 +4,24 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::case::{Case, ClaimPlace, Ending, Handover, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::OsdId;
+use pitlane_model::note::Noted;
+use pitlane_model::rules::{AlarmsSetup, ProofCheck};
+use pitlane_model::seen::{Blind, Trouble};
+use pitlane_model::state::ProofLine;
+use pitlane_model::time::{Time, after, age};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{list, osds_are};
+
 use super::presence::{self, died};
-use crate::decide::effects::{give_noout_back, give_silence_back, hold, taken_up_again};
-use crate::decide::in_place;
-use crate::decide::inventory::{self, PartsMismatch};
-use crate::decide::time_box::SOAK_CANCELLED_MAX;
-use crate::decide::turn::Turn;
-use crate::decide::witness;
-use crate::model::case::{Case, ClaimPlace, Ending, Handover, Phase};
-use crate::model::fault::Fault;
-use crate::model::ids::OsdId;
-use crate::model::note::Noted;
-use crate::model::rules::{AlarmsSetup, ProofCheck};
-use crate::model::seen::{Blind, Trouble};
-use crate::model::state::ProofLine;
-use crate::model::time::{Time, after, age};
-use crate::model::wait::Wait;
-use crate::model::words::{list, osds_are};
+use crate::effects::{give_noout_back, give_silence_back, hold, taken_up_again};
+use crate::in_place;
+use crate::inventory::{self, PartsMismatch};
+use crate::time_box::SOAK_CANCELLED_MAX;
+use crate::turn::Turn;
+use crate::witness;
 
 /// A clock further off than this upsets corosync and Ceph's monitors.
 const CLOCK_OFF_MAX_SECS: i64 = 5;
@@ -93,7 +94,7 @@ fn prove(turn: &mut Turn) -> Result<Phase, Wait> {
         Some(_) => turn.case.soak(policy).0.min(SOAK_CANCELLED_MAX),
         None => turn.case.soak(policy).0,
     };
-    let period = crate::model::time::Period(soak);
+    let period = pitlane_model::time::Period(soak);
     let Some(since) = good_since else {
         // Soaked is only what everybody could hear.
         silence?;
@@ -376,12 +377,13 @@ fn osds_up(turn: &Turn) -> Result<(), Unproved> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::observed::NodeDetail;
+    use pitlane_model::seen::Seen;
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{NOW, at, case, detail, rules, world};
-    use crate::decide::view::View;
-    use crate::model::observed::NodeDetail;
-    use crate::model::seen::Seen;
-    use crate::model::state::State;
+    use crate::fixture::{NOW, at, case, detail, rules, world};
+    use crate::view::View;
 
     /// Whose clock is at fault: the node's is `ahead` of ours, which was set by `off` since a member agreed with it.
     fn at_fault(ahead: i64, off: i64) -> &'static str {

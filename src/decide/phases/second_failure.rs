@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::decide::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::decide::in_place;
-use crate::decide::view::View;
-use crate::model::case::Case;
-use crate::model::ids::OsdId;
-use crate::model::observed::Osd;
-use crate::model::wait::{Second, Wait};
-use crate::model::words::{list, osds_are};
+use pitlane_model::case::Case;
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::Osd;
+use pitlane_model::wait::{Second, Wait};
+use pitlane_model::words::{list, osds_are};
+
+use crate::cluster_needs::spare_nodes::is_off_on_purpose;
+use crate::in_place;
+use crate::view::View;
 
 /// What else has failed, if anything.
 ///

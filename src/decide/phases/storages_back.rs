@@ -1,9 +1,10 @@
 //! A node that comes back without a storage cannot run the guests that lie on it: a driver is missing for the new kernel, or a
 //! cable was not put back. Every storage that was active before the work has to be active after it.
 
-use crate::decide::placement::storages::{active_on, is_reporting};
-use crate::decide::turn::Turn;
-use crate::model::wait::Wait;
+use pitlane_model::wait::Wait;
+
+use crate::placement::storages::{active_on, is_reporting};
+use crate::turn::Turn;
 
 /// Called as the node begins to leave. A second beginning of the same case keeps what the first one found.
 pub(super) fn record_active_storages(turn: &mut Turn) -> Result<(), Wait> {

@@ -1,12 +1,13 @@
 //! The node died with guests aboard, or lost their storage. There is nothing to migrate, and nothing new is taken:
 //! noout on a dead node keeps Ceph from healing. HA and people bring the guests back; then it is the technician's.
 
-use crate::decide::effects::{give_noout_back, give_silence_back, open_work_order};
-use crate::decide::emptiness;
-use crate::decide::turn::Turn;
-use crate::model::case::{Handover, Phase};
-use crate::model::note::Noted;
-use crate::model::wait::Wait;
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::wait::Wait;
+
+use crate::effects::{give_noout_back, give_silence_back, open_work_order};
+use crate::emptiness;
+use crate::turn::Turn;
 
 pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
     let node = turn.case.node.clone();

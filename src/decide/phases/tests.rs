@@ -1,15 +1,16 @@
+use pitlane_model::alert::Episode;
+use pitlane_model::case::{Ending, Handover};
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::ids::GuestId;
+use pitlane_model::labels::Labels;
+use pitlane_model::observed::{GuestKind, Observed, Power};
+use pitlane_model::owed::{Debt, GuestDebt, Whereabouts};
+use pitlane_model::state::State;
+
 use super::*;
-use crate::decide::faults::Derived;
-use crate::decide::fixture::{NOW, at, case, change_members, guest, off, rules, world};
-use crate::decide::view::View;
-use crate::model::alert::Episode;
-use crate::model::case::{Ending, Handover};
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::ids::GuestId;
-use crate::model::labels::Labels;
-use crate::model::observed::{GuestKind, Observed, Power};
-use crate::model::owed::{Debt, GuestDebt, Whereabouts};
-use crate::model::state::State;
+use crate::faults::Derived;
+use crate::fixture::{NOW, at, case, change_members, guest, off, rules, world};
+use crate::view::View;
 
 /// The node is off with a guest aboard, say both members.
 fn died() -> Observed {

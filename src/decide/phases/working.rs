@@ -4,19 +4,20 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Claim, ClaimPlace, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::software::{JobReport, JobState, Packages, Software, ceph_restart};
+use pitlane_model::round::{Job, NodeWork, Reboot, Work, WorkStage};
+use pitlane_model::step::Action;
+use pitlane_model::time::{age, just};
+use pitlane_model::wait::Wait;
+
 use super::handed_over::{came_aboard, safe_to_power_off};
 use super::{overdue, presence, second_failure};
-use crate::decide::effects::{give_noout_back, give_silence_back, hold, hold_silence};
-use crate::decide::faults::whole_seconds;
-use crate::decide::rounds::{no_restarts, old_osds};
-use crate::decide::turn::Turn;
-use crate::model::case::{Claim, ClaimPlace, Phase};
-use crate::model::note::Noted;
-use crate::model::observed::software::{JobReport, JobState, Packages, Software, ceph_restart};
-use crate::model::round::{Job, NodeWork, Reboot, Work, WorkStage};
-use crate::model::step::Action;
-use crate::model::time::{age, just};
-use crate::model::wait::Wait;
+use crate::effects::{give_noout_back, give_silence_back, hold, hold_silence};
+use crate::faults::whole_seconds;
+use crate::rounds::{no_restarts, old_osds};
+use crate::turn::Turn;
 
 /// A node lists a job as soon as it has accepted it.
 const JOB_SHOWS: Duration = Duration::from_secs(30);

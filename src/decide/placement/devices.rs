@@ -1,7 +1,8 @@
 //! Devices, paths and settings that keep a guest on its node, each with what helps.
 
+use pitlane_model::words::list;
+
 use super::{GuestNeeds, Unmet};
-use crate::model::words::list;
 
 /// Proxmox lists it beside `virtiofs0`, for the same share.
 const ANY_VIRTIOFS: &str = "virtiofs";

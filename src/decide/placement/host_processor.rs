@@ -1,9 +1,10 @@
 //! A running guest with `cpu: host` or `max` sees its node's own processor. Proxmox compares none: the guest arrives well on a
 //! poorer one, and crashes when a program uses what is missing. `docs/decisions/processors.md` has the reasons.
 
+use pitlane_model::observed::{Machine, Requirements};
+
 use super::visible_flags::{is_instruction_set, is_visible};
 use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
-use crate::model::observed::{Machine, Requirements};
 
 /// Features named in a reason; the rest is counted.
 const NAMED_MAX: usize = 3;

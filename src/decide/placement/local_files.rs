@@ -1,8 +1,9 @@
 //! Files on storage that the nodes do not share: CD images, hook scripts and the cloud-init files of `cicustom`.
 
+use pitlane_model::observed::FileRole;
+use pitlane_model::words::list;
+
 use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
-use crate::model::observed::FileRole;
-use crate::model::words::list;
 
 /// Proxmox migrates no guest with a local CD image, even to a node that has the same file, and a start without the image fails.
 pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<Unmet> {

@@ -3,9 +3,9 @@
 //! - **By size**: the configured memory of its guests, divided by `packing.memory_overcommit`, fits into the node less its reserve.
 //! - **By use**: what arrives fits into what is really free. This counts OSDs, ZFS's cache and the system, and no setting lifts it.
 
-use crate::model::observed::{Capacity, Guest, GuestKind, MemoryUse};
-use crate::model::rules::Packing;
-use crate::model::words::size;
+use pitlane_model::observed::{Capacity, Guest, GuestKind, MemoryUse};
+use pitlane_model::rules::Packing;
+use pitlane_model::words::size;
 
 /// This part of a node's memory stays free, for the page cache and for growth between two looks.
 const HEADROOM_PARTS: u64 = 100;

@@ -23,9 +23,8 @@ mod threads;
 mod visible_flags;
 mod volume_owner;
 
-use crate::model::ids::NodeName;
-
 pub use needs::{Arrival, GuestNeeds, NodeOffer};
+use pitlane_model::ids::NodeName;
 
 /// What keeps a guest on its node, whatever the others offer.
 const BINDINGS: [fn(&GuestNeeds) -> Option<Unmet>; 3] =

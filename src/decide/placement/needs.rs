@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
     FileRole, Guest, GuestDetail, GuestKind, Machine, NodeRow, Power, Requirements, Survey, storage_of,
 };
-use crate::model::recovery::{ClusterSetup, Will};
+use pitlane_model::recovery::{ClusterSetup, Will};
 
 /// How the guest would get to the other node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,8 @@
 //! Proxmox supports live migration only to the same release or a newer one, and does not check it.
 
+use pitlane_model::observed::Machine;
+
 use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
-use crate::model::observed::Machine;
 
 pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
     let source = guest.source_machine.filter(|_| guest.arrival == Arrival::LiveMigration)?;

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::observed::NodeRow;
+
 use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
-use crate::model::observed::NodeRow;
 
 pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
     if !is_reporting(node.row) {

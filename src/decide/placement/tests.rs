@@ -1,7 +1,8 @@
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Capacity, GuestDetail, Machine, NodeRow, Requirements};
+
 use super::*;
-use crate::decide::fixture::guest;
-use crate::model::ids::GuestId;
-use crate::model::observed::{Capacity, GuestDetail, Machine, NodeRow, Requirements};
+use crate::fixture::guest;
 
 const V2: &str = "popcnt pni sse4_1 sse4_2 ssse3 aes";
 const V3: &str = "popcnt pni sse4_1 sse4_2 ssse3 aes avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";

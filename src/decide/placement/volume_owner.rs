@@ -1,8 +1,9 @@
 //! Proxmox copies no local volume that belongs to another guest, and says so only in the migration's task. Kubernetes' CSI plugin
 //! attaches such volumes (`vm-9999-pvc-…`).
 
+use pitlane_model::observed::GuestKind;
+
 use super::{GuestNeeds, Unmet};
-use crate::model::observed::GuestKind;
 
 pub(super) fn check(guest: &GuestNeeds) -> Option<Unmet> {
     let mut owned = guest.local_volumes.iter().filter_map(|volume| Some((volume, owner(volume)?)));

@@ -1,15 +1,16 @@
 //! Does the alarm that opened the case still stand? A delivery may be minutes old when it comes, or come twice; before
 //! a node is disturbed, Alertmanager itself must list the alert.
 
+use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::observed::AlarmsView;
+use pitlane_model::rules::AlarmsSetup;
+use pitlane_model::time::age;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::faults::episodes_in_window;
-use crate::model::case::{Case, Origin, Phase};
-use crate::model::fault::Fault;
-use crate::model::observed::AlarmsView;
-use crate::model::rules::AlarmsSetup;
-use crate::model::time::age;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::faults::episodes_in_window;
 
 pub(super) fn check(q: &Question) -> Check {
     let not_applicable = |why: &str| q.not_applicable(CheckName::Alarms, why);
@@ -51,7 +52,7 @@ fn stands(fault: &Fault, view: &AlarmsView, q: &Question) -> bool {
     }
     let Some(policy) = q.view.rules.policy(&fault.policy) else { return false };
     let flaps = episodes_in_window(fault, policy, q.view.now) >= policy.confirm.or_episodes;
-    let recent = |episode: &crate::model::alert::Episode| {
+    let recent = |episode: &pitlane_model::alert::Episode| {
         view.last_listed
             .get(&episode.key())
             .is_some_and(|last| age(q.view.now, *last) <= policy.confirm.within.0)

@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::time::{Time, age};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::decide::out::others_out;
-use crate::decide::view::View;
-use crate::decide::{memory, shared};
-use crate::model::case::Case;
-use crate::model::ids::NodeName;
-use crate::model::time::{Time, age};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
+use crate::out::others_out;
+use crate::view::View;
+use crate::{memory, shared};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
@@ -86,10 +87,11 @@ fn alarming(view: &View) -> Result<BTreeSet<NodeName>, Wait> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::CaseId;
+    use pitlane_model::state::{ClosedCase, State};
+
     use super::*;
-    use crate::decide::fixture::{NOW, at, rules, world};
-    use crate::model::ids::CaseId;
-    use crate::model::state::{ClosedCase, State};
+    use crate::fixture::{NOW, at, rules, world};
 
     #[test]
     fn a_day_is_over_after_24_hours() {

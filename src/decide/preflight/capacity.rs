@@ -1,9 +1,10 @@
 //! Does every guest find room elsewhere, at every instant of the way? Proxmox itself never asks.
 
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
 
 pub(super) fn check(q: &Question) -> Check {
     q.answer(CheckName::Capacity, &q.view.seen.pve.first, find(q))

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::decide::view::Mark;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
+use crate::view::Mark;
 
 /// Flags under which Ceph cannot look after itself or its guests, so a node must not leave. Proxmox says `pause` for two.
 const STOPPING: [&str; 10] = [

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ceph_codes::{Counts, OF_A_BAD_DISK, counts};
+use pitlane_model::observed::CephView;
+use pitlane_model::rules::CephSetup;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::view::nowhere;
-use crate::model::ceph_codes::{Counts, OF_A_BAD_DISK, counts};
-use crate::model::observed::CephView;
-use crate::model::rules::CephSetup;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::view::nowhere;
 
 pub(super) fn check(q: &Question) -> Check {
     match q.view.rules.ceph {

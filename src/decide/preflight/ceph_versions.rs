@@ -6,11 +6,12 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::seen::{Blind, Trouble};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::list;
+
 use super::question::{CheckResult, Question};
-use crate::model::seen::{Blind, Trouble};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::list;
 
 pub(super) fn check(q: &Question) -> Check {
     if !q.view.has_ceph() {

@@ -1,12 +1,13 @@
 //! Does a channel live on the node that is to leave? Then no person gets the notice about what silenced it.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::notice::{ChannelHome, ChannelName};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{count, list};
+
 use super::question::{CheckResult, Question};
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::notice::{ChannelHome, ChannelName};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::{count, list};
+use crate::view::View;
 
 /// `None`: no channel depends on this cluster, so there is nothing to ask.
 pub(super) fn check(q: &Question) -> Option<Check> {

@@ -1,8 +1,9 @@
 //! Can every running guest leave at all? Devices, local CD images and containers that may not restart keep it here.
 
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
 
 pub(super) fn check(q: &Question) -> Check {
     q.answer(CheckName::Guests, &q.view.seen.pve.first, find(q))
@@ -26,7 +27,7 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     for warning in &planned.warnings {
         result.warn(warning.clone());
     }
-    for warning in crate::decide::recovery::old_cloudinit_warnings(plan, q.view) {
+    for warning in crate::recovery::old_cloudinit_warnings(plan, q.view) {
         result.warn(warning);
     }
     Ok(result)

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{HaNodeState, Power, Replica};
+use pitlane_model::rules::HelperSetup;
+use pitlane_model::time::age;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::decide::ha::keeps_away;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{HaNodeState, Power, Replica};
-use crate::model::rules::HelperSetup;
-use crate::model::time::age;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::count;
+use crate::ha::keeps_away;
 
 /// Proxmox itself calls a manager with an older timestamp dead.
 const DEAD_AFTER_SECS: u64 = 30;
@@ -28,7 +29,7 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     if !ha.armed {
         result.block(Wait::HaDisarmed);
     }
-    let dead = |at: Option<crate::model::time::Time>| {
+    let dead = |at: Option<pitlane_model::time::Time>| {
         at.is_none_or(|at| age(q.view.now, at).as_secs() > DEAD_AFTER_SECS)
     };
     if dead(ha.crm_at) {

@@ -3,24 +3,25 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::{Case, InPlace};
+use pitlane_model::ceph_codes::OF_A_BAD_DISK;
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::Maintained;
+use pitlane_model::plan::Plan;
+use pitlane_model::seen::Blind;
+use pitlane_model::verdict::{CheckName, Verdict};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::{count, list};
+
 use super::budgets;
 use super::ceph_health::codes;
 use super::ok_to_stop::counted_nothing;
 use super::question::{CheckResult, Question};
-use crate::decide::cluster_needs::ceph::{holding, last, on_one_host};
-use crate::decide::in_place::find;
-use crate::decide::plan::empty;
-use crate::decide::resolve::unknown_domain;
-use crate::decide::view::{Mark, View};
-use crate::model::case::{Case, InPlace};
-use crate::model::ceph_codes::OF_A_BAD_DISK;
-use crate::model::ids::OsdId;
-use crate::model::observed::Maintained;
-use crate::model::plan::Plan;
-use crate::model::seen::Blind;
-use crate::model::verdict::{CheckName, Verdict};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::{count, list};
+use crate::cluster_needs::ceph::{holding, last, on_one_host};
+use crate::in_place::find;
+use crate::plan::empty;
+use crate::resolve::unknown_domain;
+use crate::view::{Mark, View};
 
 /// Answers every question that applies, and gives the plan that goes with the answer: noout, and nothing else.
 pub fn judge(case: &Case, view: &View) -> (Verdict, Result<(Plan, InPlace), Wait>) {

@@ -4,14 +4,15 @@
 //! pitlane moves itself only in a round: it stands still in the last part of that move, and could not help if the move
 //! fails.
 
+use pitlane_model::give_back;
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, GuestKind};
+use pitlane_model::rules::{Declared, Mode, Policy};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::own_guest::{moves_itself, own_guest};
-use crate::model::give_back;
-use crate::model::ids::GuestId;
-use crate::model::observed::{Guest, GuestKind};
-use crate::model::rules::{Declared, Mode, Policy};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::own_guest::{moves_itself, own_guest};
 
 pub(super) fn check(q: &Question, policy: &Policy) -> Check {
     q.answer(CheckName::Itself, &q.view.seen.pve.first, find(q, policy))

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, NodeDetail};
+use pitlane_model::time::just;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::way::HIBERNATED;
-use crate::model::ids::GuestId;
-use crate::model::observed::{Guest, NodeDetail};
-use crate::model::time::just;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::way::HIBERNATED;
 
 /// The list of guests and the list of tasks are read one after the other: a lock may be gone by the second.
 const TASK_JUST_ENDED: Duration = Duration::from_secs(60);

@@ -1,10 +1,11 @@
 //! Does every filesystem keep a metadata server? An active one on the node needs a standby elsewhere.
 
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::decide::view::nowhere;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
+use crate::view::nowhere;
 
 pub(super) fn check(q: &Question) -> Check {
     let name = CheckName::Mds;

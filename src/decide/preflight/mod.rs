@@ -26,22 +26,20 @@ mod redundancy;
 mod storage;
 mod window;
 
-use crate::model::case::Case;
-use crate::model::ids::NodeName;
-use crate::model::rules::Policy;
-use crate::model::verdict::Verdict;
-use crate::model::wait::Wait;
-
 pub use budgets::holding;
 pub use channel::channels_on;
+pub(super) use in_place::judge as judge_in_place;
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::Policy;
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::Wait;
 pub use privileges::NEEDED as NEEDED_PRIVILEGES;
+use question::Question;
+pub(super) use window::{Hour, hour, only_the_hour, outside};
 
 use super::plan::{Planned, plan};
 use super::view::View;
-use question::Question;
-
-pub(super) use in_place::judge as judge_in_place;
-pub(super) use window::{Hour, hour, only_the_hour, outside};
 
 /// Answers every question about `node`, and gives the plan that goes with the answer.
 pub fn judge(

@@ -4,11 +4,12 @@
 //! A guest that is locked elsewhere only warns: a lock does not say since when it is there, and one that a broken
 //! move left behind would stop every drain. Room is checked again before each of our moves.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::model::ids::GuestId;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
 
 pub(super) fn check(q: &Question) -> Check {
     q.answer(CheckName::Movers, &q.view.seen.pve.ha_rules, find(q))

@@ -1,10 +1,11 @@
 //! With the node out, does the cluster survive the loss of any one more? A three-node cluster cannot; that is a warning.
 
+use pitlane_model::rules::NPlusOne;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::model::rules::NPlusOne;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
 
 pub(super) fn check(q: &Question) -> Check {
     if q.view.rules.packing.n_plus_one == NPlusOne::Off {
@@ -16,7 +17,7 @@ pub(super) fn check(q: &Question) -> Check {
 /// The planner looked at it when it made the plan: only HA's guests count, because only HA starts guests by itself.
 fn find(q: &Question) -> Result<CheckResult, Wait> {
     let planned = q.planned()?;
-    let (open, _) = crate::decide::live::rooms(q.node, q.view)?;
+    let (open, _) = crate::live::rooms(q.node, q.view)?;
     let mut result =
         CheckResult::new(format!("the loss of each of {} looked at", count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {

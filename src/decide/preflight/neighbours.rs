@@ -3,17 +3,18 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
 
 pub(super) fn check(q: &Question) -> Check {
     q.answer(CheckName::Neighbours, &q.view.seen.pve.first, find(q))
 }
 
 fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let drains = |fault: &&crate::model::fault::Fault| {
+    let drains = |fault: &&pitlane_model::fault::Fault| {
         q.view.rules.policy(&fault.policy).is_some_and(|policy| policy.respond.action.opens_a_case())
     };
     let faults = q.view.faults()?.iter().filter(|fault| fault.fires() && &fault.key.node != q.node);

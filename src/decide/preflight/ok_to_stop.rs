@@ -3,11 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::{CephView, OkToStop, Osd};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::model::ids::OsdId;
-use crate::model::observed::{CephView, OkToStop, Osd};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
 
 pub(super) fn check(q: &Question) -> Check {
     let name = CheckName::OkToStop;

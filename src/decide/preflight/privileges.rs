@@ -1,11 +1,12 @@
 //! May our token see and do what the drain needs? Missing rights make lists shorter in silence, and a short list
 //! looks like an empty node.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::rights;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::{Source, Wait};
+
 use super::question::{CheckResult, Question};
-use crate::model::ids::GuestId;
-use crate::model::rights;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::{Source, Wait};
 
 /// Privilege and path, as Proxmox names them. Guests are checked at `/vms`, where the role is given.
 pub const NEEDED: [(&str, &str); 4] =

@@ -3,16 +3,17 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, Machine};
+use pitlane_model::plan::{How, Plan};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::decide::placement::host_processor::{self, missing_features, sees_host_processor};
-use crate::decide::placement::proxmox_version;
-use crate::decide::way::Targets;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{GuestKind, Machine};
-use crate::model::plan::{How, Plan};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::count;
+use crate::placement::host_processor::{self, missing_features, sees_host_processor};
+use crate::placement::proxmox_version;
+use crate::way::Targets;
 
 pub(super) fn check(q: &Question) -> Check {
     q.answer(CheckName::Processors, &q.view.seen.pve.first, find(q))

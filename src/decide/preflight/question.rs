@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use crate::decide::plan::Planned;
-use crate::decide::view::View;
-use crate::model::case::Case;
-use crate::model::ids::NodeName;
-use crate::model::owed::Owed;
-use crate::model::seen::Seen;
-use crate::model::time::{Period, age};
-use crate::model::verdict::{Answer, Check, CheckName};
-use crate::model::wait::Wait;
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::owed::Owed;
+use pitlane_model::seen::Seen;
+use pitlane_model::time::{Period, age};
+use pitlane_model::verdict::{Answer, Check, CheckName};
+use pitlane_model::wait::Wait;
+
+use crate::plan::Planned;
+use crate::view::View;
 
 /// What a check may look at.
 pub(super) struct Question<'a> {

@@ -1,9 +1,10 @@
 //! Does the cluster keep its majority without the node? Asked of two members: one alone can be wrong.
 
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::cluster_needs::quorum::after_leaving;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::cluster_needs::quorum::after_leaving;
 
 pub(super) fn check(q: &Question) -> Check {
     q.answer(CheckName::Quorum, &q.view.seen.pve.first, find(q))

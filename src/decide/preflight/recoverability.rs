@@ -3,14 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{Card, LastBackup, ReplicaState};
+use pitlane_model::rules::Required;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::{BackupLack, ReplicationIllness, Wait};
+use pitlane_model::words::count;
+
 use super::question::{CheckResult, Question};
-use crate::decide::recovery::verdict::cards;
-use crate::model::ids::GuestId;
-use crate::model::recovery::{Card, LastBackup, ReplicaState};
-use crate::model::rules::Required;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::{BackupLack, ReplicationIllness, Wait};
-use crate::model::words::count;
+use crate::recovery::verdict::cards;
 
 /// The answer, and the cards that it was read from.
 pub(super) fn check(q: &Question) -> (Check, Vec<Card>) {

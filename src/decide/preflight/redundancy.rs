@@ -1,11 +1,12 @@
 //! How many copies of each pool stay while the host is down? ok-to-stop says yes with the last copy left; we do not.
 
+use pitlane_model::observed::Pool;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
+
 use super::question::{CheckResult, Question};
-use crate::decide::cluster_needs::ceph::{copies_after_leaving, last};
-use crate::model::observed::Pool;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
-use crate::model::words::list;
+use crate::cluster_needs::ceph::{copies_after_leaving, last};
 
 pub(super) fn check(q: &Question) -> Check {
     let name = CheckName::Redundancy;

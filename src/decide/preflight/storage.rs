@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::Opinion;
+use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::cluster_needs::replicated_storage::may_be_on_members;
-use crate::decide::cluster_needs::served_storage::{Served, layout, served_on};
-use crate::model::ids::GuestId;
-use crate::model::observed::Opinion;
-use crate::model::recovery::RecoveryRules;
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::cluster_needs::replicated_storage::may_be_on_members;
+use crate::cluster_needs::served_storage::{Served, layout, served_on};
 
 pub(super) fn check(q: &Question) -> Option<Check> {
     // Without the cluster every other check is unknown already.

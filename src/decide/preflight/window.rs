@@ -7,20 +7,21 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::alert::Episode;
+use pitlane_model::calendar::{Calendar, FAR_DAYS, Shut, Span};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::PolicyName;
+use pitlane_model::rules::Policy;
+use pitlane_model::seen::Seen;
+use pitlane_model::time::{Period, Time, age};
+use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::wait::Wait;
+
 use super::question::{CheckResult, Question};
-use crate::decide::faults::believed;
-use crate::decide::time_box::clock_agrees;
-use crate::decide::view::View;
-use crate::model::alert::Episode;
-use crate::model::calendar::{Calendar, FAR_DAYS, Shut, Span};
-use crate::model::case::{Case, Phase};
-use crate::model::fault::Fault;
-use crate::model::ids::PolicyName;
-use crate::model::rules::Policy;
-use crate::model::seen::Seen;
-use crate::model::time::{Period, Time, age};
-use crate::model::verdict::{Check, CheckName};
-use crate::model::wait::Wait;
+use crate::faults::believed;
+use crate::time_box::clock_agrees;
+use crate::view::View;
 
 /// `own`: the policy of the case, or of the drain that is asked about.
 pub(super) fn check(q: &Question, own: Result<&Policy, Wait>) -> Check {
@@ -69,21 +70,21 @@ fn reading(calendar: &Calendar, now: Time) -> String {
 }
 
 /// Nothing but the hour stands in the way: a plan can be shown and agreed to, and begins when it opens.
-pub(in crate::decide) fn only_the_hour(reasons: &[Wait]) -> bool {
+pub(crate) fn only_the_hour(reasons: &[Wait]) -> bool {
     let hour = |wait: &Wait| matches!(wait, Wait::OutsideWindow { .. });
     !reasons.is_empty() && reasons.iter().all(hour)
 }
 
 /// Work may begin now: because this policy names no calendar, or because its calendar is open.
 #[derive(Clone, Debug)]
-pub(in crate::decide) struct Hour {
+pub(crate) struct Hour {
     pub policy: PolicyName,
     calendar: Option<Calendar>,
 }
 
 /// It may not.
 #[derive(Clone, Debug)]
-pub(in crate::decide) struct Closed {
+pub(crate) struct Closed {
     pub wait: Wait,
     /// `None`: the hour is unknown.
     calendar: Option<Box<Calendar>>,
@@ -94,12 +95,7 @@ pub(in crate::decide) struct Closed {
 ///
 /// # Errors
 /// It may not; and when it may, as far as the calendars say.
-pub(in crate::decide) fn hour(
-    case: Option<&Case>,
-    own: &Policy,
-    needs: Duration,
-    view: &View,
-) -> Result<Hour, Closed> {
+pub(crate) fn hour(case: Option<&Case>, own: &Policy, needs: Duration, view: &View) -> Result<Hour, Closed> {
     let mut speaking = vec![own];
     speaking.extend(case.into_iter().flat_map(|case| others(case, own, view)));
     if let Some(policy) = speaking.iter().find(|policy| policy.respond.when.is_none()) {
@@ -125,7 +121,7 @@ pub(in crate::decide) fn hour(
 }
 
 /// Why work that takes so long may not begin by this calendar, and from when on it may. `None`: it may.
-pub(in crate::decide) fn outside(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
+pub(crate) fn outside(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
     let fits = calendar.first(now, |span| span.lasts() >= needs).map(|span| span.opens);
     if fits == Some(now) {
         return None;
@@ -152,7 +148,7 @@ fn others<'a>(case: &Case, own: &Policy, view: &View<'a>) -> Vec<&'a Policy> {
                 && policy.class == fault.key.class
                 && policy.respond.action == own.respond.action
                 && view.rules.mode_of(policy) >= view.rules.mode_of(own)
-                && crate::decide::resolve::unknown_domain::is_confirmed_by_own_alerts(&theirs, view);
+                && crate::resolve::unknown_domain::is_confirmed_by_own_alerts(&theirs, view);
             if alike && theirs.fires() && believed(&theirs, policy, view.now).is_some() {
                 found.push(policy);
             }

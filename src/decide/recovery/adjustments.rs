@@ -1,13 +1,14 @@
 //! What a block changes in a guest's configuration between the move or restore and the start, so that the guest starts on its new
 //! node and can migrate from there. Each command can be repeated, and none frees a volume that holds data.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Disk, GuestKind, storage_of};
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::recovery::{Outage, PlanLine, Way, Will};
+
 use super::backups::Loss;
 use super::commands;
 use super::facts::Facts;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Disk, GuestKind, storage_of};
-use crate::model::plain::shell_word as word;
-use crate::model::recovery::{Outage, PlanLine, Way, Will};
 
 /// For root on `node`, where the guest's file is by then.
 pub fn of(line: &PlanLine, node: &NodeName, outage: &Outage, facts: &Facts) -> Vec<String> {

@@ -3,12 +3,13 @@
 
 use std::time::Duration;
 
+use pitlane_model::observed::storage_of;
+use pitlane_model::recovery::{Advice, DataState, LineState, LineView, Outage, PlanLine, Way};
+use pitlane_model::seen::Seen;
+use pitlane_model::state::State;
+use pitlane_model::time::{Period, Time, age, just, to_the_second};
+
 use super::facts::Facts;
-use crate::model::observed::storage_of;
-use crate::model::recovery::{Advice, DataState, LineState, LineView, Outage, PlanLine, Way};
-use crate::model::seen::Seen;
-use crate::model::state::State;
-use crate::model::time::{Period, Time, age, just, to_the_second};
 
 /// Proxmox waits two minutes for a backup server. After this the last list counts, and the plan says how old it is.
 const WAIT_MAX: Period = Period::mins(3);

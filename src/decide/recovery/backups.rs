@@ -5,13 +5,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Privileges, Store, storage_of};
+use pitlane_model::recovery::{BackupCopy, FoundBackup, LastBackup};
+use pitlane_model::rules::RecoveryLimits;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::{Period, Time, age};
+
 use super::ownership::{BackupOwner, Ownership};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Privileges, Store, storage_of};
-use crate::model::recovery::{BackupCopy, FoundBackup, LastBackup};
-use crate::model::rules::RecoveryLimits;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::{Period, Time, age};
 
 /// A node with all its own storages, and these shared ones.
 pub struct Loss {

@@ -2,14 +2,15 @@
 
 use std::cmp::Reverse;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{Colour, GuestCard, PlanLine};
+use pitlane_model::time::{Period, Time, age};
+
 use super::facts::Facts;
 use super::findings::Subject;
 use super::rooms::Rooms;
 use super::ways::WayFinder;
 use super::{forecast, plan};
-use crate::model::ids::NodeName;
-use crate::model::recovery::{Colour, GuestCard, PlanLine};
-use crate::model::time::{Period, Time, age};
 
 /// Of one node or of all, the most harmful first.
 pub fn of(only: Option<&NodeName>, facts: &Facts) -> Vec<GuestCard> {

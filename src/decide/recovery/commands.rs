@@ -1,13 +1,14 @@
 //! The commands that a person pastes. A block may be pasted late, twice or on the wrong node, so it checks first, and ends at its
 //! first failure. The move of the guest's file is the interlock: the cluster's file system lets only one person make it.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::GuestKind;
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::recovery::{Outage, PlanLine, Way, Will};
+
 use super::adjustments;
 use super::facts::Facts;
 use super::find_backup::find_backup;
-use crate::model::ids::NodeName;
-use crate::model::observed::GuestKind;
-use crate::model::plain::shell_word as word;
-use crate::model::recovery::{Outage, PlanLine, Way, Will};
 
 const PARKED_AT: &str = "%Y%m%d%H%M";
 

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Disk, NodeRow};
+use pitlane_model::recovery::{ClusterSetup, Outage, RecoveryRules, Will, Wills};
+
 use super::backups::{BackupStores, Loss};
 use super::node_loss::{NodeLosses, add_served_storages};
-use crate::decide::cluster_needs::storage_servers::Server;
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Disk, NodeRow};
-use crate::model::recovery::{ClusterSetup, Outage, RecoveryRules, Will, Wills};
+use crate::cluster_needs::storage_servers::Server;
+use crate::view::View;
 
 pub struct Facts<'a> {
     pub view: &'a View<'a>,

@@ -1,9 +1,9 @@
 //! The commands with which a block finds its backup. They run before anything is changed.
 
-use crate::model::observed::GuestKind;
-use crate::model::plain::shell_word as word;
-use crate::model::recovery::Will;
-use crate::model::time::{Time, to_the_second};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::recovery::Will;
+use pitlane_model::time::{Time, to_the_second};
 
 /// Sets `$backup`, and fails if the storage does not list it or its configuration is another guest's. `volume` is `None` where
 /// pitlane cannot list backups.

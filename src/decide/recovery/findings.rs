@@ -1,13 +1,14 @@
 //! What is wrong with one card, and what to do. The texts name no ages, so that guests with the same finding can be listed together.
 
+use pitlane_model::recovery::{
+    DataState, Finding, FindingKind as Kind, LastBackup, ReplicaState, Way, WayBack,
+};
+use pitlane_model::time::Period;
+use pitlane_model::words::list;
+
 use super::backups::{Choice, Flaw, hidden_storages};
 use super::ways::WayFinder;
 use super::{jobs, verdict};
-use crate::model::recovery::{
-    DataState, Finding, FindingKind as Kind, LastBackup, ReplicaState, Way, WayBack,
-};
-use crate::model::time::Period;
-use crate::model::words::list;
 
 pub struct Subject<'a> {
     /// For the loss of the node and of all storages under the guest.
@@ -102,7 +103,7 @@ impl Subject<'_> {
             LastBackup::Unseen { why, unanswered: true } => finding(
                 Kind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
-                crate::model::wait::BackupLack::unseen_remedy(true),
+                pitlane_model::wait::BackupLack::unseen_remedy(true),
             ),
             LastBackup::Unseen { why, .. } => finding(
                 Kind::BackupsUnseen,

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{Outage, PlanLine, Way};
+use pitlane_model::time::{Time, after};
+
 use super::facts::Facts;
 use super::node_loss::has_no_forecast;
-use crate::model::ids::GuestId;
-use crate::model::recovery::{Outage, PlanLine, Way};
-use crate::model::time::{Time, after};
 
 /// A line that is late still needs this part of its time.
 const LATE_PART: u32 = 5;

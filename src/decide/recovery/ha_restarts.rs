@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::HaRules;
+use pitlane_model::recovery::Will;
+
 use super::facts::Facts;
 use super::rooms::Rooms;
-use crate::decide::ha::{self, BasicScheduler, Forecast};
-use crate::decide::placement::{Arrival, Unmet};
-use crate::model::ids::NodeName;
-use crate::model::observed::HaRules;
-use crate::model::recovery::Will;
+use crate::ha::{self, BasicScheduler, Forecast};
+use crate::placement::{Arrival, Unmet};
 
 pub struct HaRestarts<'a> {
     /// `None`: they could never be read.

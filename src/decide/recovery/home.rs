@@ -3,17 +3,17 @@
 mod migration;
 mod old_volumes;
 
-use super::commands;
-use super::facts::Facts;
-use crate::decide::turn::Turn;
-use crate::model::fault::Fault;
-use crate::model::observed::{Guest, Opinion};
-use crate::model::plain::shell_word as word;
-use crate::model::recovery::{Advice, DataState, LineEnd, Outage, PlanLine, Way};
-use crate::model::words::list;
-
 use old_volumes::old_cloudinit_drive;
 pub use old_volumes::old_cloudinit_warnings;
+use pitlane_model::fault::Fault;
+use pitlane_model::observed::{Guest, Opinion};
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::recovery::{Advice, DataState, LineEnd, Outage, PlanLine, Way};
+use pitlane_model::words::list;
+
+use super::commands;
+use super::facts::Facts;
+use crate::turn::Turn;
 
 /// It goes on from a copy or without a disk, so its old disks hold data that is nowhere else.
 fn left_disks(line: &PlanLine) -> bool {

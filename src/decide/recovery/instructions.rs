@@ -1,17 +1,18 @@
 //! A plan for a tired person: what comes first, and for each guest the one thing to do now.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Guest;
+use pitlane_model::recovery::{
+    Advice, DataState, LineEnd, LineState, LineView, Outage, PlanLine, RecoveryPlan, Way,
+};
+use pitlane_model::time::{age, to_the_second};
+use pitlane_model::words::{count, list, upper};
+
 use super::facts::Facts;
 use super::forecast::{self, Forecast, HA_WITHIN};
 use super::lines::ha_state;
 use super::rooms::Rooms;
 use super::{backup_reading, commands, home, lost_quorum, news, node_loss_texts, plan, witnesses};
-use crate::model::ids::NodeName;
-use crate::model::observed::Guest;
-use crate::model::recovery::{
-    Advice, DataState, LineEnd, LineState, LineView, Outage, PlanLine, RecoveryPlan, Way,
-};
-use crate::model::time::{age, to_the_second};
-use crate::model::words::{count, list, upper};
 
 const TAKE_FROM_HA: &str =
     "HA cannot bring it back. Take it from HA, as root on any member; then this line shows the next step:";

@@ -1,10 +1,11 @@
 //! Which backup jobs take a guest. Proxmox's own list of guests without a job counts jobs that are switched off.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{BackupJob, JobGuests};
+use pitlane_model::recovery::{Finding, FindingKind, Will};
+
 use super::backups::Loss;
 use super::facts::Facts;
-use crate::model::ids::NodeName;
-use crate::model::observed::{BackupJob, JobGuests};
-use crate::model::recovery::{Finding, FindingKind, Will};
 
 /// The jobs that name it. Without the right to see a pool, each guest may be in it.
 pub fn naming<'a>(will: &Will, facts: &Facts<'a>) -> Vec<&'a BackupJob> {

@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::observed::{Guest, Opinion, Power};
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::recovery::{DataState, LineEnd, Outage, PlanLine, Way, Will};
+use pitlane_model::state::Decision;
+use pitlane_model::time::{Period, Time, age};
+
 use super::facts::Facts;
 use super::rates::at_rate;
 use super::ways::set_time;
 use super::wills::inactive_storages;
-use crate::model::case::{Handover, Phase};
-use crate::model::ids::GuestId;
-use crate::model::note::{Note, Noted};
-use crate::model::observed::{Guest, Opinion, Power};
-use crate::model::owed::Whereabouts;
-use crate::model::recovery::{DataState, LineEnd, Outage, PlanLine, Way, Will};
-use crate::model::state::Decision;
-use crate::model::time::{Period, Time, age};
 
 /// A moved guest is listed with its last word from the dead node, until its new node reports. Nodes report every 10 s.
 const RUNS_FOR: Duration = Duration::from_secs(20);

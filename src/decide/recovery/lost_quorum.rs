@@ -2,18 +2,19 @@
 //!
 //! Without quorum no other witness counts. A member that is only cut off may have quorum on its side, or get it in the same way.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Opinion;
+use pitlane_model::recovery::{Advice, Outage};
+use pitlane_model::step::Switch;
+use pitlane_model::time::age;
+use pitlane_model::wait::Source;
+use pitlane_model::words::list;
+
 use super::facts::Facts;
 use super::lines::UNSEEN_MAX;
 use super::rooms::Rooms;
 use super::{commands, lines, plan, witnesses};
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::Opinion;
-use crate::model::recovery::{Advice, Outage};
-use crate::model::step::Switch;
-use crate::model::time::age;
-use crate::model::wait::Source;
-use crate::model::words::list;
+use crate::view::View;
 
 const WARNING: &str = "If a missing member runs after all, both sides may start the same guest and destroy its disks. Keep the \
                        missing members off until they can reach this one, and do not change the cluster's members meanwhile. A \

@@ -37,20 +37,20 @@ mod witnesses;
 
 use std::cmp::Reverse;
 
-use super::view::View;
-use crate::model::observed::{Observed, Wish};
-use crate::model::record::Record as _;
-use crate::model::recovery::{RecoveryQuery, RecoveryView, Wills};
-use crate::model::rules::Rules;
-use crate::model::state::{Decision, State};
-use facts::Facts;
-
 pub use backup_reading::backups_requested_at;
+use facts::Facts;
 pub(super) use home::old_cloudinit_warnings;
 pub(super) use outages::Outages;
 pub use outages::needs_wills;
+use pitlane_model::observed::{Observed, Wish};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView, Wills};
+use pitlane_model::rules::Rules;
+use pitlane_model::state::{Decision, State};
 pub(super) use requests::apply;
 pub use wills::{Readings, WillsDue};
+
+use super::view::View;
 
 /// A dead node's BMC is a witness: its power, and its list of parts for the serial number.
 pub fn wish(state: &State, wish: &mut Wish) {

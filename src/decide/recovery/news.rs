@@ -3,25 +3,26 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::customers::{
+    CustomerId, GuestEffect, GuestEffects, Letter, LetterDelivery, Occasion, OnSilence, Thread,
+};
+use pitlane_model::hex;
+use pitlane_model::ids::CaseId;
+use pitlane_model::maintenance::{Change, Eta, Harm, Stage, Update};
+use pitlane_model::news::{ID_BYTES, Impact, Post, Progress, Sentence};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{Outage, PlanLine, Way};
+use pitlane_model::rules::Mode;
+use pitlane_model::state::Decision;
+use pitlane_model::time::{Time, after};
 use sha2::{Digest as _, Sha256};
 
 use super::facts::Facts;
 use super::forecast::{self, Forecast};
 use super::{backup_reading, witnesses};
-use crate::decide::preflight::channels_on;
-use crate::decide::view::View;
-use crate::model::customers::{
-    CustomerId, GuestEffect, GuestEffects, Letter, LetterDelivery, Occasion, OnSilence, Thread,
-};
-use crate::model::ids::CaseId;
-use crate::model::maintenance::{Change, Eta, Harm, Stage, Update};
-use crate::model::news::{ID_BYTES, Impact, Post, Progress, Sentence};
-use crate::model::note::{Note, Noted};
-use crate::model::record::Record as _;
-use crate::model::recovery::{Outage, PlanLine, Way};
-use crate::model::rules::Mode;
-use crate::model::state::Decision;
-use crate::model::time::{Time, after};
+use crate::preflight::channels_on;
+use crate::view::View;
 
 /// Added to an estimate; while the end is unknown, the time until the next message. It doubles with each message, up to 16 hours.
 const MARGIN: Duration = Duration::from_secs(15 * 60);
@@ -96,12 +97,7 @@ fn next_word(said: &[(Eta, Time)], estimate: Option<Time>, now: Time) -> Option<
 /// What people wrote into the incident stays: its title, its services, their next update. If they resolved it, it stays resolved.
 fn post(outage: &mut Outage, back: &Forecast, view: &View, out: &mut Decision) {
     let key = outage.key();
-    let id = |n: usize| {
-        Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect::<String>()
-    };
+    let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
     let (incident, now, over) = (id(0), view.now, outage.over_at.is_some());
     let last = view.seen.posts.iter().filter(|post| post.incident == incident).max_by_key(|post| post.order);
     let word = if over {

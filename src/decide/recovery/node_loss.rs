@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Addresses, CephStorage, CephView, ClusterLayout, NodeRow, Votes};
+use pitlane_model::recovery::{ClusterSetup, DataState, Way, WayBack, Will, Wills};
+
 use super::backups::Loss;
 use super::facts::Facts;
-use crate::decide::cluster_needs::ceph::{CephStop, stops_by_death};
-use crate::decide::cluster_needs::quorum::VoteCount;
-use crate::decide::cluster_needs::storage_servers::{Candidate, Host, Server, ServerFinder};
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Addresses, CephStorage, CephView, ClusterLayout, NodeRow, Votes};
-use crate::model::recovery::{ClusterSetup, DataState, Way, WayBack, Will, Wills};
+use crate::cluster_needs::ceph::{CephStop, stops_by_death};
+use crate::cluster_needs::quorum::VoteCount;
+use crate::cluster_needs::storage_servers::{Candidate, Host, Server, ServerFinder};
+use crate::view::View;
 
 /// For the death of each node in turn.
 pub struct NodeLosses<'a> {

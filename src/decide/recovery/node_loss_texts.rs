@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{Advice, Finding, FindingKind as Kind, Will};
+use pitlane_model::words::{guests, list};
+
 use super::backups::Loss;
 use super::facts::Facts;
 use super::node_loss::storages_served_on;
-use crate::decide::cluster_needs::ceph::CephStop;
-use crate::decide::cluster_needs::replicated_storage::may_be_on_members;
-use crate::decide::cluster_needs::storage_servers::Server;
-use crate::model::ids::NodeName;
-use crate::model::recovery::{Advice, Finding, FindingKind as Kind, Will};
-use crate::model::words::{guests, list};
+use crate::cluster_needs::ceph::CephStop;
+use crate::cluster_needs::replicated_storage::may_be_on_members;
+use crate::cluster_needs::storage_servers::Server;
 
 const ADD_A_VOTE: &str =
     "add a quorum device (pvecm qdevice setup) or a member, or bring back the votes that are missing";

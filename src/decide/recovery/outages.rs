@@ -2,24 +2,25 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::Phase;
+use pitlane_model::ids::NodeName;
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::observed::Opinion;
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{LineEnd, Outage};
+use pitlane_model::request::Ask;
+use pitlane_model::state::{Decision, State};
+use pitlane_model::step::Switch;
+use pitlane_model::time::{Period, age};
+use pitlane_model::wait::Wait;
+
 use super::facts::Facts;
 use super::rooms::Rooms;
 use super::wills::inactive_storages;
 use super::{backup_reading, home, lines, news, plan, witnesses};
-use crate::decide::notices;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::Phase;
-use crate::model::ids::NodeName;
-use crate::model::note::{Note, Noted};
-use crate::model::observed::Opinion;
-use crate::model::record::Record as _;
-use crate::model::recovery::{LineEnd, Outage};
-use crate::model::request::Ask;
-use crate::model::state::{Decision, State};
-use crate::model::step::Switch;
-use crate::model::time::{Period, age};
-use crate::model::wait::Wait;
+use crate::notices;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// Corosync drops a member for some seconds now and then, and a storage's row comes late after a boot.
 const TOLD_AFTER: Duration = Duration::from_secs(60);

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::observed::{Backup, GuestKind, Store};
+use pitlane_model::recovery::{KnownGuest, Will};
+use pitlane_model::time::to_the_second;
+use pitlane_model::words::size;
+
 use super::backup_notes::{Named, whom};
-use crate::model::observed::{Backup, GuestKind, Store};
-use crate::model::recovery::{KnownGuest, Will};
-use crate::model::time::to_the_second;
-use crate::model::words::size;
 
 /// A machine's backup also holds its configuration, EFI variables and TPM state.
 const OVERHEAD_BYTES: u64 = 1 << 30;

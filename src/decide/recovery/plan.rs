@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{Outage, PlanLine, Way, WayBack};
+use pitlane_model::time::Time;
+
 use super::backups::Loss;
 use super::facts::Facts;
 use super::node_loss::with_age_of_server;
 use super::rooms::Rooms;
 use super::ways::WayFinder;
-use crate::model::ids::NodeName;
-use crate::model::recovery::{Outage, PlanLine, Way, WayBack};
-use crate::model::time::Time;
 
 /// As if the node had died at the last reading.
 pub fn on_paper(node: &NodeName, rooms: &Rooms, facts: &Facts) -> Outage {

@@ -2,11 +2,12 @@
 
 use std::cmp::Reverse;
 
-use crate::decide::view::View;
-use crate::model::observed::storage_of;
-use crate::model::recovery::RestoreTime;
-use crate::model::time::Period;
-use crate::model::words::size;
+use pitlane_model::observed::storage_of;
+use pitlane_model::recovery::RestoreTime;
+use pitlane_model::time::Period;
+use pitlane_model::words::size;
+
+use crate::view::View;
 
 /// So that one nearly empty disk does not set the rate, and an old server's rate is forgotten.
 const TRIALS_COUNTED: usize = 5;

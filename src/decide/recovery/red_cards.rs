@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{CardCounts, Colour, GuestCard, RecoveryView, Will, Wills};
+use pitlane_model::rules::Mode;
+use pitlane_model::state::Decision;
+use pitlane_model::time::{Time, age};
+
 use super::cards;
 use super::facts::Facts;
-use crate::decide::notices;
-use crate::decide::view::View;
-use crate::model::record::Record as _;
-use crate::model::recovery::{CardCounts, Colour, GuestCard, RecoveryView, Will, Wills};
-use crate::model::rules::Mode;
-use crate::model::state::Decision;
-use crate::model::time::{Time, age};
+use crate::notices;
+use crate::view::View;
 
 /// Longer than any schedule that makes a copy late each day or week.
 const MENDED_FOR: Duration = Duration::from_secs(8 * 24 * 3600);

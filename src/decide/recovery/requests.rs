@@ -1,22 +1,23 @@
 //! What people say about a recovery.
 
+use pitlane_model::case::{Origin, Phase};
+use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::observed::Power;
+use pitlane_model::plain::plain;
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{LineEnd, Outage, RecoveryAsk, Trial};
+use pitlane_model::state::Decision;
+use pitlane_model::step::Switch;
+use pitlane_model::time::{Period, age};
+use pitlane_model::words::list;
+
 use super::facts::Facts;
 use super::outages::{Outages, note};
 use super::{lines, lost_quorum, witnesses};
-use crate::decide::requests::{MANUAL, new_case};
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Origin, Phase};
-use crate::model::ids::{CaseId, GuestId, NodeName, Person};
-use crate::model::note::{Note, Noted};
-use crate::model::observed::Power;
-use crate::model::plain::plain;
-use crate::model::record::Record as _;
-use crate::model::recovery::{LineEnd, Outage, RecoveryAsk, Trial};
-use crate::model::state::Decision;
-use crate::model::step::Switch;
-use crate::model::time::{Period, age};
-use crate::model::words::list;
+use crate::requests::{MANUAL, new_case};
+use crate::turn::Turn;
+use crate::view::View;
 
 /// A guest that stopped so shortly before may have stopped because of the fault.
 const STOPPED_BY_FAULT: Period = Period::mins(30);

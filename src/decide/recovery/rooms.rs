@@ -4,14 +4,15 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::recovery::{PlanLine, Way, Will};
+use pitlane_model::words::size;
+
 use super::facts::Facts;
 use super::ha_restarts::HaRestarts;
-use crate::decide::placement::memory::{self, MemoryDemand, MemoryRoom};
-use crate::decide::placement::{self, Arrival, GuestNeeds, NodeOffer, Unmet};
-use crate::decide::requests::MANUAL;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::recovery::{PlanLine, Way, Will};
-use crate::model::words::size;
+use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
+use crate::placement::{self, Arrival, GuestNeeds, NodeOffer, Unmet};
+use crate::requests::MANUAL;
 
 #[derive(Clone)]
 pub struct Rooms<'a> {

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::model::ids::GuestId;
-use crate::model::observed::{GuestKind, GuestSetup, Opinion};
-use crate::model::recovery::{ClusterSetup, GuestHistory, KnownGuest, Will, Wills};
-use crate::model::time::{Time, age};
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{GuestKind, GuestSetup, Opinion};
+use pitlane_model::recovery::{ClusterSetup, GuestHistory, KnownGuest, Will, Wills};
+use pitlane_model::time::{Time, age};
 
 /// A guest that is restored later counts as one that pitlane has never seen.
 const DESTROYED_KEPT: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -1,18 +1,19 @@
 //! A trial restore: a copy under a new ID, without network, that shows whether a backup boots and how fast it comes.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::GuestKind;
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::recovery::{Advice, TrialPlan, Way, Will, Wills};
+use pitlane_model::state::Decision;
+use pitlane_model::time::age;
+
 use super::facts::Facts;
 use super::find_backup::find_backup;
 use super::rooms::Rooms;
 use super::ways::WayFinder;
 use super::{adjustments, commands};
-use crate::decide::notices;
-use crate::decide::view::View;
-use crate::model::ids::GuestId;
-use crate::model::observed::GuestKind;
-use crate::model::plain::shell_word as word;
-use crate::model::recovery::{Advice, TrialPlan, Way, Will, Wills};
-use crate::model::state::Decision;
-use crate::model::time::age;
+use crate::notices;
+use crate::view::View;
 
 /// Added to the guest's ID. Proxmox hands out IDs below a million by itself.
 const COPY_IDS: u32 = 9_000_000;

@@ -1,11 +1,12 @@
 //! The vendor's clock of a case.
 
-use crate::decide::turn::Turn;
-use crate::model::ids::Person;
-use crate::model::note::Noted;
-use crate::model::record::Record as _;
-use crate::model::recovery::{VendorCase, VendorEntry};
-use crate::model::state::Decision;
+use pitlane_model::ids::Person;
+use pitlane_model::note::Noted;
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{VendorCase, VendorEntry};
+use pitlane_model::state::Decision;
+
+use crate::turn::Turn;
 
 /// With what was noted in this turn.
 pub fn of<'t>(turn: &'t Turn) -> Option<&'t VendorEntry> {

@@ -5,22 +5,23 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, Replica, Store};
+use pitlane_model::plain::plain;
+use pitlane_model::recovery::{
+    BackupCopy, Card, GuestHistory, KnownGuest, LastBackup, ReplicaShown, ReplicaState, RestoreTime,
+};
+use pitlane_model::rules::RecoveryLimits;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::{Period, Time, age, just};
+use pitlane_model::wait::{Source, Wait};
+
 use super::backups::{BackupStores, Loss};
 use super::ownership::BackupOwner;
 use super::rates::restore_time;
 use super::succession;
-use crate::decide::cluster_needs::served_storage::storages_served_by;
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, Replica, Store};
-use crate::model::plain::plain;
-use crate::model::recovery::{
-    BackupCopy, Card, GuestHistory, KnownGuest, LastBackup, ReplicaShown, ReplicaState, RestoreTime,
-};
-use crate::model::rules::RecoveryLimits;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::{Period, Time, age, just};
-use crate::model::wait::{Source, Wait};
+use crate::cluster_needs::served_storage::storages_served_by;
+use crate::view::View;
 
 /// The wills' lists are read every 15 minutes, and a reading may take some.
 const SLOW_LIST_FRESH: Duration = Duration::from_secs(20 * 60);
@@ -167,7 +168,7 @@ mod tests {
 
     #[test]
     fn a_replica_is_late_when_it_is_further_behind_than_is_allowed() {
-        use crate::decide::fixture::{NOW, at};
+        use crate::fixture::{NOW, at};
         let limits = RecoveryLimits::default();
         let most = limits.replication_max_lag.0.as_secs();
         let behind = |secs: Option<u64>| {

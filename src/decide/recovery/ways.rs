@@ -3,20 +3,20 @@
 mod lost_disks;
 mod restore_target;
 
+pub use lost_disks::firmware_state_finding;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::storage_of;
+use pitlane_model::recovery::{DataState, Doubt, RestoreTime, Way, WayBack, Will};
+use pitlane_model::time::{Period, Time};
+use pitlane_model::words::{list, size};
+
 use super::backups::{Choice, Loss, hidden_storages};
 use super::facts::Facts;
 use super::ownership::BackupOwner;
 use super::rates::restore_time;
 use super::rooms::Rooms;
 use super::{commands, ha_restarts, jobs};
-use crate::decide::placement::{Arrival, GuestNeeds, Unmet};
-use crate::model::ids::NodeName;
-use crate::model::observed::storage_of;
-use crate::model::recovery::{DataState, Doubt, RestoreTime, Way, WayBack, Will};
-use crate::model::time::{Period, Time};
-use crate::model::words::{list, size};
-
-pub use lost_disks::firmware_state_finding;
+use crate::placement::{Arrival, GuestNeeds, Unmet};
 
 /// HA waits two minutes for the dead node's lock.
 const BY_HA: Period = Period::mins(3);

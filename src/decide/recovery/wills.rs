@@ -6,19 +6,20 @@ use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::ownership::BackupOwner;
-use super::{backup_reading, succession};
-use crate::decide::view::View;
-use crate::model::customers::CustomerList;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
+use pitlane_model::customers::CustomerList;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
     Addresses, BackupJob, ClusterLayout, Guest, GuestSetup, HaRules, Opinion, Power, Replica, Store, Survey,
     storage_of,
 };
-use crate::model::recovery::{BackupCopy, ClusterSetup, KnownGuest, Will, Wills};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::state::State;
-use crate::model::time::{Time, age, just};
+use pitlane_model::recovery::{BackupCopy, ClusterSetup, KnownGuest, Will, Wills};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::state::State;
+use pitlane_model::time::{Time, age, just};
+
+use super::ownership::BackupOwner;
+use super::{backup_reading, succession};
+use crate::view::View;
 
 /// Proxmox's usual schedule of replication.
 const COPIES_EVERY: Duration = Duration::from_secs(15 * 60);
@@ -167,8 +168,7 @@ fn will(id: GuestId, row: &Guest, wills: &Wills, readings: &mut Readings, view: 
 
 /// Of a node that reports. When its status daemon hangs, all its rows are unknown, and that says nothing about a storage.
 pub fn inactive_storages(node: &NodeName, cluster: &Opinion) -> BTreeSet<String> {
-    let reporting =
-        cluster.nodes.get(node).filter(|row| crate::decide::placement::storages::is_reporting(row));
+    let reporting = cluster.nodes.get(node).filter(|row| crate::placement::storages::is_reporting(row));
     reporting
         .iter()
         .flat_map(|row| &row.storages)

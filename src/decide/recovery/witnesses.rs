@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::LrmMode;
-use crate::model::recovery::{Outage, Witness};
-use crate::model::step::Switch;
-use crate::model::time::age;
-use crate::model::words::list;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::LrmMode;
+use pitlane_model::recovery::{Outage, Witness};
+use pitlane_model::step::Switch;
+use pitlane_model::time::age;
+use pitlane_model::words::list;
+
+use crate::view::View;
 
 /// The watchdog resets a node about 70 s after its last sign of life. HA itself waits this long.
 const RESET_WITHIN: Duration = Duration::from_secs(120);

@@ -1,15 +1,16 @@
 //! Requests about when work begins: at a date, without the missing answers, or at once in an emergency.
 
-use crate::decide::on_request::policy_of_manual_drain;
-use crate::decide::schedule::confirming_policy;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Case, Phase};
-use crate::model::ids::{Person, PolicyName};
-use crate::model::note::Noted;
-use crate::model::schedule::WorkDate;
-use crate::model::time::{Period, Time, after, age, in_days, to_the_second};
-use crate::model::wait::Wait;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::{Person, PolicyName};
+use pitlane_model::note::Noted;
+use pitlane_model::schedule::WorkDate;
+use pitlane_model::time::{Period, Time, after, age, in_days, to_the_second};
+use pitlane_model::wait::Wait;
+
+use crate::on_request::policy_of_manual_drain;
+use crate::schedule::confirming_policy;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// A date further away is a mistyped year.
 const AHEAD_MAX: Period = Period::hours(180 * 24);

@@ -1,8 +1,9 @@
 //! A request that waited through a crash or a full disk was meant for a cluster and a moment that are gone.
 
-use crate::decide::view::View;
-use crate::model::request::{REQUEST_VALID_FOR, Request};
-use crate::model::time::{age, to_the_second};
+use pitlane_model::request::{REQUEST_VALID_FOR, Request};
+use pitlane_model::time::{age, to_the_second};
+
+use crate::view::View;
 
 /// Why the request is refused for its age, if it is. One that is dated ahead has an unknown age.
 pub(super) fn expired(request: &Request, view: &View) -> Option<String> {

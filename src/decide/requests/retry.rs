@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::decide::turn::Turn;
-use crate::model::ids::{GuestId, Person};
-use crate::model::note::Noted;
-use crate::model::owed::{Illness, Whereabouts};
-use crate::model::step::{Outcome, StepId};
+use pitlane_model::ids::{GuestId, Person};
+use pitlane_model::note::Noted;
+use pitlane_model::owed::{Illness, Whereabouts};
+use pitlane_model::step::{Outcome, StepId};
+
+use crate::turn::Turn;
 
 /// Steps that bring a guest somewhere or let it run.
 const STEPS: [&str; 6] = ["away", "home", "back", "start", "wake", "shutdown"];
@@ -41,7 +42,7 @@ fn failing(turn: &Turn) -> BTreeSet<GuestId> {
     let left =
         owed.guests.iter().filter(|(_, debt)| matches!(debt.at, Whereabouts::Stays { node: Some(_), .. }));
     let refused = owed.guests.keys().filter(|id| {
-        let failed = |(_, attempt): &(StepId, &crate::model::step::Attempt)| {
+        let failed = |(_, attempt): &(StepId, &pitlane_model::step::Attempt)| {
             matches!(attempt.outcome, Outcome::Failed { .. })
         };
         steps(turn, **id).iter().any(failed)
@@ -59,7 +60,7 @@ fn failing(turn: &Turn) -> BTreeSet<GuestId> {
         .collect()
 }
 
-fn steps<'a>(turn: &Turn<'a>, guest: GuestId) -> Vec<(StepId, &'a crate::model::step::Attempt)> {
+fn steps<'a>(turn: &Turn<'a>, guest: GuestId) -> Vec<(StepId, &'a pitlane_model::step::Attempt)> {
     let named = STEPS.map(|step| StepId::new(turn.case.id, &format!("{step}-{guest}")).0);
     let ours = |id: &str| named.iter().any(|name| id == name || id.starts_with(&format!("{name}-on-")));
     turn.view.state.ledger.iter().filter(|(id, _)| ours(&id.0)).map(|(id, last)| (id.clone(), last)).collect()

@@ -1,11 +1,12 @@
+use pitlane_model::alert::Episode;
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::ids::RequestId;
+use pitlane_model::labels::Labels;
+use pitlane_model::observed::Observed;
+
 use super::*;
-use crate::decide::faults::Derived;
-use crate::decide::fixture::{NOW, at, case, draining, off, plan, rules, world};
-use crate::model::alert::Episode;
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::ids::RequestId;
-use crate::model::labels::Labels;
-use crate::model::observed::Observed;
+use crate::faults::Derived;
+use crate::fixture::{NOW, at, case, draining, off, plan, rules, world};
 
 fn may_heal(seen: &Observed, phase: &Phase) -> bool {
     let (state, rules) = (Default::default(), rules());

@@ -1,10 +1,10 @@
 //! Exporters that report on the whole cluster: Proxmox's exporter and Ceph's manager. The labels of their scrape target name
 //! the machine that they run on, which says nothing about the subject of an alert.
 
-use crate::model::address;
-use crate::model::ceph_codes;
-use crate::model::ids::{NodeName, OsdId};
-use crate::model::matcher::Labels;
+use pitlane_model::address;
+use pitlane_model::ceph_codes;
+use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::matcher::Labels;
 
 use super::{Cluster, Named, member};
 

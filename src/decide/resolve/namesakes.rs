@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::alert::Episode;
-use crate::model::alert::site::{akin, domain};
-use crate::model::fault::Misfit;
-use crate::model::matcher::Labels;
-use crate::model::rules::Mapping;
+use pitlane_model::alert::Episode;
+use pitlane_model::alert::site::{akin, domain};
+use pitlane_model::fault::Misfit;
+use pitlane_model::matcher::Labels;
+use pitlane_model::rules::Mapping;
 
 /// Names that alerts use with two domains.
 pub struct Namesakes<'a> {
@@ -55,7 +55,7 @@ fn short(machine: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixture::at;
+    use crate::fixture::at;
 
     fn episode(node: &str) -> Episode {
         let labels = Labels::from([("node", node)]);

@@ -3,18 +3,19 @@
 
 use std::time::Duration;
 
+use pitlane_model::address;
+use pitlane_model::alert::site::{akin, domain};
+use pitlane_model::case::{Case, Origin};
+use pitlane_model::fault::Fault;
+use pitlane_model::matcher::Labels;
+use pitlane_model::plain::{deceives, plain};
+use pitlane_model::rules::Mode;
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::{Named, member};
-use crate::decide::faults::believed;
-use crate::decide::view::View;
-use crate::model::address;
-use crate::model::alert::site::{akin, domain};
-use crate::model::case::{Case, Origin};
-use crate::model::fault::Fault;
-use crate::model::matcher::Labels;
-use crate::model::plain::{deceives, plain};
-use crate::model::rules::Mode;
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::faults::believed;
+use crate::view::View;
 
 /// Ended alerts are kept for several days; those of a younger case are still on record.
 const ALERTS_ON_RECORD: Duration = Duration::from_secs(24 * 3600);

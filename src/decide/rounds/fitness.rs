@@ -1,9 +1,10 @@
 //! What one node's software says for or against the work of a round.
 
-use crate::decide::view::View;
-use crate::model::observed::software::{CEPH, PROXMOX, Packages, Software, Upgrade, upstream};
-use crate::model::round::{Reboot, RoundFile, RoundPlan, Work, WorkResult};
-use crate::model::words::list;
+use pitlane_model::observed::software::{CEPH, PROXMOX, Packages, Software, Upgrade, upstream};
+use pitlane_model::round::{Reboot, RoundFile, RoundPlan, Work, WorkResult};
+use pitlane_model::words::list;
+
+use crate::view::View;
 
 /// Proxmox's own `pveupgrade` has the same limit.
 const LISTS_AGE_MAX: u64 = 3 * 24 * 3600;

@@ -1,21 +1,22 @@
 //! May the next node of a round begin? Asked before its case is opened, until its guests leave, and once more before its work.
 
+use pitlane_model::case::{Approval, Case};
+use pitlane_model::ids::NodeName;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::software::Software;
+use pitlane_model::plan::Plan;
+use pitlane_model::round::{Downtime, Round, StopOn};
+use pitlane_model::rules::Mode;
+use pitlane_model::wait::{Source, Wait};
+
 use super::round_turn::RoundTurn;
 use super::{fitness, versions};
-use crate::decide::preflight::outside;
-use crate::decide::requests::MANUAL;
-use crate::decide::schedule::time_left;
-use crate::decide::time_box::clock_agrees;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Approval, Case};
-use crate::model::ids::NodeName;
-use crate::model::note::Noted;
-use crate::model::observed::software::Software;
-use crate::model::plan::Plan;
-use crate::model::round::{Downtime, Round, StopOn};
-use crate::model::rules::Mode;
-use crate::model::wait::{Source, Wait};
+use crate::preflight::outside;
+use crate::requests::MANUAL;
+use crate::schedule::time_left;
+use crate::time_box::clock_agrees;
+use crate::turn::Turn;
+use crate::view::View;
 
 pub fn not_halted(round: &Round) -> Result<(), Wait> {
     let halted = round

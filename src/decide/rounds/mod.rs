@@ -15,24 +15,24 @@ mod round_turn;
 mod versions;
 mod wish;
 
-use super::requests::{MANUAL, new_case};
-use super::turn::Turn;
-use super::view::not_asked;
-use crate::model::case::{Origin, Phase};
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::software::Software;
-use crate::model::round::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
-use crate::model::time::Time;
-use crate::model::wait::{Source, Wait};
-
 pub(super) use fitness::old_osds;
 pub(super) use gate::{approval, no_restarts};
 pub(super) use outcome::follow;
+use pitlane_model::case::{Origin, Phase};
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::software::Software;
+use pitlane_model::round::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
+use pitlane_model::time::Time;
+use pitlane_model::wait::{Source, Wait};
 pub use planning::{draft, plan_further};
 pub(super) use requests::apply;
 pub(super) use round_turn::RoundTurn;
 pub(super) use wish::wish;
+
+use super::requests::{MANUAL, new_case};
+use super::turn::Turn;
+use super::view::not_asked;
 
 /// Before the cases take their turn: opens the next one, or holds back the one that is open.
 pub(super) fn lead<'a>(turn: &mut RoundTurn<'a>, cases: &mut Vec<Turn<'a>>, next_case: &mut u64) {

@@ -1,16 +1,17 @@
 //! What a round will have to wait for, as far as that is known when it is planned: open cases, and customers who must be asked.
 
-use crate::decide::customers;
-use crate::decide::requests::{MANUAL, new_case};
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Case, Origin, Phase};
-use crate::model::ids::CaseId;
-use crate::model::plan::Plan;
-use crate::model::round::Round;
-use crate::model::time::to_the_second;
-use crate::model::wait::Wait;
-use crate::model::words::list;
+use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::plan::Plan;
+use pitlane_model::round::Round;
+use pitlane_model::time::to_the_second;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
+
+use crate::customers;
+use crate::requests::{MANUAL, new_case};
+use crate::turn::Turn;
+use crate::view::View;
 
 /// Asks the customers' gate what it will ask of the node's case. Customers who cannot be listed count as concerned.
 pub fn needs_announcement(plan: &Plan, view: &View) -> bool {

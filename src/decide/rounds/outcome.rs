@@ -2,16 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::{Ending, Phase};
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::note::Noted;
+use pitlane_model::round::{NodeStanding, NodeWork, StopOn, WorkStage};
+use pitlane_model::time::age;
+use pitlane_model::wait::Wait;
+
 use super::restarts::{has_restarted, uptimes};
 use super::round_turn::RoundTurn;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Ending, Phase};
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::note::Noted;
-use crate::model::round::{NodeStanding, NodeWork, StopOn, WorkStage};
-use crate::model::time::age;
-use crate::model::wait::Wait;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// New alarms, and finished nodes that went down.
 pub fn watch_the_cluster(turn: &mut RoundTurn, cases: &[Turn]) {

@@ -1,16 +1,17 @@
 //! What a round does to its own case before that takes its turn: it holds it back, calls it off, or gives it up to an alarm.
 
+use pitlane_model::case::{Ending, Origin, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::software::Software;
+use pitlane_model::round::WorkStage;
+use pitlane_model::rules::{Mode, Response};
+use pitlane_model::wait::Wait;
+
 use super::round_turn::RoundTurn;
 use super::{gate, versions};
-use crate::decide::requests::abort;
-use crate::decide::schedule::confirming_policy;
-use crate::decide::turn::Turn;
-use crate::model::case::{Ending, Origin, Phase};
-use crate::model::note::Noted;
-use crate::model::observed::software::Software;
-use crate::model::round::WorkStage;
-use crate::model::rules::{Mode, Response};
-use crate::model::wait::Wait;
+use crate::requests::abort;
+use crate::schedule::confirming_policy;
+use crate::turn::Turn;
 
 /// # Errors
 /// Why the case may not begin its drain, or its next job.

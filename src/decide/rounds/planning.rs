@@ -2,24 +2,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::round_turn::RoundTurn;
-use super::{fitness, obstacles, versions};
-use crate::decide::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::decide::own_guest::{moves_itself, own_guest};
-use crate::decide::placement::proxmox_version::is_older;
-use crate::decide::preflight::judge;
-use crate::decide::requests::MANUAL;
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName, Person};
-use crate::model::observed::Observed;
-use crate::model::observed::software::{PROXMOX, Software};
-use crate::model::round::{
+use pitlane_model::ids::{GuestId, NodeName, Person};
+use pitlane_model::observed::Observed;
+use pitlane_model::observed::software::{PROXMOX, Software};
+use pitlane_model::round::{
     Downtime, NodePlan, NodeStanding, Round, RoundEnding, RoundFile, RoundNode, RoundPlan, Work, WorkResult,
 };
-use crate::model::rules::{Declared, Rules};
-use crate::model::state::State;
-use crate::model::wait::Wait;
-use crate::model::words::{guests, list};
+use pitlane_model::rules::{Declared, Rules};
+use pitlane_model::state::State;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{guests, list};
+
+use super::round_turn::RoundTurn;
+use super::{fitness, obstacles, versions};
+use crate::cluster_needs::spare_nodes::is_off_on_purpose;
+use crate::own_guest::{moves_itself, own_guest};
+use crate::placement::proxmox_version::is_older;
+use crate::preflight::judge;
+use crate::requests::MANUAL;
+use crate::view::View;
 
 /// Nodes whose guests one look reads: some hundred calls for each.
 pub const AT_ONCE: usize = 4;

@@ -1,18 +1,19 @@
 //! What people ask about a round.
 
+use pitlane_model::case::{Cancelled, Phase};
+use pitlane_model::ids::{NodeName, Person, PlanHash};
+use pitlane_model::note::Noted;
+use pitlane_model::round::{NodeStanding, Round, RoundAsk, RoundFile, WorkStage};
+use pitlane_model::rules::Mode;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{because, list};
+
 use super::planning::draft;
 use super::round_turn::RoundTurn;
-use crate::decide::requests::{MANUAL, abort};
-use crate::decide::second_person::same;
-use crate::decide::turn::Turn;
-use crate::decide::view::View;
-use crate::model::case::{Cancelled, Phase};
-use crate::model::ids::{NodeName, Person, PlanHash};
-use crate::model::note::Noted;
-use crate::model::round::{NodeStanding, Round, RoundAsk, RoundFile, WorkStage};
-use crate::model::rules::Mode;
-use crate::model::wait::Wait;
-use crate::model::words::{because, list};
+use crate::requests::{MANUAL, abort};
+use crate::second_person::same;
+use crate::turn::Turn;
+use crate::view::View;
 
 /// `current`: the round that is not over.
 ///

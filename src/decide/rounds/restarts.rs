@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::model::ids::NodeName;
-use crate::model::observed::Opinion;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Opinion;
 
 /// The cluster's list tells an uptime some seconds late, and stands still for minutes when a storage hangs.
 const UPTIME_LAG: Duration = Duration::from_secs(300);

@@ -1,18 +1,19 @@
 //! The round in one turn: what changes, and what is noted.
 
-use crate::decide::notices;
-use crate::decide::requests::MANUAL;
-use crate::decide::schedule::confirming_policy;
-use crate::decide::view::View;
-use crate::model::case::Approval;
-use crate::model::fault::Fault;
-use crate::model::ids::{NodeName, Person};
-use crate::model::note::{Note, Noted};
-use crate::model::record::Record as _;
-use crate::model::report::{LINES_MAX, Line};
-use crate::model::round::{ApprovedPlan, Halt, NodeStanding, Round, RoundEnd, RoundEnding};
-use crate::model::state::Decision;
-use crate::model::wait::Wait;
+use pitlane_model::case::Approval;
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::{NodeName, Person};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::record::Record as _;
+use pitlane_model::report::{LINES_MAX, Line};
+use pitlane_model::round::{ApprovedPlan, Halt, NodeStanding, Round, RoundEnd, RoundEnding};
+use pitlane_model::state::Decision;
+use pitlane_model::wait::Wait;
+
+use crate::notices;
+use crate::requests::MANUAL;
+use crate::schedule::confirming_policy;
+use crate::view::View;
 
 pub struct RoundTurn<'a> {
     pub view: &'a View<'a>,

@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::{CEPH, PROXMOX, Software, upstream};
+use pitlane_model::round::{Round, RoundFile, RoundNode, RoundPlan, Work};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
+
 use super::fitness;
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::software::{CEPH, PROXMOX, Software, upstream};
-use crate::model::round::{Round, RoundFile, RoundNode, RoundPlan, Work};
-use crate::model::wait::Wait;
-use crate::model::words::list;
+use crate::view::View;
 
 /// `Proxmox 9.2.11` or `Ceph 19.2.3` → a place where it runs. Proxmox's are known only where a node is judged in this turn.
 pub fn running(view: &View) -> Result<BTreeMap<String, String>, Wait> {

@@ -1,12 +1,13 @@
 //! What the next look must bring for a round. A look at a node's software runs apt there, so it is used again where it can be.
 
+use pitlane_model::case::Phase;
+use pitlane_model::observed::Wish;
+use pitlane_model::round::WorkStage;
+use pitlane_model::state::State;
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
+
 use super::planning::AT_ONCE;
-use crate::model::case::Phase;
-use crate::model::observed::Wish;
-use crate::model::round::WorkStage;
-use crate::model::state::State;
-use crate::model::time::Period;
-use crate::model::wait::Wait;
 
 /// Longer than the looks at a hundred nodes take.
 const WHILE_PLANNING: Period = Period::mins(10);
@@ -46,12 +47,12 @@ pub fn wish(state: &State, wish: &mut Wish) {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::round::{NodeStanding, WorkResult};
+    use pitlane_model::seen::Blind;
+    use pitlane_model::wait::Source;
     use serde_json::json;
 
     use super::*;
-    use crate::model::round::{NodeStanding, WorkResult};
-    use crate::model::seen::Blind;
-    use crate::model::wait::Source;
 
     fn nodes_read_after(wait: Option<&Wait>) -> usize {
         let nodes = ["pve1", "pve2", "pve3"].map(|node| json!({"node": node, "state": NodeStanding::Waiting, "cases": [], "result": WorkResult::default()}));

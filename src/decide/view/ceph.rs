@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use pitlane_model::case::Case;
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{CephView, OkToStop};
+use pitlane_model::rules::CephSetup;
+use pitlane_model::seen::{Blind, Trouble};
+use pitlane_model::time::age;
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::list;
+
 use super::{View, not_asked};
-use crate::model::case::Case;
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{CephView, OkToStop};
-use crate::model::rules::CephSetup;
-use crate::model::seen::{Blind, Trouble};
-use crate::model::time::age;
-use crate::model::wait::{Source, Wait};
-use crate::model::words::list;
 
 /// People who set noout by hand switch the machine off soon after. A mark that is older and has led to nothing was forgotten.
 const MARK_MEANT: Duration = Duration::from_secs(3600);
@@ -200,7 +201,7 @@ impl<'a> View<'a> {
 }
 
 /// It is unknown whether these daemons stay.
-pub(in crate::decide) fn nowhere<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
+pub(crate) fn nowhere<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
     let why = format!("it does not say on which machine {kind} {} runs", list(names));
     Wait::CannotSee { source: Source::Ceph, why: Blind::Unknown(Trouble::Nonsense(why)) }
 }
@@ -215,12 +216,13 @@ fn lacks(state: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::case::Phase;
+    use pitlane_model::observed::{Observed, Osd};
+    use pitlane_model::seen::Seen;
+    use pitlane_model::state::State;
+
     use super::*;
-    use crate::decide::fixture::{NOW, at, case, change_members, rules, world};
-    use crate::model::case::Phase;
-    use crate::model::observed::{Observed, Osd};
-    use crate::model::seen::Seen;
-    use crate::model::state::State;
+    use crate::fixture::{NOW, at, case, change_members, rules, world};
 
     fn with(ceph: CephView) -> Observed {
         let mut seen = world();

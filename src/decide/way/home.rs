@@ -1,13 +1,13 @@
 //! The way home of a guest that was moved. Whatever was done to it meanwhile counts: a disc put in, a snapshot taken.
 
-use crate::decide::cluster_needs::served_storage::obstacle_to_restart;
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, GuestKind, Power};
-use crate::model::plan::How;
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, GuestKind, Power};
+use pitlane_model::plan::How;
+use pitlane_model::wait::Wait;
 
 use super::{Obstacle, Targets, how, ties};
+use crate::cluster_needs::served_storage::obstacle_to_restart;
+use crate::view::View;
 
 /// How this guest may go from where it is to `home`, or why it may not. `of`: the node of the case, whose survey is read.
 /// Processors are not compared here: what the guest saw at its start is remembered with the debt.

@@ -9,19 +9,18 @@ mod replicas;
 mod targets;
 mod ties;
 
-use crate::model::ids::GuestId;
-use crate::model::observed::{Guest, GuestDetail, GuestKind, Opinion, Power};
-use crate::model::plan::How;
-use crate::model::rules::{ContainerPolicy, ImmovablePolicy, Policy};
-use crate::model::wait::Wait;
-use crate::model::words::list;
+pub use home::home;
+pub use obstacle::Obstacle;
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, GuestDetail, GuestKind, Opinion, Power};
+use pitlane_model::plan::How;
+use pitlane_model::rules::{ContainerPolicy, ImmovablePolicy, Policy};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
+pub use targets::Targets;
 
 use super::view::View;
 use super::{ha, placement};
-
-pub use home::home;
-pub use obstacle::Obstacle;
-pub use targets::Targets;
 
 /// The lock of a guest whose memory was saved to disk. It is off, and stays as it is.
 pub const HIBERNATED: &str = "suspended";

@@ -1,7 +1,7 @@
 //! A no of one guest, with what would let it go.
 
-use crate::model::ids::GuestId;
-use crate::model::wait::Wait;
+use pitlane_model::ids::GuestId;
+use pitlane_model::wait::Wait;
 
 /// Why a guest cannot move, and what would let it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::ids::NodeName;
-use crate::model::observed::{GuestDetail, GuestKind, Replica};
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{GuestDetail, GuestKind, Replica};
 
 use super::obstacle::Obstacle;
 

@@ -3,14 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::decide::placement::{self, Arrival, GuestNeeds, NodeOffer, Unmet};
-use crate::decide::view::View;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Guest, GuestDetail, NodeRow, Opinion, Power, Survey};
-use crate::model::round::NodeWork;
-use crate::model::wait::Wait;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, NodeRow, Opinion, Power, Survey};
+use pitlane_model::round::NodeWork;
+use pitlane_model::wait::Wait;
 
 use super::{Obstacle, replicas};
+use crate::placement::{self, Arrival, GuestNeeds, NodeOffer, Unmet};
+use crate::view::View;
 
 /// One guest's question to the other nodes.
 pub struct Targets<'a> {

@@ -1,9 +1,10 @@
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{HaResource, HaService, Machine, Observed, Replica, Storage, Store, Survey};
+use pitlane_model::seen::Seen;
+use pitlane_model::state::State;
+
 use super::*;
-use crate::decide::fixture::{NOW, at, change_members, guest, rules, world};
-use crate::model::ids::NodeName;
-use crate::model::observed::{HaResource, HaService, Machine, Observed, Replica, Storage, Store, Survey};
-use crate::model::seen::Seen;
-use crate::model::state::State;
+use crate::fixture::{NOW, at, change_members, guest, rules, world};
 
 const C: GuestId = GuestId(7);
 const DISK: &str = "tank:vm-7-disk-0";

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::decide::placement::{self, GuestNeeds};
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::{GuestDetail, GuestKind};
-use crate::model::seen::{Blind, Seen};
-use crate::model::wait::{Source, Wait};
-use crate::model::words::list;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{GuestDetail, GuestKind};
+use pitlane_model::seen::{Blind, Seen};
+use pitlane_model::wait::{Source, Wait};
+use pitlane_model::words::list;
 
 use super::obstacle::Obstacle;
 use super::replicas;
+use crate::placement::{self, GuestNeeds};
+use crate::view::View;
 
 /// Storages on which a container's disk moves together with its snapshots.
 const KEEPS_SNAPSHOTS: [&str; 2] = ["zfspool", "btrfs"];

@@ -7,8 +7,8 @@ use std::collections::HashMap;
 use jiff::SignedDuration;
 
 use super::{Episode, EpisodeKey, Listed};
-use crate::model::ids::Fingerprint;
-use crate::model::time::Time;
+use crate::ids::Fingerprint;
+use crate::time::Time;
 
 /// What a telling makes of what was known of its label set.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -126,7 +126,7 @@ fn changed(known: &[&Episode], now: Episode, over: impl Fn(&Episode) -> Option<T
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::matcher::Labels;
+    use crate::matcher::Labels;
 
     fn at(second: i64) -> Time {
         Time::from_second(1_800_000_000 + second).expect("in range")

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::labels::Labels;
+use crate::labels::Labels;
 
 /// The label that names a cluster, where there is but one.
 pub const LABEL: &str = "cluster";

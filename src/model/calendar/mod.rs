@@ -14,11 +14,10 @@ use std::time::Duration;
 use jiff::civil;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+pub use text::{ClockTime, Date, Zone};
 
 use super::ids::CalendarName;
 use super::time::{Period, Time, after, age};
-
-pub use text::{ClockTime, Date, Zone};
 
 /// Enough for every calendar that opens once a week …
 const NEAR_DAYS: u32 = 9;

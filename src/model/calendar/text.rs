@@ -7,7 +7,7 @@ use jiff::civil;
 use jiff::tz::{self, AmbiguousOffset, TimeZone, TimeZoneDatabase};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use crate::model::time::Time;
+use crate::time::Time;
 
 /// What a clock on the wall shows, to the minute: `07:00`. The end of a day is `24:00`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

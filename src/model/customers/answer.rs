@@ -5,10 +5,11 @@ use sha2::{Digest, Sha256};
 
 use super::directory::CustomerId;
 use super::letter::Letter;
-use crate::model::ids::{CaseId, Person};
-use crate::model::plain::one_line;
-use crate::model::record::Record;
-use crate::model::time::Time;
+use crate::hex;
+use crate::ids::{CaseId, Person};
+use crate::plain::one_line;
+use crate::record::Record;
+use crate::time::Time;
 
 /// Of one customer to one case: a link must not be able to fill the store.
 const ANSWERS_MAX: usize = 20;
@@ -95,7 +96,7 @@ impl AnswerChoice {
 
 impl AnswerLink {
     pub fn hash(token: &str) -> String {
-        format!("{:x}", Sha256::digest(token))
+        hex::encode(Sha256::digest(token))
     }
 }
 

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 
 use super::directory::Customer;
 use super::rules::CustomerRules;
-use crate::model::time::Time;
+use crate::time::Time;
 
 const HOURS: Range<i8> = 8..18;
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::directory::Route;
-use crate::model::notice::{ChannelName, retry_at};
-use crate::model::time::{Time, age};
+use crate::notice::{ChannelName, retry_at};
+use crate::time::{Time, age};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LetterDelivery {

@@ -7,11 +7,11 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::rules::{CustomerRules, OwnerSource};
-use crate::model::calendar::Zone;
-use crate::model::ids::GuestId;
-use crate::model::notice::ChannelName;
-use crate::model::observed::Guest;
-use crate::model::time::Period;
+use crate::calendar::Zone;
+use crate::ids::GuestId;
+use crate::notice::ChannelName;
+use crate::observed::Guest;
+use crate::time::Period;
 
 const ID_MAX: usize = 64;
 

@@ -7,9 +7,9 @@ use super::delivery::RouteOutcome;
 use super::directory::{Customer, CustomerId, CustomerList, Route};
 use super::letter::{Letter, Outlook};
 use super::thread::{Standing, Thread};
-use crate::model::ids::{CaseId, GuestId};
-use crate::model::maintenance::Harm;
-use crate::model::words::{count, guests, list};
+use crate::ids::{CaseId, GuestId};
+use crate::maintenance::Harm;
+use crate::words::{count, guests, list};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerLedger {

@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::delivery::LetterDelivery;
 use super::directory::CustomerId;
 use super::rules::OnSilence;
-use crate::model::ids::{CaseId, GuestId};
-use crate::model::maintenance::{Harm, Update};
-use crate::model::record::Record;
-use crate::model::recovery::{DataState, RecoveryLosses};
-use crate::model::time::{Period, Time};
+use crate::ids::{CaseId, GuestId};
+use crate::maintenance::{Harm, Update};
+use crate::record::Record;
+use crate::recovery::{DataState, RecoveryLosses};
+use crate::time::{Period, Time};
 
 /// `decide` writes it once. After that only its `delivery` changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

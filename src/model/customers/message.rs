@@ -8,13 +8,13 @@ use super::answer::AnswerLink;
 use super::directory::{Customer, CustomerId};
 use super::letter::{GuestEffect, Letter, Occasion};
 use super::rules::OnSilence;
-use crate::model::icalendar::{Event, calendar};
-use crate::model::maintenance::{Eta, Harm, Stage};
-use crate::model::plain::plain;
-use crate::model::public::Provider;
-use crate::model::recovery::{DataState, RecoveryLosses};
-use crate::model::texts::{Language, Texts};
-use crate::model::time::Time;
+use crate::icalendar::{Event, calendar};
+use crate::maintenance::{Eta, Harm, Stage};
+use crate::plain::plain;
+use crate::public::Provider;
+use crate::recovery::{DataState, RecoveryLosses};
+use crate::texts::{Language, Texts};
+use crate::time::Time;
 
 /// Hexadecimal digits of a token or id: 128 bits.
 const TOKEN_LEN: usize = 32;
@@ -157,7 +157,7 @@ impl Wording<'_> {
         };
         let mut sentences = vec![self.language.text(state).to_owned()];
         sentences.extend(losses.disks.iter().map(|disk| {
-            let size = crate::model::words::size(disk.bytes);
+            let size = crate::words::size(disk.bytes);
             self.language.say("letter.data.disk_lost", &[("disk", &plain(&disk.key)), ("size", &size)])
         }));
         sentences.push(data);

@@ -9,10 +9,10 @@ use super::answer::{AnswerChoice, Answers, CustomerAnswer};
 use super::directory::CustomerId;
 use super::letter::Letter;
 use super::rules::OnSilence;
-use crate::model::ids::CaseId;
-use crate::model::maintenance::{Harm, Stage};
-use crate::model::schedule::WorkDate;
-use crate::model::time::Time;
+use crate::ids::CaseId;
+use crate::maintenance::{Harm, Stage};
+use crate::schedule::WorkDate;
+use crate::time::Time;
 
 #[derive(Clone, Debug)]
 pub struct Thread<'a> {

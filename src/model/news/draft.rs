@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::post::too_long;
 use super::{Impact, NAME_MAX, Post, Progress, Sentence, Shift, Site, TEXT_MAX};
-use crate::model::ids::Person;
-use crate::model::plain::one_line;
-use crate::model::time::{Period, Time, after};
-use crate::model::words::list;
+use crate::ids::Person;
+use crate::plain::one_line;
+use crate::time::{Period, Time, after};
+use crate::words::list;
 
 const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
 /// A time of day that is further ahead has more likely just passed.

@@ -1,8 +1,8 @@
 //! An incident is not stored: it follows from its posts.
 
 use super::{Impact, Post, Promise};
-use crate::model::maintenance::Eta;
-use crate::model::time::Time;
+use crate::maintenance::Eta;
+use crate::time::Time;
 
 #[derive(Clone, Debug)]
 pub struct Incident<'a> {

@@ -10,19 +10,18 @@ mod wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use super::maintenance::{Harm, Maintenance};
-use super::public::Provider;
-use super::texts::{Language, Texts};
-use super::time::{Time, after, age};
-
 pub use draft::{Draft, ShiftDraft};
 pub use incident::Incident;
 pub use names::names_in;
 pub use post::{ID_BYTES, Impact, Level, NAME_MAX, Post, Progress, Sentence, Shift, TEXT_MAX};
 pub use reminder::{CopyStatus, Reminder, reminders};
+use serde::{Deserialize, Serialize};
 pub use wording::Wording;
+
+use super::maintenance::{Harm, Maintenance};
+use super::public::Provider;
+use super::texts::{Language, Texts};
+use super::time::{Time, after, age};
 
 /// A resolved incident leaves the page after this, like a maintenance.
 const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::Person;
-use crate::model::record::Record;
-use crate::model::time::Time;
+use crate::ids::Person;
+use crate::record::Record;
+use crate::time::Time;
 
 /// Characters of a text, and of a title or a name.
 pub const TEXT_MAX: usize = 4_000;

@@ -5,10 +5,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::Site;
-use crate::model::notice::{Notice, NoticeId, NotifyRules, Urgency};
-use crate::model::record::Record;
-use crate::model::state::Decision;
-use crate::model::time::{Time, age};
+use crate::notice::{Notice, NoticeId, NotifyRules, Urgency};
+use crate::record::Record;
+use crate::state::Decision;
+use crate::time::{Time, age};
 
 /// The first reminder comes so long before the promised time, or in the last third of a shorter promise.
 const AHEAD: Duration = Duration::from_secs(300);

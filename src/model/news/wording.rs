@@ -3,9 +3,9 @@
 use jiff::tz::TimeZone;
 
 use super::{Level, PageSettings, Post, Progress, Promise, Sentence};
-use crate::model::maintenance::{Change, Eta, Harm, Maintenance, Stage, Update};
-use crate::model::texts::{Language, SERVICE_NAME, clock};
-use crate::model::time::Time;
+use crate::maintenance::{Change, Eta, Harm, Maintenance, Stage, Update};
+use crate::texts::{Language, SERVICE_NAME, clock};
+use crate::time::Time;
 
 #[derive(Clone, Copy)]
 pub struct Wording<'a> {

@@ -1,6 +1,6 @@
 //! Planned work and its customers. No entry names a customer: nothing can be deleted from the journal.
 
-use crate::model::customers::Occasion;
+use crate::customers::Occasion;
 
 macro_rules! customers {
     ([$($left:tt)*] $($before:tt)*) => { note! { [$($left)*] $($before)*

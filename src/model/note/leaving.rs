@@ -1,7 +1,7 @@
 //! Guests leave, and what is held of the cluster for it.
 
-use crate::model::observed::PartSource;
-use crate::model::words::list;
+use crate::observed::PartSource;
+use crate::words::list;
 
 macro_rules! leaving {
     ([$($left:tt)*] $($before:tt)*) => { note! { [$($left)*] $($before)*

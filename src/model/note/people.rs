@@ -63,5 +63,5 @@ pub(super) fn called(nobody: bool) -> &'static str {
 pub fn clock_error(secs: i64) -> String {
     let size = secs.unsigned_abs();
     let size = if size < 3570 { size } else { size.saturating_add(30) / 60 * 60 };
-    format!("{} {}", crate::model::time::Period::secs(size), if secs < 0 { "behind" } else { "ahead" })
+    format!("{} {}", crate::time::Period::secs(size), if secs < 0 { "behind" } else { "ahead" })
 }

@@ -1,6 +1,6 @@
 //! Everything goes back, and the case is closed.
 
-use crate::model::words::count;
+use crate::words::count;
 
 macro_rules! returning {
     ([$($left:tt)*] $($before:tt)*) => { note! { [$($left)*] $($before)*

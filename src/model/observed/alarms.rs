@@ -10,8 +10,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::pairs;
-use crate::model::alert::{EpisodeKey, Listed};
-use crate::model::time::{Time, age};
+use crate::alert::{EpisodeKey, Listed};
+use crate::time::{Time, age};
 
 /// Whole polls in a row that must miss an episode before it is held to be over. One or two is a restart.
 const MISSING_POLLS: u32 = 3;
@@ -84,9 +84,9 @@ impl AlarmsView {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::alert::Episode;
-    use crate::model::labels::Labels;
-    use crate::model::time::after;
+    use crate::alert::Episode;
+    use crate::labels::Labels;
+    use crate::time::after;
 
     const HOUR: Duration = Duration::from_secs(3600);
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::time::Time;
+use crate::ids::{HostName, NodeName, OsdId};
+use crate::time::Time;
 
 /// `status`, `osd tree`, `osd dump`, `quorum_status`, `mgr dump`, put together in one round.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::time::Time;
+use crate::ids::{GuestId, NodeName};
+use crate::time::Time;
 
 /// The HA manager's own status file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,10 +9,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::pairs;
-use crate::model::ids::OsdId;
-use crate::model::seen::Seen;
-use crate::model::step::Switch;
-use crate::model::time::Time;
+use crate::ids::OsdId;
+use crate::seen::Seen;
+use crate::step::Switch;
+use crate::time::Time;
 
 /// A node's parts, one list from each source. Read seldom: it is slow for a BMC.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

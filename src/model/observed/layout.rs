@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::{GuestSetup, Store, Votes, storage_of};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::seen::Seen;
+use crate::ids::{GuestId, NodeName};
+use crate::seen::Seen;
 
 /// IP addresses and host names, as they are configured.
 pub type Addresses = BTreeSet<String>;

@@ -9,8 +9,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Capacity, Opinion};
-use crate::model::ids::NodeName;
-use crate::model::time::{Time, just};
+use crate::ids::NodeName;
+use crate::time::{Time, just};
 
 /// Nodes report every 10 s; one report may be late.
 const REPORT_LAG: Duration = Duration::from_secs(30);

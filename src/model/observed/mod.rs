@@ -17,8 +17,6 @@ pub mod votes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 pub use alarms::{AlarmsView, Missing};
 pub use ceph::{CephView, HealthCheck, Mds, OkToStop, Osd, Pool, PoolKind, spreads_over_hosts};
 pub use ha::{
@@ -34,6 +32,7 @@ pub use pve::{
     Privileges, PveView, Storage, Task, TaskEnd, TaskLog, dated_since,
 };
 pub use requirements::{FileRole, Requirements, ResourceMapping};
+use serde::{Deserialize, Serialize};
 pub use setup::{BackupJob, Disk, GuestSetup, JobGuests, storage_of};
 pub use survey::{Backup, Machine, Replica, Store, Survey};
 pub use votes::Votes;
@@ -294,7 +293,7 @@ pub enum WorkOrderStatus {
 }
 
 /// A map whose keys are no strings, as a list of pairs.
-pub(crate) mod pairs {
+pub mod pairs {
     use std::collections::BTreeMap;
 
     use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -5,15 +5,14 @@ mod detail;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+pub use detail::GuestDetail;
 use serde::{Deserialize, Serialize};
 
 use super::ha::{HaRules, HaView};
 use super::votes::Votes;
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::seen::Seen;
-use crate::model::time::{Time, after};
-
-pub use detail::GuestDetail;
+use crate::ids::{GuestId, NodeName, Upid};
+use crate::seen::Seen;
+use crate::time::{Time, after};
 
 /// Everything asked of Proxmox in one look.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::GuestIdentity;
-use crate::model::ids::{GuestId, NodeName};
+use crate::ids::{GuestId, NodeName};
 
 /// Proxmox tells it only while the guest's node lives.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

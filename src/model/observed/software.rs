@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::GuestId;
+use crate::ids::GuestId;
 
 /// Name → version.
 pub type Packages = BTreeMap<String, String>;

@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::GuestKind;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::Time;
+use crate::ids::{GuestId, NodeName};
+use crate::seen::{Seen, Trouble};
+use crate::time::Time;
 
 /// One survey for one node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

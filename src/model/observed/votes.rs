@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::NodeName;
+use crate::ids::NodeName;
 
 /// Corosync's votes: who has how many, and the external one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

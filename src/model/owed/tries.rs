@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::NodeName;
-use crate::model::time::Time;
+use crate::ids::NodeName;
+use crate::time::Time;
 
 /// Moves of a guest that were begun in one phase and did not arrive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{How, Plan};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{GuestKind, Opinion, Power};
+use crate::ids::{GuestId, NodeName};
+use crate::observed::{GuestKind, Opinion, Power};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Effect {

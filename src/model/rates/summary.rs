@@ -7,9 +7,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Figure, Measured, Rates};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
-use crate::model::time::{Time, age};
+use crate::ids::{GuestId, NodeName};
+use crate::observed::GuestKind;
+use crate::time::{Time, age};
 
 /// Measurements of the last days count; where they are few, older ones do, too: an old figure is better than a guess.
 const WINDOWS_DAYS: [u32; 3] = [30, 90, 365];

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::model::time::after;
+use crate::time::after;
 
 const MIB: u64 = 1 << 20;
 

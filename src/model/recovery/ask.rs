@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::time::Period;
+use crate::ids::{GuestId, NodeName};
+use crate::time::Period;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "recovery")]

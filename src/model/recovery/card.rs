@@ -5,8 +5,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::time::{Period, Time};
+use crate::ids::{GuestId, NodeName};
+use crate::time::{Period, Time};
 
 /// One guest's card.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Will;
-use crate::model::observed::{GuestIdentity, GuestKind};
-use crate::model::time::Time;
+use crate::observed::{GuestIdentity, GuestKind};
+use crate::time::Time;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{DataState, LineEnd, PlanLine, Will};
-use crate::model::observed::Disk;
-use crate::model::words::{list, size};
+use crate::observed::Disk;
+use crate::words::{list, size};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

@@ -6,11 +6,11 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{DataState, RecoveryLosses, Way, WayBack, Will};
-use crate::model::ids::{CaseId, GuestId, NodeName, Person};
-use crate::model::maintenance::Eta;
-use crate::model::record::Record;
-use crate::model::time::{Period, Time, age, to_the_second};
-use crate::model::words::{count, list};
+use crate::ids::{CaseId, GuestId, NodeName, Person};
+use crate::maintenance::Eta;
+use crate::record::Record;
+use crate::time::{Period, Time, age, to_the_second};
+use crate::words::{count, list};
 
 /// Written by `decide`, from the first sight until the way home is done. The journal keeps what became of the guests.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

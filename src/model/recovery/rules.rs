@@ -6,10 +6,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Will;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::jobs::Machine;
-use crate::model::rules::Size;
-use crate::model::time::Period;
+use crate::ids::{GuestId, NodeName};
+use crate::jobs::Machine;
+use crate::rules::Size;
+use crate::time::Period;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use super::{Advice, LineView, RecoveryPlan, Trial, TrialPlan};
-use crate::model::plain::one_line;
-use crate::model::time::to_the_second;
-use crate::model::words::{size, upper};
+use crate::plain::one_line;
+use crate::time::to_the_second;
+use crate::words::{size, upper};
 
 impl fmt::Display for RecoveryPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -4,10 +4,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::CaseId;
-use crate::model::plain::plain;
-use crate::model::record::Record;
-use crate::model::time::{Time, to_the_second};
+use crate::ids::CaseId;
+use crate::plain::plain;
+use crate::record::Record;
+use crate::time::{Time, to_the_second};
 
 /// Written by `decide`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

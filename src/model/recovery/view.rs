@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Colour, Finding, LastBackup, Trial, WayBack};
-use crate::model::customers::CustomerId;
-use crate::model::ids::{CaseId, GuestId, NodeName};
-use crate::model::observed::Disk;
-use crate::model::time::{Period, Time};
+use crate::customers::CustomerId;
+use crate::ids::{CaseId, GuestId, NodeName};
+use crate::observed::Disk;
+use crate::time::{Period, Time};
 
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct RecoveryQuery {

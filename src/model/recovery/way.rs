@@ -4,9 +4,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::NodeName;
-use crate::model::time::{Period, Time, age};
-use crate::model::words::list;
+use crate::ids::NodeName;
+use crate::time::{Period, Time, age};
+use crate::words::list;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WayBack {

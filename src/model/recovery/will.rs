@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{FindingKind, GuestHistory, KnownGuest};
-use crate::model::customers::CustomerId;
-use crate::model::ids::{GuestId, NodeName, Person};
-use crate::model::observed::{
+use crate::customers::CustomerId;
+use crate::ids::{GuestId, NodeName, Person};
+use crate::observed::{
     Addresses, Backup, BackupJob, CephView, Guest, GuestKind, GuestSetup, HaRules, Machine, NodeRow, Power,
     Privileges, Replica, Store, Votes,
 };
-use crate::model::plain::plain;
-use crate::model::record::Record;
-use crate::model::time::{Period, Time};
+use crate::plain::plain;
+use crate::record::Record;
+use crate::time::{Period, Time};
 
 /// Too large for the state of each turn: it is read when it is needed.
 #[derive(Clone, Debug, Default, PartialEq)]

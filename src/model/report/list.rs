@@ -5,9 +5,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::Report;
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::plain::in_markdown;
-use crate::model::time::{Period, Time, age, to_the_second};
+use crate::ids::{CaseId, NodeName};
+use crate::plain::in_markdown;
+use crate::time::{Period, Time, age, to_the_second};
 
 /// The cases of a span of time, open ones first, then the newest.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::{LINES_MAX, Line};
-use crate::model::jobs::DONE;
-use crate::model::note::{Note, Noted};
-use crate::model::plain::one_line;
-use crate::model::words;
+use crate::jobs::DONE;
+use crate::note::{Note, Noted};
+use crate::plain::one_line;
+use crate::words;
 
 /// `fan FAN3 and fan FAN4`, or a person's reason.
 pub(super) fn why(notes: &[Note]) -> String {

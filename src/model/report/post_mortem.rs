@@ -3,8 +3,8 @@
 use std::fmt;
 
 use super::Report;
-use crate::model::plain::in_markdown;
-use crate::model::time::to_the_second;
+use crate::plain::in_markdown;
+use crate::time::to_the_second;
 
 /// In Markdown. Lines that begin with `TO ANSWER` are for people.
 pub struct PostMortem<'a>(pub &'a Report);

@@ -1,9 +1,9 @@
 //! The report's part about an outage and the vendor: what was promised, and how long it took.
 
 use super::{Line, Promise, span};
-use crate::model::note::{Note, Noted};
-use crate::model::recovery::GuestOutcome;
-use crate::model::time::Time;
+use crate::note::{Note, Noted};
+use crate::recovery::GuestOutcome;
+use crate::time::Time;
 
 pub(super) fn outcomes(notes: &[Note]) -> Vec<GuestOutcome> {
     let all = notes.iter().filter_map(|note| match &note.what {

@@ -1,10 +1,10 @@
 use super::*;
-use crate::model::case::Ending;
-use crate::model::fault::FaultKey;
-use crate::model::ids::{GuestId, Person};
-use crate::model::plan::How;
-use crate::model::rules::ProofCheck;
-use crate::model::time::after;
+use crate::case::Ending;
+use crate::fault::FaultKey;
+use crate::ids::{GuestId, Person};
+use crate::plan::How;
+use crate::rules::ProofCheck;
+use crate::time::after;
 
 fn at(secs: u64) -> Time {
     after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))

@@ -3,13 +3,13 @@
 use std::fmt;
 
 use super::{Line, Promise, Report};
-use crate::model::plain::in_markdown;
-use crate::model::time::to_the_second;
+use crate::plain::in_markdown;
+use crate::time::to_the_second;
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "# Case {}: maintenance of {}\n", self.case, self.node)?;
-        let at = |at: Option<crate::model::time::Time>| at.map_or_else(|| "-".to_owned(), to_the_second);
+        let at = |at: Option<crate::time::Time>| at.map_or_else(|| "-".to_owned(), to_the_second);
         writeln!(f, "Opened {}, closed {}.", at(self.opened_at), at(self.closed_at))?;
         match self.ending.as_str() {
             "" => writeln!(f, "It is open still.\n")?,

@@ -8,12 +8,12 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::span;
-use crate::model::ids::GuestId;
-use crate::model::note::{Note, Noted};
-use crate::model::plain::plain;
-use crate::model::plan::How;
-use crate::model::time::{Period, Time};
-use crate::model::wait::Wait;
+use crate::ids::GuestId;
+use crate::note::{Note, Noted};
+use crate::plain::plain;
+use crate::plan::How;
+use crate::time::{Period, Time};
+use crate::wait::Wait;
 
 /// One guest, with the interruptions of the whole case added up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

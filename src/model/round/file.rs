@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::model::ids::{CalendarName, NodeName};
-use crate::model::time::Period;
+use crate::ids::{CalendarName, NodeName};
+use crate::time::Period;
 
 const NAME_MAX: usize = 40;
 

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{Round, RoundNode, Work};
-use crate::model::calendar::Calendar;
-use crate::model::case::{Case, Phase};
-use crate::model::time::{Time, after, age};
-use crate::model::wait::Wait;
+use crate::calendar::Calendar;
+use crate::case::{Case, Phase};
+use crate::time::{Time, after, age};
+use crate::wait::Wait;
 
 /// Guesses, until a node of this round is measured.
 const JOB: Duration = Duration::from_secs(300);

@@ -10,11 +10,10 @@ mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 pub use file::{All, First, Nodes, Reboot, RoundFile, StopOn, Work, check_name};
 pub use plan::{Downtime, NodePlan, Outage, RoundPlan};
 pub use report::RoundReport;
+use serde::{Deserialize, Serialize};
 pub use view::{NodeProgress, RoundView};
 pub use work::{Job, NodeWork, WorkResult, WorkStage};
 

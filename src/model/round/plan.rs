@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::file::RoundFile;
-use crate::model::ids::{GuestId, PlanHash};
-use crate::model::observed::Opinion;
-use crate::model::observed::software::Packages;
-use crate::model::plan::{Effect, Fate, How, Plan};
-use crate::model::wait::Wait;
-use crate::model::words::{count, guests, list};
+use crate::hex;
+use crate::ids::{GuestId, PlanHash};
+use crate::observed::Opinion;
+use crate::observed::software::Packages;
+use crate::plan::{Effect, Fate, How, Plan};
+use crate::wait::Wait;
+use crate::words::{count, guests, list};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoundPlan {
@@ -75,7 +76,7 @@ impl RoundPlan {
     pub fn hash(&self, file: &RoundFile) -> PlanHash {
         let what = (file, &self.packages, &self.removals, &self.script, &self.downtime);
         let bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
-        PlanHash(format!("{:x}", Sha256::digest(bytes)))
+        PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 }
 

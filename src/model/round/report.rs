@@ -6,11 +6,11 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{Round, RoundView};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::plain::in_markdown;
-use crate::model::report::{GuestImpact, Report};
-use crate::model::time::{Period, age, to_the_second};
-use crate::model::words::list;
+use crate::ids::{GuestId, NodeName};
+use crate::plain::in_markdown;
+use crate::report::{GuestImpact, Report};
+use crate::time::{Period, age, to_the_second};
+use crate::words::list;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RoundReport {

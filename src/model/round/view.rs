@@ -8,14 +8,14 @@ use super::waiting::{Waiting, is_stuck};
 use super::{
     NodePlan, NodeStanding, Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundPlan, RoundRules,
 };
-use crate::model::case::{Case, Phase};
-use crate::model::ids::{CaseId, NodeName, PlanHash};
-use crate::model::plain::one_line;
-use crate::model::record::Record as _;
-use crate::model::report::Line;
-use crate::model::time::{Time, to_the_second};
-use crate::model::wait::Wait;
-use crate::model::words::{count, list, upper};
+use crate::case::{Case, Phase};
+use crate::ids::{CaseId, NodeName, PlanHash};
+use crate::plain::one_line;
+use crate::record::Record as _;
+use crate::report::Line;
+use crate::time::{Time, to_the_second};
+use crate::wait::Wait;
+use crate::words::{count, list, upper};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RoundView {

@@ -1,10 +1,10 @@
 //! What a round waits for, and who has to act. It may be its own case that waits, or a case that goes first.
 
 use super::Round;
-use crate::model::case::Case;
-use crate::model::ids::NodeName;
-use crate::model::wait::Wait;
-use crate::model::words::list;
+use crate::case::Case;
+use crate::ids::NodeName;
+use crate::wait::Wait;
+use crate::words::list;
 
 #[derive(Default)]
 pub(super) struct Waiting {

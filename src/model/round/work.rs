@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::file::{Reboot, Work};
-use crate::model::ids::NodeName;
-use crate::model::observed::software::Packages;
-use crate::model::time::{Period, Time};
-use crate::model::words::count;
+use crate::ids::NodeName;
+use crate::observed::software::Packages;
+use crate::time::{Period, Time};
+use crate::words::count;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeWork {

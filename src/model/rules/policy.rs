@@ -6,13 +6,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Mode;
-use crate::model::calendar::Calendar;
-use crate::model::customers::ByEffect;
-use crate::model::ids::{CalendarName, PolicyName};
-use crate::model::labels::LabelName;
-use crate::model::matcher::{Labels, Matcher};
-use crate::model::notice::Recipients;
-use crate::model::time::Period;
+use crate::calendar::Calendar;
+use crate::customers::ByEffect;
+use crate::ids::{CalendarName, PolicyName};
+use crate::labels::LabelName;
+use crate::matcher::{Labels, Matcher};
+use crate::notice::Recipients;
+use crate::time::Period;
 
 /// One file in `policies/`: which alerts, how sure, what then, and what counts as repaired.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

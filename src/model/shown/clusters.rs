@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::Shown;
-use crate::model::ids::{ClusterName, NodeName};
-use crate::model::rules::Mode;
-use crate::model::time::{Period, Time, age};
+use crate::ids::{ClusterName, NodeName};
+use crate::rules::Mode;
+use crate::time::{Period, Time, age};
 
 /// How a cluster stands, as its last turn knew.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

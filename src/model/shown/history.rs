@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Shown;
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::time::Time;
+use crate::fault::{Fault, FaultKey};
+use crate::time::Time;
 
 /// One part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

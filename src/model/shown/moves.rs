@@ -6,12 +6,12 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::StoryLine;
-use crate::model::case::{Case, Phase};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::note::Noted;
-use crate::model::owed::{GuestDebt, Whereabouts};
-use crate::model::plan::Move;
-use crate::model::time::{Time, after};
+use crate::case::{Case, Phase};
+use crate::ids::{GuestId, NodeName};
+use crate::note::Noted;
+use crate::owed::{GuestDebt, Whereabouts};
+use crate::plan::Move;
+use crate::time::{Time, after};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestMove {

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{PartHistory, Shown};
-use crate::model::case::{Case, Phase, PhaseName};
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::observed::{Observed, Opinion, Power};
-use crate::model::plain::one_line;
-use crate::model::time::Time;
-use crate::model::verdict::{Answer, Verdict};
-use crate::model::wait::Wait;
-use crate::model::words::list;
+use crate::case::{Case, Phase, PhaseName};
+use crate::ids::{CaseId, NodeName};
+use crate::observed::{Observed, Opinion, Power};
+use crate::plain::one_line;
+use crate::time::Time;
+use crate::verdict::{Answer, Verdict};
+use crate::wait::Wait;
+use crate::words::list;
 
 /// What a member said of the cluster when it could be seen last.
 #[derive(Clone, Debug, PartialEq)]

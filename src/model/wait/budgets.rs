@@ -1,6 +1,6 @@
 //! How much may be out at once, how often, and at which hour.
 
-use crate::model::calendar::Shut;
+use crate::calendar::Shut;
 
 macro_rules! budgets {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*

@@ -1,7 +1,7 @@
 //! The date of planned work, and the customers' answers.
 
-use crate::model::ids::GuestId;
-use crate::model::words::{count, guests, list};
+use crate::ids::GuestId;
+use crate::words::{count, guests, list};
 
 macro_rules! customers {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*

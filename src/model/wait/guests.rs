@@ -1,7 +1,7 @@
 //! What keeps a guest from leaving, or from running where it goes.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
+use crate::ids::{GuestId, NodeName};
+use crate::observed::GuestKind;
 
 macro_rules! guests {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*

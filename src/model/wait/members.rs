@@ -1,6 +1,6 @@
 //! The cluster and its members: what can be seen, who votes, where pitlane itself runs.
 
-use crate::model::ids::NodeName;
+use crate::ids::NodeName;
 
 macro_rules! members {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*

@@ -1,7 +1,7 @@
 //! Storage that the members themselves provide.
 
-use crate::model::ids::GuestId;
-use crate::model::words::{guests, list};
+use crate::ids::GuestId;
+use crate::words::{guests, list};
 
 macro_rules! storage {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*

@@ -1,7 +1,7 @@
 //! While the machine is with the technician, and until it is proved to be good.
 
 use super::NOTHING;
-use crate::model::rules::ProofCheck;
+use crate::rules::ProofCheck;
 
 macro_rules! technician {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*

@@ -5,8 +5,9 @@ use std::error::Error;
 use std::io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, UnexpectedEof};
 use std::time::Duration;
 
-use crate::model::seen::Trouble;
-use crate::net::tls::{BadTrust, Fingerprint, NotPinned, reason};
+use pitlane_model::seen::Trouble;
+
+use crate::tls::{BadTrust, Fingerprint, NotPinned, reason};
 
 /// The client cannot be made: a matter of configuration.
 #[derive(Debug, thiserror::Error)]

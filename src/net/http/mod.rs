@@ -11,11 +11,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use reqwest::header::HeaderValue;
-use reqwest::{Method, RequestBuilder, Response};
-
 pub use failure::{Failure, Setup};
 use later::Later;
+use reqwest::header::HeaderValue;
+use reqwest::{Method, RequestBuilder, Response};
 
 use super::tls::{OwnCertificate, Trust};
 

@@ -4,6 +4,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::time::Time;
 use rustls::CertificateError;
 use rustls::pki_types::ServerName;
 use tokio::io::AsyncWriteExt as _;
@@ -11,8 +13,6 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::{NotPinned, Trust};
-use crate::model::certificate_pin::PinState;
-use crate::model::time::Time;
 
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 

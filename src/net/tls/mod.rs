@@ -13,16 +13,15 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use believed::{Believed, Names};
+pub use expiry::pin_state;
+pub use pins::{BadFingerprint, Fingerprint, NotPinned};
+use pitlane_model::encoding::unmarked;
+pub use reason::reason;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
-
-use crate::model::encoding::unmarked;
-use believed::{Believed, Names};
-pub use expiry::pin_state;
-pub use pins::{BadFingerprint, Fingerprint, NotPinned};
-pub use reason::reason;
 use verifier::{Judge, Verifier};
 
 /// What is wrong with them is told under this name.

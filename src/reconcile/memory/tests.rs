@@ -1,15 +1,15 @@
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
 use async_trait::async_trait;
+use pitlane_model::alert::{EpisodeKey, Listed};
+use pitlane_model::ids::RequestId;
+use pitlane_model::rates::Measured;
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::state::Decision;
+use pitlane_model::step::{Outcome, StepId};
+use pitlane_ports::{Ingested, Uncommitted};
 
 use super::*;
-use crate::model::alert::{EpisodeKey, Listed};
-use crate::model::ids::RequestId;
-use crate::model::rates::Measured;
-use crate::model::request::{Reply, Request};
-use crate::model::state::Decision;
-use crate::model::step::{Outcome, StepId};
-use crate::ports::{Ingested, Uncommitted};
 
 /// Counts how often it is read. What it says is how often it was written to.
 #[derive(Default)]

@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_adapters::site_copy;
+use pitlane_config::CopySettings;
+use pitlane_model::news::CopyStatus;
+use pitlane_web::public::{Edition, render};
 use prometheus::Gauge;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 
 use super::Publisher;
-use crate::adapters::site_copy;
-use crate::config::CopySettings;
-use crate::model::news::CopyStatus;
-use crate::web::public::{Edition, render};
 
 /// Between two pulls while nothing changes here, and between two tries.
 const PULL_EVERY: Duration = Duration::from_secs(60);

@@ -3,13 +3,14 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use crate::adapters::site_copy::{self, Contents};
-use crate::cli::{SiteCopy, Stop};
-use crate::config::texts;
-use crate::model::news::Site;
-use crate::model::time::Time;
+use pitlane_adapters::site_copy::{self, Contents};
+use pitlane_cli::{SiteCopy, Stop};
+use pitlane_config::texts;
+use pitlane_model::news::Site;
+use pitlane_model::time::Time;
+use pitlane_web::public::render;
+
 use crate::service::{failed, usage};
-use crate::web::public::render;
 
 pub struct LocalCopy {
     dir: PathBuf,

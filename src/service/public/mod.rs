@@ -7,22 +7,21 @@ mod publisher;
 use std::sync::Arc;
 
 use axum::Router;
+pub use copier::Copier;
+pub use local_copy::LocalCopy;
+use pitlane_cli::Stop;
+use pitlane_config::{Config, CopySettings, Service};
+use pitlane_model::ids::ClusterName;
+use pitlane_model::news::{CopyStatus, PageSettings};
+use pitlane_web::public::{self, Public, StatusPage};
+use pitlane_web::{Clients, Listening, Renewal, Replace};
 use prometheus::Gauge;
+pub use publisher::{Leader, Publisher};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use super::{Unit, failed, usage};
-use crate::cli::Stop;
-use crate::config::{Config, CopySettings, Service};
-use crate::model::ids::ClusterName;
-use crate::model::news::{CopyStatus, PageSettings};
-use crate::web::public::{self, Public, StatusPage};
-use crate::web::{self, Clients, Listening, Renewal, Replace};
-
-pub use copier::Copier;
-pub use local_copy::LocalCopy;
-pub use publisher::{Leader, Publisher};
 
 /// What one configuration shows to the public. Without the section: nothing.
 #[derive(Default)]
@@ -38,7 +37,7 @@ impl PublicSurface {
     /// The certificate cannot be used.
     pub fn of(config: &Config, unit: &Unit) -> Result<Self, Stop> {
         let Some(settings) = &config.public else { return Ok(Self::default()) };
-        let tls = settings.tls.as_ref().map(|tls| web::tls_config(&tls.cert, &tls.key, None));
+        let tls = settings.tls.as_ref().map(|tls| pitlane_web::tls_config(&tls.cert, &tls.key, None));
         let tls = tls.transpose().map_err(|e| failed("public.tls", e))?;
         let app = unit.context.app(config, &unit.leadership);
         let router =
@@ -92,7 +91,7 @@ pub async fn listen(
         let cannot = |why| failed(&format!("public.listen: listening on {}", settings.listen), why);
         let surface = PublicSurface::of(config, unit)?;
         let listening = Listening::bind(settings.listen, surface.tls).await.map_err(cannot)?;
-        let (replace, router) = web::replaceable(surface.router);
+        let (replace, router) = pitlane_web::replaceable(surface.router);
         tracing::info!("the public pages are at {}", listening.address);
         let (page, copy) = (unit.context.status_page.clone(), watch::Sender::new(surface.copy));
         page.settings.send_replace(surface.settings);

@@ -4,14 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_model::news::{CopyStatus, Reminder, reminders};
+use pitlane_model::notice::NotifyRules;
+use pitlane_model::record::Select;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Clock, Records, Store};
+use pitlane_web::public::{Edition, StatusPage};
 use tokio::sync::{Mutex, Notify};
-
-use crate::model::news::{CopyStatus, Reminder, reminders};
-use crate::model::notice::NotifyRules;
-use crate::model::record::Select;
-use crate::model::seen::Trouble;
-use crate::ports::{Clock, Records, Store};
-use crate::web::public::{Edition, StatusPage};
 
 /// What turns and other instances write is on the page after this. Posts to this instance appear at once.
 const LOOK_EVERY: Duration = Duration::from_secs(5);

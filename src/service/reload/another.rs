@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::config::Config;
-use crate::model::case::Case;
-use crate::model::ids::NodeName;
-use crate::model::words::list;
+use pitlane_config::Config;
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::words::list;
 
 /// What distinguishes clusters without a request to any member.
 #[derive(Clone, Debug, PartialEq, Eq)]

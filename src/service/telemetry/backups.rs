@@ -1,10 +1,10 @@
 //! Numbers about the copies that the service makes of its own store. Only where it makes any: a number that never moves is
 //! an alarm that never ends.
 
+use pitlane_model::time::Time;
 use prometheus::{Gauge, IntCounterVec, Opts, Registry};
 
 use super::MetricResult;
-use crate::model::time::Time;
 
 pub struct Backups {
     outcomes: IntCounterVec,

@@ -4,12 +4,11 @@
 
 use std::io::{IsTerminal, Write, stderr};
 
+use pitlane_model::plain::deceives;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Layer, Registry, fmt};
-
-use crate::model::plain::deceives;
 
 /// How log lines look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

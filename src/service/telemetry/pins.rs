@@ -1,10 +1,10 @@
 //! When the pinned certificates of the members expire.
 
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::shown::Shown;
 use prometheus::{IntGaugeVec, Opts, Registry};
 
 use super::{MetricResult, refill};
-use crate::model::certificate_pin::PinState;
-use crate::model::shown::Shown;
 
 #[derive(Clone, Debug)]
 pub struct PinMetrics {

@@ -1,10 +1,10 @@
 //! Numbers about cards and outages. The cards have no series until they are made: zero red cards would be a lie.
 
+use pitlane_model::recovery::Colour;
+use pitlane_model::state::State;
 use prometheus::{IntGaugeVec, Opts, Registry};
 
 use super::{MetricResult, refill};
-use crate::model::recovery::Colour;
-use crate::model::state::State;
 
 #[derive(Clone, Debug)]
 pub struct Recovery {

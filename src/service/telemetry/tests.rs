@@ -1,11 +1,12 @@
+use pitlane_model::case::{Case, Handover, Origin, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::observed::HelperView;
+use pitlane_model::owed::{Debt, Owed};
+use pitlane_model::seen::Seen;
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+
 use super::*;
-use crate::model::case::{Case, Handover, Origin, Phase};
-use crate::model::ids::CaseId;
-use crate::model::observed::HelperView;
-use crate::model::owed::{Debt, Owed};
-use crate::model::seen::Seen;
-use crate::model::time::Time;
-use crate::model::wait::Wait;
 
 /// A turn at noon, with a node out.
 fn noon(wait: Wait) -> Shown {
@@ -125,7 +126,7 @@ fn every_metric_that_operators_are_shown_exists() {
     std::sync::Arc::make_mut(&mut shown.state).card_counts.read_at = Some(shown.turn_at);
     shown
         .pins
-        .insert("pve1".into(), crate::model::certificate_pin::PinState::Replaced { sha256: String::new() });
+        .insert("pve1".into(), pitlane_model::certificate_pin::PinState::Replaced { sha256: String::new() });
     metrics.turn(Duration::from_millis(20), &shown);
     metrics.look(Source::Ceph, Ok(()));
     metrics.notice(&Ok(()));

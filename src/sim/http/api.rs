@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hyper::Method;
+use pitlane_model::ids::NodeName;
 use serde_json::Value;
 use tokio::sync::watch;
 
@@ -17,9 +18,8 @@ use super::request::ApiRequest;
 use super::route::{Needs, Route};
 use super::routes;
 use super::tokens::{self, Token};
-use crate::model::ids::NodeName;
-use crate::sim::World;
-use crate::sim::world::Refusal;
+use crate::World;
+use crate::world::Refusal;
 
 /// Every 401 takes so long, so that passwords cannot be tried fast.
 const UNAUTHORISED_TAKES: Duration = Duration::from_secs(3);

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::{GuestId, NodeName};
 use serde_json::{Value, json};
 
 use super::answer::Answer;
 use super::params::Params;
 use super::tokens::Token;
-use crate::model::ids::{GuestId, NodeName};
-use crate::sim::World;
-use crate::sim::world::Refusal;
+use crate::World;
+use crate::world::Refusal;
 
 pub(super) type CallResult = Result<Answer, Refusal>;
 

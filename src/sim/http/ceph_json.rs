@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::observed::{CephView, Mds, OkToStop, PoolKind};
 use serde_json::{Map, Value, json};
 
-use crate::model::ids::{HostName, OsdId};
-use crate::model::observed::{CephView, Mds, OkToStop, PoolKind};
-use crate::sim::world::Ceph;
+use crate::world::Ceph;
 
 const FSID: &str = "e5fdfba8-23f0-42c9-b7ef-79169a822bfb";
 const RELEASE: &str = "ceph version 18.2.7 (6b0e988052ec84cf2d4a54ff9bbbc5e720b621ad) reef (stable)";
@@ -203,7 +203,7 @@ fn weight(view: &CephView, osd: &OsdId) -> f64 {
 
 /// `osd df`: the use of each OSD.
 pub(super) fn osd_df(ceph: &Ceph) -> Value {
-    let row = |(id, osd): (&OsdId, &crate::sim::world::ceph::Osd)| {
+    let row = |(id, osd): (&OsdId, &crate::world::ceph::Osd)| {
         json!({
             "id": id, "name": format!("osd.{id}"), "type": "osd", "status": if osd.up { "up" } else { "down" },
             "reweight": u8::from(osd.r#in), "pgs": ceph.pgs_of(*id), "kb": OSD_SIZE >> 10,

@@ -11,13 +11,13 @@ use axum::http::StatusCode;
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use pitlane_model::ids::NodeName;
 use subtle::ConstantTimeEq;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::api::{Shared, Stopped};
 use super::shell;
-use crate::model::ids::NodeName;
 
 /// Serves until `stop`.
 pub(super) async fn serve(

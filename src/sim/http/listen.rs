@@ -15,6 +15,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
+use pitlane_model::ids::NodeName;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
@@ -24,7 +25,6 @@ use tokio_util::sync::CancellationToken;
 use super::answer::Last;
 use super::api::Api;
 use super::cert::Leaf;
-use crate::model::ids::NodeName;
 
 /// Real seconds, whatever the world's speed: it is about sockets, and a client's pool counts real seconds, too.
 const IDLE_MAX: Duration = Duration::from_secs(5);

@@ -30,19 +30,18 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+pub use answer::Messages;
+use pitlane_model::ids::NodeName;
+use pitlane_model::time::after;
+use pitlane_ports::random_hex;
+pub use tokens::Token;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-pub use answer::Messages;
-pub use tokens::Token;
-
 use self::api::{Api, Shared};
-use crate::model::ids::NodeName;
-use crate::model::time::after;
-use crate::ports::random_hex;
-use crate::sim::World;
+use crate::World;
 
 /// How the simulated API is opened.
 #[derive(Clone, Debug)]

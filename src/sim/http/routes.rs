@@ -3,15 +3,14 @@
 //! The table follows Proxmox's own schema, parameter for parameter; `tests/contracts/sim_schema.rs` holds the two
 //! against each other. What is not in this table is answered 501, as an unknown call is.
 
+use GuestKind::{Lxc, Qemu};
+use Kind::{Bool, Int, Node, Number, One, Text, Vmid};
+use Needs::{Anybody, On};
+use pitlane_model::observed::GuestKind;
+
 use super::call::index;
 use super::params::{Kind, Param, may, must};
 use super::route::{Needs, Route, Serve};
-use crate::model::observed::GuestKind;
-
-use Kind::{Bool, Int, Node, Number, One, Text, Vmid};
-
-use GuestKind::{Lxc, Qemu};
-use Needs::{Anybody, On};
 
 const AUDIT: Needs = On("/", &["Sys.Audit"]);
 const STORE: Needs = On("/", &["Sys.Audit", "Datastore.Audit"]);

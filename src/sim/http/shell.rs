@@ -4,16 +4,16 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::CephView;
+use pitlane_model::round::Job;
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::Switch;
 use serde_json::json;
 
 use super::{ceph_json, show};
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::CephView;
-use crate::model::round::Job;
-use crate::model::seen::Trouble;
-use crate::model::step::Switch;
-use crate::sim::World;
-use crate::sim::world::{Actor, Cut};
+use crate::World;
+use crate::world::{Actor, Cut};
 
 /// A command's output and exit code.
 #[derive(Debug, PartialEq, Eq)]
@@ -104,7 +104,7 @@ fn pvecm(world: &World, member: &NodeName, words: &[&str]) -> Output {
         ["nodes"] => {
             let online =
                 world.nodes.iter().enumerate().filter(|(_, (name, _))| world.seen_online(member, name));
-            let row = |(number, (name, node)): (usize, (&NodeName, &crate::sim::world::Node))| {
+            let row = |(number, (name, node)): (usize, (&NodeName, &crate::world::Node))| {
                 let local = if name == member { " (local)" } else { "" };
                 format!("{:>10} {:>10} {name}{local}\n", number + 1, node.votes)
             };
@@ -217,7 +217,7 @@ fn ok_to_stop(world: &World, ids: &[&str]) -> Output {
 
 /// The files that the helper reads, below the root directory, as `member` has them.
 pub(super) fn files(world: &World, member: &NodeName) -> Vec<(&'static str, String)> {
-    let node = |(number, (name, node)): (usize, (&NodeName, &crate::sim::world::Node))| {
+    let node = |(number, (name, node)): (usize, (&NodeName, &crate::world::Node))| {
         let online = u8::from(world.seen_online(member, name));
         (name.to_string(), json!({ "id": number + 1, "online": online, "ip": node.address }))
     };

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use subtle::ConstantTimeEq;
 
-use crate::sim::World;
-use crate::sim::world::rights::{Rights, rights_on};
+use crate::World;
+use crate::world::rights::{Rights, rights_on};
 
 /// An API token with its privileges.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,10 +7,10 @@ mod rest;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use crate::model::ids::NodeName;
-use crate::model::seen::Trouble;
-use crate::model::time::{Time, age};
-use crate::ports::Clock;
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::{Time, age};
+use pitlane_ports::Clock;
 
 use super::World;
 use super::world::{Call, Mishap};

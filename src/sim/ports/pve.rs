@@ -4,22 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
 use jiff::SignedDuration;
-
-use crate::model::customers::customer_in_notes;
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::layout::{Addresses, ClusterLayout};
-use crate::model::observed::{
+use pitlane_model::customers::customer_in_notes;
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::layout::{Addresses, ClusterLayout};
+use pitlane_model::observed::{
     self, BackupJob, Guest, GuestDetail, GuestKind, GuestSetup, Inventory, LiveState, Maintained, NodeDetail,
     Opinion, Privileges, PveView, Replica, Survey, TaskEnd, TaskLog,
 };
-use crate::model::plan::How;
-use crate::model::seen::{Seen, Trouble};
-use crate::ports::{Migration, Pve};
-use crate::sim::world::build::{CD_DRIVE, USUAL_BRIDGE};
-use crate::sim::world::migrate::NotAllowed;
-use crate::sim::world::{Actor, Call, MigrateCall, NodeState, Task, TaskState, World};
+use pitlane_model::plan::How;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_ports::{Migration, Pve};
 
 use super::{SimulatedPorts, way_in};
+use crate::world::build::{CD_DRIVE, USUAL_BRIDGE};
+use crate::world::migrate::NotAllowed;
+use crate::world::{Actor, Call, MigrateCall, NodeState, Task, TaskState, World};
 
 /// Ended tasks older than that are not asked for.
 const TASKS_SINCE: SignedDuration = SignedDuration::from_hours(6);
@@ -328,7 +327,7 @@ fn blind(why: Trouble, deep: bool, nodes: &BTreeSet<NodeName>, guests: &BTreeSet
 /// With the times of its parts as the adapter gives them: by our clock.
 fn ha_view(world: &World) -> observed::HaView {
     let mut view = world.ha_view();
-    let by_ours = |at: &mut Option<crate::model::time::Time>| *at = at.map(|at| world.by_our_clock(at));
+    let by_ours = |at: &mut Option<pitlane_model::time::Time>| *at = at.map(|at| world.by_our_clock(at));
     by_ours(&mut view.crm_at);
     view.nodes.values_mut().for_each(|node| by_ours(&mut node.lrm_at));
     view
@@ -423,7 +422,7 @@ fn guest_detail(world: &World, via: &NodeName, node: &NodeName, id: GuestId) -> 
 }
 
 /// Those of the configuration and those of the preconditions, without mapped devices that can move live.
-fn binding_devices(world: &World, id: GuestId, guest: &crate::sim::world::Guest) -> Vec<String> {
+fn binding_devices(world: &World, id: GuestId, guest: &crate::world::Guest) -> Vec<String> {
     let mapped = guest.hardware.mapped.iter().filter(|(_, name)| !world.is_mapping_live(name));
     let others: BTreeSet<String> =
         mapped.map(|(key, _)| key.clone()).chain(world.local_resources(id, guest)).collect();

@@ -3,26 +3,25 @@
 use std::collections::BTreeSet;
 
 use async_trait::async_trait;
-
-use crate::model::fault::FaultKey;
-use crate::model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
-use crate::model::notice::Notice;
-use crate::model::observed::software::Software;
-use crate::model::observed::{
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
+use pitlane_model::notice::Notice;
+use pitlane_model::observed::software::Software;
+use pitlane_model::observed::{
     AlarmsView, BmcView, CephView, HelperView, Inventory, LocateTarget, OkToStop, Reading, WorkOrderView,
 };
-use crate::model::round::Job;
-use crate::model::rules::SensorQuery;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::silence::{Silence, SilencesView};
-use crate::model::step::{StepId, Switch, WorkOrder};
-use crate::model::time::Time;
-use crate::ports::{Alarms, Bmc, Ceph, EndSilence, Helper, Notifier, Sensors, Tickets};
-use crate::sim::World;
-use crate::sim::world::board::OrderMessage;
-use crate::sim::world::{Actor, Call};
+use pitlane_model::round::Job;
+use pitlane_model::rules::SensorQuery;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::silence::{Silence, SilencesView};
+use pitlane_model::step::{StepId, Switch, WorkOrder};
+use pitlane_model::time::Time;
+use pitlane_ports::{Alarms, Bmc, Ceph, EndSilence, Helper, Notifier, Sensors, Tickets};
 
 use super::SimulatedPorts;
+use crate::World;
+use crate::world::board::OrderMessage;
+use crate::world::{Actor, Call};
 
 /// What the script calls itself.
 const HELPER_VERSION: &str = "1";
@@ -203,7 +202,7 @@ impl Tickets for SimulatedPorts {
     }
 }
 
-fn seen<T>(answer: Result<(T, crate::model::time::Time), Trouble>) -> Seen<T> {
+fn seen<T>(answer: Result<(T, pitlane_model::time::Time), Trouble>) -> Seen<T> {
     match answer {
         Ok((value, at)) => Seen::known(value, at),
         Err(why) => why.into(),

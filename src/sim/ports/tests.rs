@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::observed::{GuestKind, PveView, WorkOrderStatus};
+use pitlane_model::plan::How;
+use pitlane_model::seen::Seen;
+use pitlane_model::step::{StepId, Switch, WorkOrder};
+use pitlane_ports::{Ceph, Helper, Migration, Pve, Tickets};
+
 use super::*;
-use crate::model::ids::{CaseId, GuestId};
-use crate::model::observed::{GuestKind, PveView, WorkOrderStatus};
-use crate::model::plan::How;
-use crate::model::seen::Seen;
-use crate::model::step::{StepId, Switch, WorkOrder};
-use crate::ports::{Ceph, Helper, Migration, Pve, Tickets};
-use crate::sim::world::{Actor, Cut, Expect, audit};
+use crate::world::{Actor, Cut, Expect, audit};
 
 fn ports() -> SimulatedPorts {
     SimulatedPorts::new(
@@ -37,7 +38,7 @@ async fn a_quiet_look_asks_little_and_a_deep_one_never_through_the_node() {
     let quiet = Pve::look(&ports, &BTreeSet::new(), &BTreeSet::new(), &BTreeSet::new()).await;
     assert_eq!((quiet.second, quiet.votes), (Seen::NotAsked, Seen::NotAsked));
     let deep = look(&ports, "pve1").await;
-    let member = |seen: &Seen<crate::model::observed::Opinion>| seen.any_age().map(|o| o.member.clone());
+    let member = |seen: &Seen<pitlane_model::observed::Opinion>| seen.any_age().map(|o| o.member.clone());
     assert_eq!((member(&deep.first), member(&deep.second)), (Some("pve2".into()), Some("pve3".into())));
     assert_eq!(deep.nodes[&NodeName::from("pve1")].any_age().expect("seen").live.len(), 3);
     assert_eq!(deep.guests.len(), 3);

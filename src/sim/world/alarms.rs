@@ -1,18 +1,17 @@
 //! Alertmanagers, as their API shows them: what each member lists. Alerts are not gossiped, so each has its own list;
 //! a restart empties it until Prometheus sends everything again.
 
-use serde::{Deserialize, Serialize};
-
 use std::collections::BTreeMap;
 
-use crate::model::alert::{Episode, EpisodeKey, Listed};
-use crate::model::matcher::Labels;
-use crate::model::observed::AlarmsView;
-use crate::model::seen::Trouble;
-use crate::model::silence::{
+use pitlane_model::alert::{Episode, EpisodeKey, Listed};
+use pitlane_model::matcher::Labels;
+use pitlane_model::observed::AlarmsView;
+use pitlane_model::seen::Trouble;
+use pitlane_model::silence::{
     CREATED_BY, LEASE_MAX, Silence, SilenceMark, SilenceMatcher, Silenced, SilencesView,
 };
-use crate::model::time::{Time, age};
+use pitlane_model::time::{Time, age};
+use serde::{Deserialize, Serialize};
 
 use super::{Actor, World};
 
@@ -22,7 +21,7 @@ pub struct Alertmanager {
     /// It does not answer.
     pub dead: bool,
     /// Alert → whether it is suppressed.
-    #[serde(with = "crate::model::observed::pairs")]
+    #[serde(with = "pitlane_model::observed::pairs")]
     pub listed: BTreeMap<EpisodeKey, (Episode, bool)>,
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use crate::model::ids::{GuestId, HostName, NodeName};
+use pitlane_model::ids::{GuestId, HostName, NodeName};
 
 use super::board::OrderStatus;
 use super::{Actor, World};

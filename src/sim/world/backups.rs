@@ -3,15 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
-use crate::model::customers::customer_in_notes;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
+use pitlane_model::customers::customer_in_notes;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
     Backup, BackupJob, CephStorage, Disk, GuestKind, GuestSetup, JobGuests, Machine, Replica, Store, Survey,
 };
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::Time;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::Time;
+use serde::{Deserialize, Serialize};
 
 use super::build::{CD_DRIVE, GIB, USUAL_BRIDGE};
 use super::identity::GuestOrigin;

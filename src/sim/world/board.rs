@@ -1,13 +1,12 @@
 //! The work-order board: a ticket system that keeps its promises about ids, and remembers every comment.
 
-use serde::{Deserialize, Serialize};
-
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{CaseId, TicketRef};
-use crate::model::observed::{WorkOrderStatus, WorkOrderView};
-use crate::model::seen::Trouble;
-use crate::model::step::{StepId, WorkOrder};
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::{StepId, WorkOrder};
+use serde::{Deserialize, Serialize};
 
 use super::{Actor, World};
 

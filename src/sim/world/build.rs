@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, HostName, NodeName, OsdId};
-use crate::model::observed::{
+use pitlane_model::ids::{GuestId, HostName, NodeName, OsdId};
+use pitlane_model::observed::{
     Affinity, GuestKind, Machine, NodeAffinity, Pool, PoolKind, ResourceAffinity, Storage,
 };
-use crate::model::time::Time;
+use pitlane_model::time::Time;
 
 use super::ceph::{Osd, Placed};
 use super::ha::{CRM_LOOP, LRM_LOOP, Member, Resource, Service, ServiceState};

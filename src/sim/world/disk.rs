@@ -2,8 +2,8 @@
 //!
 //! The world panics when a disk is taken out that is still needed, or that Ceph would begin to copy at once.
 
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{Part, PartKey, PartKind};
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{Part, PartKey, PartKind};
 
 use super::World;
 use super::ceph::Osd;

@@ -1,13 +1,12 @@
 //! Who did what: the world's own memory, for audits. Nothing outside shows it.
 
-use crate::sim::world::word::Word;
-use serde::{Deserialize, Serialize};
-
 use std::collections::BTreeMap;
 
-use crate::model::time::Time;
+use pitlane_model::time::Time;
+use serde::{Deserialize, Serialize};
 
 use super::World;
+use crate::world::word::Word;
 
 /// Who acts. The real cluster does not know: its flags have no owner. The world does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -24,7 +23,7 @@ pub struct Effect {
     pub at: Time,
     pub by: Actor,
     /// `migrate`, `maintenance_on`, `noout_off`, `open_work_order`, …: the words of `Action::name`.
-    #[serde(deserialize_with = "crate::sim::world::word::known")]
+    #[serde(deserialize_with = "crate::world::word::known")]
     pub kind: Word,
     /// Guest, node or host; for work orders the step's id.
     pub subject: String,

@@ -1,12 +1,11 @@
 //! Guests: their configuration, whether they run, and how late the cluster's list says so.
 
-use serde::{Deserialize, Serialize};
-
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{GuestKind, Power};
-use crate::model::time::{Time, age};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, Power};
+use pitlane_model::time::{Time, age};
+use serde::{Deserialize, Serialize};
 
 use super::hardware::GuestHardware;
 use super::node::ROWS_EXPIRE_SECS;

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::NodeName;
 
 /// Settings of a guest that only some nodes can satisfy.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -1,9 +1,9 @@
 //! The root helper, as its script on a member would answer: it refuses without quorum, for unknown names, and for more
 //! nodes in maintenance or with noout than root allows, which is one. Giving back is never refused by it; the tools below it may fail.
 
-use crate::model::ids::{HostName, NodeName};
-use crate::model::seen::Trouble;
-use crate::model::step::Switch;
+use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::Switch;
 
 use super::{Actor, World};
 

@@ -1,13 +1,13 @@
 //! What tells a guest from an earlier one with its ID. A new guest and a clone get a new UUID and MAC address; a clone keeps its
 //! template's `ctime`, and a container has neither `ctime` nor UUID. A restore keeps all three.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{GuestIdentity, GuestKind};
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::backups::mac;
 use super::{Guest, World};
-use crate::model::ids::GuestId;
-use crate::model::observed::{GuestIdentity, GuestKind};
-use crate::model::time::Time;
 
 /// When the world's first guests and their template were made.
 const FIRST_CTIME: i64 = 1_760_000_000;

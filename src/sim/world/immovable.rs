@@ -1,9 +1,9 @@
 //! Guests that Proxmox does not move: what it says at once, what it finds only in the task, and what a guest lacks where it
 //! arrives.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{GuestKind, Replica};
-use crate::model::time::Time;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, Replica};
+use pitlane_model::time::Time;
 
 use super::leave_checks::foreign_volume;
 use super::migrate::MigrateCall;

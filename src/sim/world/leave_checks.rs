@@ -1,7 +1,7 @@
 //! Mapped devices, the VNC clipboard and volumes of other guests: what Proxmox checks on the source of a migration.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
 
 use super::moving::Moving;
 use super::{Guest, World};
@@ -45,7 +45,7 @@ impl World {
     }
 
     /// `local_resources` of the preconditions, beside devices that are passed through without a mapping.
-    pub(in crate::sim) fn local_resources(&self, id: GuestId, guest: &Guest) -> Vec<String> {
+    pub(crate) fn local_resources(&self, id: GuestId, guest: &Guest) -> Vec<String> {
         let directory = (guest.aboard() && guest.has_shared_directory()).then(|| "virtiofs".to_owned());
         let is_listed = |(key, name): &(&String, &String)| {
             !key.starts_with("hostpci") || guest.aboard() && !self.is_mapping_live(name)
@@ -55,7 +55,7 @@ impl World {
         directory.into_iter().chain(mapped).chain(clipboard).collect()
     }
 
-    pub(in crate::sim) fn is_mapping_live(&self, name: &str) -> bool {
+    pub(crate) fn is_mapping_live(&self, name: &str) -> bool {
         self.mappings.get(name).is_some_and(|mapping| mapping.live)
     }
 

@@ -5,13 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{BmcView, Inventory, LocateTarget, Part, PartKey, PartKind};
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::Switch;
+use pitlane_model::time::{Time, age};
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::NodeName;
-use crate::model::observed::{BmcView, Inventory, LocateTarget, Part, PartKey, PartKind};
-use crate::model::seen::Trouble;
-use crate::model::step::Switch;
-use crate::model::time::{Time, age};
 
 use super::{Actor, GIB, World};
 
@@ -29,7 +28,7 @@ pub struct Bmc {
     pub hangs: bool,
     pub parts: Inventory,
     /// Lit LEDs, and who lit them. Every target of [`Bmc::targets`] has one.
-    #[serde(with = "crate::model::observed::pairs")]
+    #[serde(with = "pitlane_model::observed::pairs")]
     pub lit: BTreeMap<LocateTarget, Actor>,
     #[serde(default)]
     pub list: List,

@@ -1,8 +1,9 @@
 //! Members that leave the cluster or are switched off, machines that join it, and the votes that it expects.
 
+use pitlane_model::ids::NodeName;
+
 use super::ha::Member;
 use super::{Node, NodeState, World};
-use crate::model::ids::NodeName;
 
 impl World {
     /// A member without running guests is shut down in good order.

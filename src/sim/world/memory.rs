@@ -1,8 +1,7 @@
 //! Memory as it is really used. Configured sizes promise; only use fills a node.
 
+use pitlane_model::ids::NodeName;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::NodeName;
 
 use super::{GIB, Node, World};
 
@@ -29,7 +28,7 @@ impl World {
     }
 
     /// Bytes in use, as Proxmox shows them.
-    pub(in crate::sim) fn memory_used(&self, name: &NodeName, node: &Node) -> u64 {
+    pub(crate) fn memory_used(&self, name: &NodeName, node: &Node) -> u64 {
         (self.memory_needed(name) + node.host_memory.cache).min(node.memory)
     }
 

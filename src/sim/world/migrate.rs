@@ -1,9 +1,8 @@
 //! Asking for a migration: what Proxmox answers at once. What becomes of it is `moving.rs`.
 
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::GuestKind;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::GuestKind;
 
 use super::moving::{Moving, PREPARE_SECS, Stage};
 use super::task::{Errand, Then, Work};

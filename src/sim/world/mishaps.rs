@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
 
 use super::World;
 

@@ -43,8 +43,6 @@ pub mod word;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use jiff::SignedDuration;
-
 pub use alarms::{Alertmanager, SetSilence};
 pub use audit::{Expect, audit};
 pub use backups::Backups;
@@ -55,22 +53,22 @@ pub use chance::Chance;
 pub use effects::{Actor, Effect};
 pub use guest::{Guest, Run};
 pub use ha::Ha;
+use jiff::SignedDuration;
 pub use machine::{Bmc, Machine};
 pub use migrate::MigrateCall;
 pub use mishaps::{Call, Mishap, Mishaps};
 pub use moving::IllMove;
 pub use node::{Cut, Node, NodeState};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::notice::NoticeId;
+use pitlane_model::observed::Power;
+use pitlane_model::time::Time;
 pub use refusal::Refusal;
 use rights::Rights;
 pub use safety::Safety;
 pub use sensor::Sensor;
 pub use task::{Task, TaskState};
-
-use crate::model::fault::FaultKey;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::notice::NoticeId;
-use crate::model::observed::Power;
-use crate::model::time::Time;
 
 /// One cluster. Fields are public to be read; to change something, use the methods: those know who did it, keep
 /// the time of it, and enforce [`safety`].
@@ -109,7 +107,7 @@ pub struct World {
     pub tasks: Vec<Task>,
     pub ha: Ha,
     pub ceph: Option<Ceph>,
-    #[serde(with = "crate::model::observed::pairs")]
+    #[serde(with = "pitlane_model::observed::pairs")]
     pub sensors: BTreeMap<FaultKey, Sensor>,
     /// One, or a pair; none in a world whose Alertmanager is not asked.
     #[serde(default)]
@@ -187,7 +185,7 @@ impl World {
 
     /// So many seconds from now.
     pub fn later(&self, secs: u64) -> Time {
-        crate::model::time::after(self.now, std::time::Duration::from_secs(secs))
+        pitlane_model::time::after(self.now, std::time::Duration::from_secs(secs))
     }
 
     /// Something changed: watch every second for a while.

@@ -1,7 +1,7 @@
 //! How a migration ends: well, with problems, or not at all; and what it leaves behind.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
 
 use super::guest::{Listed, POSTMIGRATE_SECS};
 use super::migrate::MigrateCall;

@@ -3,8 +3,8 @@
 
 use std::fmt::Write as _;
 
-use crate::model::observed::GuestKind;
-use crate::model::time::{Time, age};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::time::{Time, age};
 
 use super::World;
 use super::moving::Moving;

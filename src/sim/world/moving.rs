@@ -3,13 +3,12 @@
 //! Exit `migration aborted`: it failed before anything was taken. `migration problems`: it failed later, and the guest
 //! may be on either side. A worker that was killed says nothing and leaves its lock.
 
-use serde::{Deserialize, Serialize};
-
 use std::collections::BTreeMap;
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
-use crate::model::time::{Time, age};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::time::{Time, age};
+use serde::{Deserialize, Serialize};
 
 use super::migrate::MigrateCall;
 use super::task::Work;

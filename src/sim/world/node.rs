@@ -1,12 +1,11 @@
 //! Members: power, corosync, services, and who sees whom.
 
-use serde::{Deserialize, Serialize};
-
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{GuestKind, Machine, Storage};
-use crate::model::time::{Time, age};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, Machine, Storage};
+use pitlane_model::time::{Time, age};
+use serde::{Deserialize, Serialize};
 
 use super::memory::HostMemory;
 use super::software::System;

@@ -1,6 +1,6 @@
 //! How Proxmox says no over HTTP.
 
-use crate::model::seen::Trouble;
+use pitlane_model::seen::Trouble;
 
 /// A status and its words (the reason phrase, and the body's `message`).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,12 +1,12 @@
 //! A guest's configuration as the port in memory hands it over: what the adapter would read from the API.
 
-use crate::model::observed::{FileRole, GuestKind, Requirements, ResourceMapping};
+use pitlane_model::observed::{FileRole, GuestKind, Requirements, ResourceMapping};
 
 use super::build::USUAL_CPU;
 use super::{Guest, World};
 
 impl World {
-    pub(in crate::sim) fn requirements_of(&self, guest: &Guest) -> Requirements {
+    pub(crate) fn requirements_of(&self, guest: &Guest) -> Requirements {
         let is_qemu = guest.kind == GuestKind::Qemu;
         let files = [
             (guest.local_cdrom.as_ref(), FileRole::CdImage),

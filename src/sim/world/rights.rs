@@ -16,7 +16,7 @@ pub fn rights_on<'a>(rights: &'a Rights, path: &str) -> Option<&'a BTreeSet<Stri
 
 impl World {
     /// May this caller do that? People and HA are root.
-    pub(in crate::sim) fn allow(&self, by: Actor, path: &str, privilege: &str) -> Result<(), Refusal> {
+    pub(crate) fn allow(&self, by: Actor, path: &str, privilege: &str) -> Result<(), Refusal> {
         if by != Actor::Pitlane || self.may(path, privilege) {
             return Ok(());
         }

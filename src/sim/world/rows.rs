@@ -3,14 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
     Capacity, Datacenter, Guest as GuestRow, GuestKind, HaNode, HaResource, HaRules, HaScheduler, HaService,
     HaView, NodeRow, Opinion, Power, Votes,
 };
-use crate::model::time::age;
+use pitlane_model::time::age;
+use serde::{Deserialize, Serialize};
 
 use super::guest::Listed;
 use super::node::ROWS_EXPIRE_SECS;
@@ -31,7 +30,7 @@ impl World {
     }
 
     /// The world as a member that is cut off sees it: its own guests as they are, everything else as it was.
-    pub(in crate::sim) fn believed_by(&self, member: &NodeName) -> Option<World> {
+    pub(crate) fn believed_by(&self, member: &NodeName) -> Option<World> {
         let old = self.stale.get(member)?;
         let own = self.guests.iter().filter(|(_, guest)| &guest.node == member);
         let mut guests = old.guests.clone();
@@ -61,7 +60,7 @@ impl World {
     }
 
     /// Nothing was heard of the node for so long that its last words are forgotten.
-    pub(in crate::sim) fn silent(&self, via: &NodeName, name: &NodeName, node: &Node) -> bool {
+    pub(crate) fn silent(&self, via: &NodeName, name: &NodeName, node: &Node) -> bool {
         let since = if self.seen_online(via, name) {
             node.silent_since
         } else if !node.powered() {

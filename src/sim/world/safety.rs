@@ -23,14 +23,13 @@
 //! this old. What it did itself counts at once. Nothing here looks at why pitlane did it, and no rule is shared with
 //! the code that decides.
 
-use serde::{Deserialize, Serialize};
-
 use std::collections::BTreeSet;
 
-use crate::model::ids::{GuestId, HostName, NodeName};
-use crate::model::observed::Power;
-use crate::model::step::Switch;
-use crate::model::time::{Time, age};
+use pitlane_model::ids::{GuestId, HostName, NodeName};
+use pitlane_model::observed::Power;
+use pitlane_model::step::Switch;
+use pitlane_model::time::{Time, age};
+use serde::{Deserialize, Serialize};
 
 use super::ceph::Ceph;
 use super::migrate::MigrateCall;

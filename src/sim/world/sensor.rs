@@ -1,13 +1,12 @@
 //! What a sensor says of a part, and what an alarm chain would tell about a fan that comes and goes.
 
+use pitlane_model::alert::Episode;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{Fingerprint, NodeName};
+use pitlane_model::observed::Reading;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
-
-use crate::model::alert::Episode;
-use crate::model::fault::FaultKey;
-use crate::model::ids::{Fingerprint, NodeName};
-use crate::model::observed::Reading;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::time::Time;
 
 use super::World;
 
@@ -70,7 +69,7 @@ pub fn episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Episode {
 
 /// Comes and goes: `times` firings of `on` seconds with `off` seconds between, the first at `from`; all of them over.
 pub fn flapping(fault: &FaultKey, from: Time, times: u32, on: u64, off: u64) -> Vec<Episode> {
-    let second = |n: u64| crate::model::time::after(from, std::time::Duration::from_secs(n));
+    let second = |n: u64| pitlane_model::time::after(from, std::time::Duration::from_secs(n));
     (0..u64::from(times))
         .map(|n| {
             let starts = n * (on + off);

@@ -5,16 +5,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{CephStorage, ClusterLayout, GuestKind, GuestSetup, Storage, Store};
+use pitlane_model::seen::Seen;
+use pitlane_model::time::{Time, age};
 use serde::{Deserialize, Serialize};
 
 use super::build::GIB;
 use super::node::ROWS_EXPIRE_SECS;
 use super::safety::NOTICE_SECS;
 use super::{Guest, Run, World};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{CephStorage, ClusterLayout, GuestKind, GuestSetup, Storage, Store};
-use crate::model::seen::Seen;
-use crate::model::time::{Time, age};
 
 /// The drive that holds a CD image from a shared storage.
 pub const SHARED_CD_DRIVE: &str = "ide0";

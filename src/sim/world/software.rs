@@ -2,19 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::hex;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::{
+    CEPH, JobReport, JobState, PROXMOX, Packages, Software, Upgrade, kernel_of, upstream,
+};
+use pitlane_model::round::Job;
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::node::BOOT_SECS;
 use super::task::{Errand, Then};
 use super::{Actor, NodeState, World};
-use crate::model::ids::NodeName;
-use crate::model::observed::software::{
-    CEPH, JobReport, JobState, PROXMOX, Packages, Software, Upgrade, kernel_of, upstream,
-};
-use crate::model::round::Job;
-use crate::model::seen::Trouble;
-use crate::model::time::Time;
 
 pub const KERNEL: &str = "6.17.2-1-pve";
 /// The machine revision that comes with a new `qemu-server`.
@@ -80,7 +81,7 @@ impl System {
     }
 
     pub fn put_script(&mut self, name: &str, text: &str) {
-        self.software.scripts.insert(name.to_owned(), format!("{:x}", Sha256::digest(text)));
+        self.software.scripts.insert(name.to_owned(), hex::encode(Sha256::digest(text)));
     }
 
     fn upgrade(&self) -> Upgrade {
@@ -88,7 +89,7 @@ impl System {
         upgrade.installs.retain(|name, version| {
             self.software.packages.get(name) != Some(version) && !self.software.held.contains(name)
         });
-        upgrade.hash = format!("{:x}", Sha256::digest(format!("{upgrade:?}")));
+        upgrade.hash = hex::encode(Sha256::digest(format!("{upgrade:?}")));
         upgrade
     }
 

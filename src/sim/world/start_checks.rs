@@ -1,8 +1,8 @@
 //! Why Proxmox does not start a guest on a node. Starts by the API, by HA, at boot, by a person and as the receiving side of
 //! a live migration all ask here. The messages are Proxmox's own.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
 
 use super::build::USUAL_CPU;
 use super::hardware::{flags_of_model, lost_feature};

@@ -1,19 +1,18 @@
 //! Tasks: workers of one node, known by UPID. A task outlives the call that started it, and dies with its node.
 
-use crate::sim::world::word::Word;
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::time::Time;
 
 use super::moving::Moving;
 use super::{Actor, NodeState, Refusal, World};
+use crate::world::word::Word;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Task {
     pub upid: Upid,
     pub node: NodeName,
-    #[serde(deserialize_with = "crate::sim::world::word::known")]
+    #[serde(deserialize_with = "crate::world::word::known")]
     pub kind: Word,
     pub guest: Option<GuestId>,
     pub by: Actor,
@@ -48,7 +47,7 @@ pub(crate) enum Work {
 /// A worker that only takes time.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Errand<'a> {
-    #[serde(deserialize_with = "crate::sim::world::word::known")]
+    #[serde(deserialize_with = "crate::world::word::known")]
     pub kind: Word,
     pub secs: u64,
     /// Its exit status.

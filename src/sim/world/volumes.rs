@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Disk;
 use serde::{Deserialize, Serialize};
 
 use super::Guest;
-use crate::model::ids::NodeName;
-use crate::model::observed::Disk;
 
 pub const CLOUDINIT_DRIVE: &str = "ide3";
 

@@ -1,14 +1,14 @@
 //! What every page may have to say: what became of the request that brought the visitor here.
 
 use maud::{Markup, html};
+use pitlane_model::ids::RequestId;
+use pitlane_model::request::Reply;
 use serde::Deserialize;
 
 use super::marks::Mark;
 use super::words::short;
-use crate::model::ids::RequestId;
-use crate::model::request::Reply;
-use crate::web::Shared;
-use crate::web::error::Refusal;
+use crate::Shared;
+use crate::error::Refusal;
 
 #[derive(Deserialize)]
 pub struct RequestQuery {

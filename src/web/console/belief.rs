@@ -1,13 +1,13 @@
 //! Why pitlane believes that a part is broken: each time that it failed, and what that was taken for.
 
 use maud::{Markup, html};
+use pitlane_model::case::Case;
+use pitlane_model::note::Noted;
+use pitlane_model::shown::{PartHistory, StoryLine};
+use pitlane_model::time::{Time, age};
+use pitlane_model::words::count;
 
 use super::{when, words};
-use crate::model::case::Case;
-use crate::model::note::Noted;
-use crate::model::shown::{PartHistory, StoryLine};
-use crate::model::time::{Time, age};
-use crate::model::words::count;
 
 /// The least that is shown: a failure of this minute is no line from edge to edge.
 const SPAN_MIN: jiff::SignedDuration = jiff::SignedDuration::from_hours(1);

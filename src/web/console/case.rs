@@ -3,6 +3,11 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::case::{Case, Origin};
+use pitlane_model::ids::CaseId;
+use pitlane_model::plan::Plan;
+use pitlane_model::shown::Shown;
+use pitlane_model::time::Time;
 
 use super::asked::{RequestQuery, answer};
 use super::frame::{Page, Tab, page};
@@ -11,17 +16,12 @@ use super::run::run;
 use super::{
     belief, case_asks, case_call, case_work, customers, date, node, paused, plan, refused, when, words,
 };
-use crate::model::case::{Case, Origin};
-use crate::model::ids::CaseId;
-use crate::model::plan::Plan;
-use crate::model::shown::Shown;
-use crate::model::time::Time;
-use crate::web::Shared;
-use crate::web::api::view;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::{Path, Query};
-use crate::web::photos;
+use crate::Shared;
+use crate::api::view;
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::{Path, Query};
+use crate::photos;
 
 pub async fn case(
     State(shared): State<Shared>,

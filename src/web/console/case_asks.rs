@@ -1,13 +1,13 @@
 //! What else may be asked about a case, each with its form.
 
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::words::count;
+use pitlane_ports::random_hex;
 
-use crate::model::access::Right;
-use crate::model::case::{Case, Phase};
-use crate::model::ids::CaseId;
-use crate::model::words::count;
-use crate::ports::random_hex;
-use crate::web::auth::Who;
+use crate::auth::Who;
 
 /// A form that asks for something about the case. `fields`: between the key and the button.
 pub fn form(base: &str, case: CaseId, ask: &str, class: &str, fields: Markup) -> Markup {

@@ -1,20 +1,20 @@
 //! The one thing that matters most in a case: who must act, and with what. Its texts are renewed, its forms are not.
 
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::case::{Case, Ending, Phase};
+use pitlane_model::plan::Plan;
+use pitlane_model::shown::CaseView;
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::count;
 
 use super::case_asks::{call_off, form, may_be_called_off};
 use super::cases::{ending_of, lasted};
 use super::job_story::open_call;
 use super::marks::Mark;
 use super::{when, words};
-use crate::model::access::Right;
-use crate::model::case::{Case, Ending, Phase};
-use crate::model::plan::Plan;
-use crate::model::shown::CaseView;
-use crate::model::time::Time;
-use crate::model::wait::Wait;
-use crate::model::words::count;
-use crate::web::auth::Who;
+use crate::auth::Who;
 
 pub fn call(base: &str, who: &Who, seen: &CaseView, plan: Option<&Plan>, now: Time) -> Markup {
     let case = &seen.case;

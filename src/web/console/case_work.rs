@@ -1,19 +1,19 @@
 //! The technician's side of a case: what is asked, whether the machine may be switched off, and how much time is left.
 
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::case::{Case, Claim, Phase};
+use pitlane_model::shown::CaseView;
+use pitlane_model::time::{Time, age};
+use pitlane_model::time_box::TimeBox;
 
 use super::case_asks::form;
 use super::job_paper::qr;
 use super::job_story::{steps, title};
 use super::marks::Mark;
 use super::{when, words};
-use crate::model::access::Right;
-use crate::model::case::{Case, Claim, Phase};
-use crate::model::shown::CaseView;
-use crate::model::time::{Time, age};
-use crate::model::time_box::TimeBox;
-use crate::web::Shared;
-use crate::web::auth::Who;
+use crate::Shared;
+use crate::auth::Who;
 
 pub fn technician(shared: &Shared, who: &Who, seen: &CaseView, now: Time) -> Markup {
     let case = &seen.case;

@@ -2,6 +2,9 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
+use pitlane_model::case::{Case, Ending, Phase};
+use pitlane_model::shown::Shown;
+use pitlane_model::time::{Time, age};
 use serde::Deserialize;
 
 use super::asked::answer;
@@ -10,12 +13,9 @@ use super::lane::{mark, station_of};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::{when, words};
-use crate::model::case::{Case, Ending, Phase};
-use crate::model::shown::Shown;
-use crate::model::time::{Time, age};
-use crate::web::Shared;
-use crate::web::error::Refusal;
-use crate::web::extract::Query;
+use crate::Shared;
+use crate::error::Refusal;
+use crate::extract::Query;
 
 const CASES_MAX: usize = 200;
 

@@ -1,15 +1,15 @@
 //! The configuration in force, and the button that reads its files again.
 
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::shown::InForce;
+use pitlane_model::time::Time;
+use pitlane_model::words::list;
 
 use super::marks::Mark;
 use super::when;
 use super::words::short;
-use crate::model::access::Right;
-use crate::model::shown::InForce;
-use crate::model::time::Time;
-use crate::model::words::list;
-use crate::web::auth::Who;
+use crate::auth::Who;
 
 const MISTAKES_SHOWN: usize = 20;
 

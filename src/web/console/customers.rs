@@ -6,21 +6,21 @@ use axum::response::Redirect;
 use axum::routing::{get, post};
 use axum::{Form, Json, Router};
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::customers::{CustomerAnswer, CustomerId, LedgerLine, RecordedAnswer, Standing};
+use pitlane_model::ids::CaseId;
+use pitlane_model::time::Time;
+use pitlane_model::words::{count, list, upper};
 
 use super::frame::{Page, Tab, digits, page};
 use super::login::{Visitor, same_site};
 use super::marks::Mark;
 use super::when;
-use crate::model::access::Right;
-use crate::model::customers::{CustomerAnswer, CustomerId, LedgerLine, RecordedAnswer, Standing};
-use crate::model::ids::CaseId;
-use crate::model::time::Time;
-use crate::model::words::{count, list, upper};
-use crate::web::Shared;
-use crate::web::auth::Who;
-use crate::web::customers::{self as api, OfCustomer};
-use crate::web::error::Refusal;
-use crate::web::extract::Path;
+use crate::Shared;
+use crate::auth::Who;
+use crate::customers::{self as api, OfCustomer};
+use crate::error::Refusal;
+use crate::extract::Path;
 
 pub fn routes() -> Router<Shared> {
     Router::new()

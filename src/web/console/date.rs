@@ -2,15 +2,15 @@
 
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::time::Time;
+use pitlane_ports::random_hex;
 
 use super::case_asks::form;
 use super::when;
-use crate::model::access::Right;
-use crate::model::case::{Case, Phase};
-use crate::model::time::Time;
-use crate::ports::random_hex;
-use crate::web::Shared;
-use crate::web::auth::Who;
+use crate::Shared;
+use crate::auth::Who;
 
 /// Of the form `/drain`.
 pub fn fields(required: bool, now: Time) -> Markup {

@@ -1,13 +1,13 @@
 //! The last day of each node: when something failed, and when it was out.
 
 use maud::{Markup, html};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::NodeName;
+use pitlane_model::shown::{NodeLine, PartHistory};
+use pitlane_model::time::{Time, age};
+use pitlane_model::words::count;
 
 use super::when;
-use crate::model::case::{Case, Phase};
-use crate::model::ids::NodeName;
-use crate::model::shown::{NodeLine, PartHistory};
-use crate::model::time::{Time, age};
-use crate::model::words::count;
 
 const DAY_SECS: u64 = 24 * 3600;
 /// More nodes than these are shown only if something happened to them.

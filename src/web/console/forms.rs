@@ -6,20 +6,20 @@ use axum::http::HeaderMap;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
+use pitlane_model::ids::{CaseId, PlanHash};
+use pitlane_model::request::{Ask, Reply};
+use pitlane_model::schedule::typed_time;
+use pitlane_model::time::Period;
+use pitlane_ports::random_hex;
 use serde::Deserialize;
 
 use super::login::{Visitor, same_site};
-use crate::model::ids::{CaseId, PlanHash};
-use crate::model::request::{Ask, Reply};
-use crate::model::schedule::typed_time;
-use crate::model::time::Period;
-use crate::ports::random_hex;
-use crate::web::Shared;
-use crate::web::api::node_name;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::Path;
-use crate::web::requests::{self, settled, submit};
+use crate::Shared;
+use crate::api::node_name;
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::Path;
+use crate::requests::{self, settled, submit};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

@@ -1,18 +1,18 @@
 //! The page around the contents: where one is, how pitlane stands, and the switch that stops it.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use pitlane_model::access::Right;
+use pitlane_model::plain::deceives;
+use pitlane_model::rules::Mode;
+use pitlane_model::shown::Shown;
+use pitlane_model::time::Time;
+use pitlane_ports::random_hex;
 
 use super::marks::{Mark, logo};
 use super::when;
 use super::words::short;
-use crate::model::access::Right;
-use crate::model::plain::deceives;
-use crate::model::rules::Mode;
-use crate::model::shown::Shown;
-use crate::model::time::Time;
-use crate::ports::random_hex;
-use crate::web::Shared;
-use crate::web::auth::Who;
+use crate::Shared;
+use crate::auth::Who;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Tab {

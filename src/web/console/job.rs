@@ -7,21 +7,21 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::case::{Origin, Phase};
+use pitlane_model::jobs::{DONE, Machine};
+use pitlane_model::note::Noted;
+use pitlane_model::shown::CaseView;
+use pitlane_model::time::Time;
 use serde::Deserialize;
 
 use super::job_story::{TECHNICIAN, right_machine, steps, steps_done};
 use super::marks::Mark;
 use super::{asked, frame, job_board, job_paper, when, words};
-use crate::model::case::{Origin, Phase};
-use crate::model::jobs::{DONE, Machine};
-use crate::model::note::Noted;
-use crate::model::shown::CaseView;
-use crate::model::time::Time;
-use crate::web::Shared;
-use crate::web::api::view;
-use crate::web::error::Refusal;
-use crate::web::extract::{Path, Query};
-use crate::web::photos;
+use crate::Shared;
+use crate::api::view;
+use crate::error::Refusal;
+use crate::extract::{Path, Query};
+use crate::photos;
 
 const WRITTEN_SHOWN: usize = 20;
 
@@ -144,7 +144,7 @@ impl Sheet<'_> {
     fn form(&self, what: &str, fields: Markup) -> Markup {
         html! {
             form method="post" action={ (self.address) "/" (what) } {
-                input type="hidden" name="key" value=(crate::ports::random_hex::<16>());
+                input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
                 (fields)
             }
         }

@@ -1,18 +1,18 @@
 //! What stands largest on a technician's sheet: what may be done to the machine at this moment.
 
 use maud::{Markup, html};
+use pitlane_model::case::{Ending, Handover, Phase};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::Opinion;
+use pitlane_model::rules::ProofCheck;
+use pitlane_model::shown::{CaseView, StoryLine};
+use pitlane_model::state::ProofLine;
+use pitlane_model::time::{Period, Time, after};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
 
 use super::marks::Mark;
 use super::{when, words};
-use crate::model::case::{Ending, Handover, Phase};
-use crate::model::note::Noted;
-use crate::model::observed::Opinion;
-use crate::model::rules::ProofCheck;
-use crate::model::shown::{CaseView, StoryLine};
-use crate::model::state::ProofLine;
-use crate::model::time::{Period, Time, after};
-use crate::model::wait::Wait;
-use crate::model::words::list;
 
 /// So long after the look a page without a script still says something about the machine.
 const TRUST: std::time::Duration = std::time::Duration::from_secs(60);

@@ -1,10 +1,10 @@
 //! What a printed sheet says, which cannot know whether the machine is safe; and the code that opens the living one.
 
 use maud::{Markup, html};
+use pitlane_model::ids::CaseId;
 use qrcode::{Color, QrCode};
 
-use crate::model::ids::CaseId;
-use crate::web::Shared;
+use crate::Shared;
 
 pub fn ask_first(shared: &Shared, case: CaseId) -> Markup {
     let (link, phone) = (shared.jobs.link(case), &shared.jobs.phone);

@@ -5,22 +5,22 @@ use axum::extract::{Multipart, State};
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
+use pitlane_model::access::Role;
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{CaseId, Person};
+use pitlane_model::jobs::DONE;
+use pitlane_model::request::{Ask, Reply};
+use pitlane_model::shown::Receipt;
 
 use super::frame;
 use super::job::{case_of, ended, refused};
 use super::job_story::{RIGHT_MACHINE, TECHNICIAN, WRONG_MACHINE, steps, steps_done};
 use super::login::same_site;
-use crate::model::access::Role;
-use crate::model::case::Phase;
-use crate::model::ids::{CaseId, Person};
-use crate::model::jobs::DONE;
-use crate::model::request::{Ask, Reply};
-use crate::model::shown::Receipt;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::Path;
-use crate::web::requests::{settled, submit};
-use crate::web::{Shared, photos};
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::Path;
+use crate::requests::{settled, submit};
+use crate::{Shared, photos};
 
 const SENT: &str = "?said=sent";
 

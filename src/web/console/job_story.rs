@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::jobs::DONE;
+use pitlane_model::note::Noted;
+use pitlane_model::returned::{Returned, fill};
+use pitlane_model::shown::{CaseView, StoryLine};
+
 use super::words;
-use crate::model::case::{Handover, Phase};
-use crate::model::jobs::DONE;
-use crate::model::note::Noted;
-use crate::model::returned::{Returned, fill};
-use crate::model::shown::{CaseView, StoryLine};
-use crate::web::Shared;
+use crate::Shared;
 
 /// How the journal calls whoever has the sheet.
 pub const TECHNICIAN: &str = "technician at the machine";

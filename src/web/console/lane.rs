@@ -1,11 +1,11 @@
 //! The way of a case, as six stations: three of them are off the track.
 
 use maud::{Markup, PreEscaped, html};
+use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::time::Time;
 
 use super::marks::Mark;
 use super::{when, words};
-use crate::model::case::{Case, PhaseName};
-use crate::model::time::Time;
 
 /// More cases than these at one station are counted.
 const CARS_MAX: usize = 3;

@@ -6,15 +6,15 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Extension, Form};
 use maud::{Markup, html};
+use pitlane_model::access::Right;
 use serde::Deserialize;
 
 use super::frame::bare;
 use super::marks::{Mark, logo};
-use crate::model::access::Right;
-use crate::web::auth::{COOKIE, Who};
-use crate::web::entries::Gate;
-use crate::web::error::Refusal;
-use crate::web::pace::Peer;
+use crate::auth::{COOKIE, Who};
+use crate::entries::Gate;
+use crate::error::Refusal;
+use crate::pace::Peer;
 
 /// A working day.
 const STAY_SECS: u32 = 12 * 3600;

@@ -44,12 +44,6 @@ mod vendor;
 mod when;
 mod words;
 
-pub(super) use frame::of_the_fleet;
-pub(super) use login::same_site;
-pub(super) use login::{Visitor, enter, leave, page as login_page};
-pub(super) use marks::Mark;
-pub(super) use refused::as_page;
-
 use std::time::Duration;
 
 use axum::Router;
@@ -57,7 +51,11 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::{get, post};
-
+pub(super) use frame::of_the_fleet;
+pub(super) use login::same_site;
+pub(super) use login::{Visitor, enter, leave, page as login_page};
+pub(super) use marks::Mark;
+pub(super) use refused::as_page;
 use tower_http::timeout::TimeoutLayer;
 
 use super::{Shared, photos};

@@ -1,10 +1,10 @@
 //! The moves of a case, one under the other: dashed when each was expected, filled when it was.
 
 use maud::{Markup, html};
+use pitlane_model::shown::GuestMove;
+use pitlane_model::time::{Time, age};
 
 use super::when;
-use crate::model::shown::GuestMove;
-use crate::model::time::{Time, age};
 
 /// `until`: when their phase ended; `None`: it goes on.
 pub fn chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -> Markup {

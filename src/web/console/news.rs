@@ -5,18 +5,18 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::news::{Draft, Incident, NewsView, ShiftDraft, Site};
+use pitlane_model::time::Time;
 
 use super::frame::{Page, Tab, page};
 use super::login::{Visitor, same_site};
 use super::marks::Mark;
 use super::news_forms::{self, Fields};
 use super::when;
-use crate::model::access::Right;
-use crate::model::news::{Draft, Incident, NewsView, ShiftDraft, Site};
-use crate::model::time::Time;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::{Shared, news};
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::{Shared, news};
 
 const POSTS_SHOWN: usize = 5;
 const RESOLVED_SHOWN: usize = 3;

@@ -1,10 +1,9 @@
 //! The forms for posts and shifts, and how they are read.
 
 use maud::{Markup, html};
+use pitlane_model::news::{Draft, Impact, NAME_MAX, Post, Sentence, Site, TEXT_MAX};
+use pitlane_ports::random_hex;
 use serde::Deserialize;
-
-use crate::model::news::{Draft, Impact, NAME_MAX, Post, Sentence, Site, TEXT_MAX};
-use crate::ports::random_hex;
 
 /// As pairs, because a field for each ticked service has the same name.
 #[derive(Deserialize)]

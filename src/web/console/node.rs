@@ -3,27 +3,27 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::jobs::Machine;
+use pitlane_model::recovery::{Card, LastBackup};
+use pitlane_model::shown::{Judged, LastVerdict, May, NodeLine, Shown};
+use pitlane_model::time::Time;
+use pitlane_model::verdict::{Answer, Check, Verdict};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{count, list};
+use pitlane_ports::random_hex;
 use serde::Deserialize;
 
 use super::frame::{Page, Tab, page};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::{paused, plan, refused, tiles, when, words};
-use crate::model::access::Right;
-use crate::model::case::{Case, Phase};
-use crate::model::jobs::Machine;
-use crate::model::recovery::{Card, LastBackup};
-use crate::model::shown::{Judged, LastVerdict, May, NodeLine, Shown};
-use crate::model::time::Time;
-use crate::model::verdict::{Answer, Check, Verdict};
-use crate::model::wait::Wait;
-use crate::model::words::{count, list};
-use crate::ports::random_hex;
-use crate::web::Shared;
-use crate::web::api::judge;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::{Path, Query};
+use crate::Shared;
+use crate::api::judge;
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::{Path, Query};
 
 /// Cases that are read for the node's story.
 const CASES_READ: usize = 200;

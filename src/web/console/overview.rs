@@ -2,6 +2,12 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::CaseId;
+use pitlane_model::round::RoundView;
+use pitlane_model::shown::{NodeLine, NodeState, Shown, Status, StoryLine};
+use pitlane_model::time::Time;
+use pitlane_model::words::{count, list};
 
 use super::asked::{RequestQuery, answer};
 use super::configuration::configuration;
@@ -12,18 +18,12 @@ use super::login::Visitor;
 use super::marks::Mark;
 use super::tiles::tiles;
 use super::{case_call, day, paused, rounds, when, words};
-use crate::model::case::{Case, Phase};
-use crate::model::ids::CaseId;
-use crate::model::round::RoundView;
-use crate::model::shown::{NodeLine, NodeState, Shown, Status, StoryLine};
-use crate::model::time::Time;
-use crate::model::words::{count, list};
-use crate::web::Shared;
-use crate::web::api::{status_of, whole_story};
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::Query;
-use crate::web::judgements::renew;
+use crate::Shared;
+use crate::api::{status_of, whole_story};
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::Query;
+use crate::judgements::renew;
 
 /// Closed cases that are read: those of the last day among them, and the latest to be listed.
 const CASES_READ: usize = 60;
@@ -46,7 +46,7 @@ pub async fn overview(
     let status = status_of(&shared, &who).await;
     let asks = technician_asks(&shared, &open).await;
     let call = call(&shared, &who, &shown, &open, &nodes, asks, now);
-    let round = crate::web::rounds::current(&shared);
+    let round = crate::rounds::current(&shared);
     let main = html! {
         (answer(&shared, asked.request).await?)
         (call.markup)
@@ -191,7 +191,7 @@ fn call(
     }
     if let Some(round) = &shown.state.round
         && let RoundView { needs_a_person: true, waits_for: Some(wait), .. } =
-            crate::web::rounds::view(shared, round)
+            crate::rounds::view(shared, round)
     {
         let text = html! { (words::told(&wait, None, now)) "." };
         let link = Some((format!("{base}/rounds/{}", round.name()), "Look at the round"));

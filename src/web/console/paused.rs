@@ -1,14 +1,14 @@
 //! pitlane is paused: said before everything else, with the button that ends it.
 
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::shown::Shown;
+use pitlane_model::time::Time;
+use pitlane_ports::random_hex;
 
 use super::marks::Mark;
 use super::{when, words};
-use crate::model::access::Right;
-use crate::model::shown::Shown;
-use crate::model::time::Time;
-use crate::ports::random_hex;
-use crate::web::auth::Who;
+use crate::auth::Who;
 
 /// Does it begin nothing new, by a request or by the file?
 pub fn is_so(shown: &Shown) -> bool {

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::Opinion;
+use pitlane_model::plan::{Affected, Effect, Fate, Filled, How, Move, Plan};
+use pitlane_model::shown::Shown;
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::list;
 
 use super::marks::{Mark, arrow};
 use super::tiles::bar;
 use super::{when, words};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::Opinion;
-use crate::model::plan::{Affected, Effect, Fate, Filled, How, Move, Plan};
-use crate::model::shown::Shown;
-use crate::model::time::Time;
-use crate::model::wait::Wait;
-use crate::model::words::list;
 
 /// More guests in one row are folded.
 const GUESTS_SHOWN: usize = 8;

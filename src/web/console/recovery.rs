@@ -4,6 +4,11 @@ use axum::Router;
 use axum::extract::State;
 use axum::routing::{get, post};
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{Colour, GuestCard, RecoveryQuery, RecoveryView};
+use pitlane_model::time::Time;
+use pitlane_model::words::{count, list, size, upper};
 
 use super::asked::{RequestQuery, answer};
 use super::frame::{Page, Tab, page};
@@ -11,14 +16,9 @@ use super::login::Visitor;
 use super::marks::Mark;
 use super::recovery_plan::{self, advice};
 use super::{recovery_forms, when};
-use crate::model::access::Right;
-use crate::model::ids::GuestId;
-use crate::model::recovery::{Colour, GuestCard, RecoveryQuery, RecoveryView};
-use crate::model::time::Time;
-use crate::model::words::{count, list, size, upper};
-use crate::web::error::Refusal;
-use crate::web::extract::Query;
-use crate::web::{Shared, recovery};
+use crate::error::Refusal;
+use crate::extract::Query;
+use crate::{Shared, recovery};
 
 /// The pages of the nodes have the rest.
 const CARDS_SHOWN: usize = 200;

@@ -5,18 +5,18 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{LineView, RecoveryAsk, TrialPlan};
+use pitlane_model::request::Ask;
+use pitlane_model::time::Period;
 use serde::Deserialize;
 
 use super::forms::{form, send};
 use super::login::Visitor;
-use crate::model::ids::GuestId;
-use crate::model::recovery::{LineView, RecoveryAsk, TrialPlan};
-use crate::model::request::Ask;
-use crate::model::time::Period;
-use crate::web::Shared;
-use crate::web::api::node_name;
-use crate::web::error::Refusal;
-use crate::web::extract::Path;
+use crate::Shared;
+use crate::api::node_name;
+use crate::error::Refusal;
+use crate::extract::Path;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

@@ -4,20 +4,20 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use axum::extract::State;
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{Advice, LineState, LineView, RecoveryPlan, RecoveryQuery};
+use pitlane_model::time::Time;
+use pitlane_model::words::upper;
 
 use super::asked::{RequestQuery, answer};
 use super::frame::{Page, Tab, page};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::{recovery, recovery_forms, when};
-use crate::model::access::Right;
-use crate::model::ids::NodeName;
-use crate::model::recovery::{Advice, LineState, LineView, RecoveryPlan, RecoveryQuery};
-use crate::model::time::Time;
-use crate::model::words::upper;
-use crate::web::Shared;
-use crate::web::error::Refusal;
-use crate::web::extract::{Path, Query};
+use crate::Shared;
+use crate::error::Refusal;
+use crate::extract::{Path, Query};
 
 pub async fn show(
     State(shared): State<Shared>,
@@ -25,9 +25,8 @@ pub async fn show(
     Path(node): Path<NodeName>,
     Query(asked): Query<RequestQuery>,
 ) -> Result<Markup, Refusal> {
-    let view =
-        crate::web::recovery::view(&shared, &who, &RecoveryQuery { node: Some(node.clone()), trial: None })
-            .await?;
+    let view = crate::recovery::view(&shared, &who, &RecoveryQuery { node: Some(node.clone()), trial: None })
+        .await?;
     let plan = view.plan.as_ref().ok_or_else(|| Refusal::Missing(format!("node {node}")))?;
     let (base, now, real) = (shared.base(), shared.clock.now(), plan.since.is_some());
     let forms = (real && who.role.may(Right::Operate)).then(|| format!("{base}/recovery/{node}"));

@@ -9,10 +9,10 @@ use maud::{Markup, html};
 use super::frame::{self, Page, Tab, page};
 use super::marks::Mark;
 use super::words;
-use crate::web::Shared;
-use crate::web::auth::Who;
-use crate::web::entries::Gate;
-use crate::web::error::Refusal;
+use crate::Shared;
+use crate::auth::Who;
+use crate::entries::Gate;
+use crate::error::Refusal;
 
 /// For somebody who is logged in.
 pub fn within(shared: &Shared, who: &Who, refusal: &Refusal) -> Response {

@@ -5,6 +5,11 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::case::PhaseName;
+use pitlane_model::ids::CaseId;
+use pitlane_model::report::{GuestImpact, PhaseSpan, PostMortem, Promise, Report, Reports, Summary};
+use pitlane_model::time::Time;
+use pitlane_model::words::count;
 use serde::Deserialize;
 
 use super::frame::{Page, Tab, page};
@@ -13,16 +18,11 @@ use super::login::Visitor;
 use super::marks::Mark;
 use super::tiles::starts;
 use super::{refused, when, words};
-use crate::model::case::PhaseName;
-use crate::model::ids::CaseId;
-use crate::model::report::{GuestImpact, PhaseSpan, PostMortem, Promise, Report, Reports, Summary};
-use crate::model::time::Time;
-use crate::model::words::count;
-use crate::web::Shared;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::{Path, Query};
-use crate::web::reports::{Span, of_id, of_span};
+use crate::Shared;
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::{Path, Query};
+use crate::reports::{Span, of_id, of_span};
 
 /// A report is also a file, to be sent or put into a ticket.
 #[derive(Clone, Copy, Deserialize)]

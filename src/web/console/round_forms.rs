@@ -5,21 +5,21 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::ids::{NodeName, PlanHash};
+use pitlane_model::request::{Ask, Reply};
+use pitlane_model::round::{First, Reboot, RoundAsk, RoundFile, RoundView, StopOn, Work};
+use pitlane_model::time::Period;
+use pitlane_ports::random_hex;
 use serde::Deserialize;
 
 use super::forms::key;
 use super::login::{Visitor, same_site};
-use crate::model::access::Right;
-use crate::model::ids::{NodeName, PlanHash};
-use crate::model::request::{Ask, Reply};
-use crate::model::round::{First, Reboot, RoundAsk, RoundFile, RoundView, StopOn, Work};
-use crate::model::time::Period;
-use crate::ports::random_hex;
-use crate::web::Shared;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::Path;
-use crate::web::requests::{settled, submit};
+use crate::Shared;
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::Path;
+use crate::requests::{settled, submit};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

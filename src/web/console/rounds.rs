@@ -4,19 +4,19 @@ use axum::Router;
 use axum::extract::State;
 use axum::routing::{get, post};
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::round::{NodeProgress, RoundEnding, RoundPlan, RoundReport, RoundView};
+use pitlane_model::time::{Period, Time};
+use pitlane_model::words::{count, list, upper};
 
 use super::asked::{RequestQuery, answer};
 use super::frame::{Page, Tab, page};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::{paused, round_forms, when, words};
-use crate::model::access::Right;
-use crate::model::round::{NodeProgress, RoundEnding, RoundPlan, RoundReport, RoundView};
-use crate::model::time::{Period, Time};
-use crate::model::words::{count, list, upper};
-use crate::web::error::Refusal;
-use crate::web::extract::{Path, Query};
-use crate::web::{Shared, rounds};
+use crate::error::Refusal;
+use crate::extract::{Path, Query};
+use crate::{Shared, rounds};
 
 pub fn routes() -> Router<Shared> {
     Router::new()

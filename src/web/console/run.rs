@@ -1,15 +1,15 @@
 //! The way of one case: its phases with the time that each took, and what happened in them.
 
 use maud::{Markup, html};
+use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::report::phase_that_begins;
+use pitlane_model::shown::{self, CaseView, StoryLine};
+use pitlane_model::time::{Time, age};
+use pitlane_model::words::count;
 
 use super::lane::station_of;
 use super::marks::Mark;
 use super::{moves, when, words};
-use crate::model::case::{Case, PhaseName};
-use crate::model::report::phase_that_begins;
-use crate::model::shown::{self, CaseView, StoryLine};
-use crate::model::time::{Time, age};
-use crate::model::words::count;
 
 /// The way that a case takes if nothing goes wrong.
 const WAY: [PhaseName; 6] = [

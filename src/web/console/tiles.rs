@@ -1,14 +1,14 @@
 //! One tile for each node.
 
 use maud::{Markup, html};
+use pitlane_model::case::PhaseName;
+use pitlane_model::shown::{LastVerdict, Load, May, NodeLine, NodeState};
+use pitlane_model::time::Time;
+use pitlane_model::words::count;
 
 use super::marks::Mark;
 use super::when;
 use super::words::{sentence, short};
-use crate::model::case::PhaseName;
-use crate::model::shown::{LastVerdict, Load, May, NodeLine, NodeState};
-use crate::model::time::Time;
-use crate::model::words::count;
 
 /// From so many nodes on, those in service are one line.
 const FOLD_FROM: usize = 25;

@@ -6,23 +6,23 @@ use axum::http::HeaderMap;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
+use pitlane_model::access::Right;
+use pitlane_model::case::Case;
+use pitlane_model::ids::CaseId;
+use pitlane_model::recovery::VendorEntry;
+use pitlane_model::request::Ask;
+use pitlane_model::schedule::typed_time;
+use pitlane_model::words::upper;
 use serde::Deserialize;
 
 use super::forms::{form, send};
 use super::login::Visitor;
 use super::marks::Mark;
 use super::when;
-use crate::model::access::Right;
-use crate::model::case::Case;
-use crate::model::ids::CaseId;
-use crate::model::recovery::VendorEntry;
-use crate::model::request::Ask;
-use crate::model::schedule::typed_time;
-use crate::model::words::upper;
-use crate::web::Shared;
-use crate::web::auth::Who;
-use crate::web::error::Refusal;
-use crate::web::extract::Path;
+use crate::Shared;
+use crate::auth::Who;
+use crate::error::Refusal;
+use crate::extract::Path;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

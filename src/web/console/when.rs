@@ -4,9 +4,8 @@ use std::sync::LazyLock;
 
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-
-use crate::model::rates::Span;
-use crate::model::time::{Period, Time, age};
+use pitlane_model::rates::Span;
+use pitlane_model::time::{Period, Time, age};
 
 static ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
 

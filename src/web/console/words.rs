@@ -1,18 +1,18 @@
 //! What a case is about, what it waits for and what it holds, in words.
 
 use maud::{Markup, html};
+use pitlane_model::case::{Case, Origin};
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::Noted;
+use pitlane_model::observed::Opinion;
+use pitlane_model::owed::Whereabouts;
+use pitlane_model::plain::one_line;
+use pitlane_model::shown::{OwedView, StoryLine};
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{count, list};
 
 use super::when;
-use crate::model::case::{Case, Origin};
-use crate::model::ids::GuestId;
-use crate::model::note::Noted;
-use crate::model::observed::Opinion;
-use crate::model::owed::Whereabouts;
-use crate::model::plain::one_line;
-use crate::model::shown::{OwedView, StoryLine};
-use crate::model::time::Time;
-use crate::model::wait::Wait;
-use crate::model::words::{count, list};
 
 /// Characters of a person's reason in a list.
 const REASON_MAX: usize = 160;

@@ -12,19 +12,19 @@ use axum::middleware::map_response;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Form, Router};
+use pitlane_model::customers::{
+    AnswerChoice, AnswerLink, Answers, Customer, CustomerAnswer, Letter, LinkOpened, Thread,
+};
+use pitlane_model::icalendar::calendar;
+use pitlane_model::maintenance::Stage;
+use pitlane_model::record::{Record as _, Select};
+use pitlane_model::time::{Time, age};
+use pitlane_ports::Mailing;
 use serde::Deserialize;
 
 use super::Public;
 use super::answer_page::AnswerPage;
-use crate::model::customers::{
-    AnswerChoice, AnswerLink, Answers, Customer, CustomerAnswer, Letter, LinkOpened, Thread,
-};
-use crate::model::icalendar::calendar;
-use crate::model::maintenance::Stage;
-use crate::model::record::{Record as _, Select};
-use crate::model::time::{Time, age};
-use crate::ports::Mailing;
-use crate::web::error::Refusal;
+use crate::error::Refusal;
 
 /// After the end of the work.
 const EXPIRES_AFTER: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -1,13 +1,13 @@
 //! A customer's page about one case: when, what happens to each of their servers, and three answers.
 
 use maud::{Markup, html};
+use pitlane_model::customers::{AnswerChoice, CustomerAnswer, Wording};
+use pitlane_model::maintenance::{Harm, Stage};
+use pitlane_model::public::Provider;
+use pitlane_model::time::to_the_second;
 
 use super::Frame;
-use crate::model::customers::{AnswerChoice, CustomerAnswer, Wording};
-use crate::model::maintenance::{Harm, Stage};
-use crate::model::public::Provider;
-use crate::model::time::to_the_second;
-use crate::web::console::Mark;
+use crate::console::Mark;
 
 pub struct AnswerPage<'a> {
     pub wording: Wording<'a>,

@@ -8,12 +8,13 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use flate2::{Compression, write::GzEncoder};
+use pitlane_model::hex;
+use pitlane_model::news::{CopyStatus, PageSettings, Site};
+use pitlane_model::time::Time;
 use sha2::{Digest, Sha256};
 use tokio::sync::{Notify, watch};
 
 use super::render;
-use crate::model::news::{CopyStatus, PageSettings, Site};
-use crate::model::time::Time;
 
 /// A cache in front may go on showing the page for a day if pitlane is gone.
 const CACHE: &str = "public, max-age=15, stale-while-revalidate=60, stale-if-error=86400";
@@ -46,7 +47,7 @@ struct File {
 impl Edition {
     pub fn new(site: Site, made: Time) -> Self {
         let file = |(path, text): (String, String)| {
-            let hash = Sha256::digest(&text)[..12].iter().map(|byte| format!("{byte:02x}")).collect();
+            let hash = hex::encode(&Sha256::digest(&text)[..12]);
             (path, File { plain: text.into_bytes().into_boxed_slice().into(), gzip: OnceLock::new(), hash })
         };
         Self { files: render(&site, made).into_iter().map(file).collect(), site, made }

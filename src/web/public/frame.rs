@@ -2,11 +2,10 @@
 
 use jiff::tz::TimeZone;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-
-use crate::model::plain::deceives;
-use crate::model::public::Provider;
-use crate::model::texts::Language;
-use crate::model::time::{Time, to_the_second};
+use pitlane_model::plain::deceives;
+use pitlane_model::public::Provider;
+use pitlane_model::texts::Language;
+use pitlane_model::time::{Time, to_the_second};
 
 #[derive(Clone, Copy)]
 pub struct Frame<'a> {

@@ -16,7 +16,7 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use crate::web::{Bounds, Listening, serve_within};
+use crate::{Bounds, Listening, serve_within};
 
 const CONNECTIONS_MAX: u64 = 2_048;
 /// The limit of open files that is asked for. systemd starts services with 1,024.

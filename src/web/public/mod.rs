@@ -15,17 +15,16 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use maud::html;
-use tower_http::catch_panic::CatchPanicLayer;
-
-use super::{App, error};
-use crate::model::public::Provider;
-use crate::model::texts::Texts;
-
 pub use edition::{Edition, StatusPage};
 pub use frame::Frame;
 pub use listener::serve;
+use maud::html;
+use pitlane_model::public::Provider;
+use pitlane_model::texts::Texts;
 pub use site::render;
+use tower_http::catch_panic::CatchPanicLayer;
+
+use super::{App, error};
 
 /// What the handlers share. It is made anew when the configuration is read again.
 pub struct Public {

@@ -5,19 +5,19 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, header};
+use pitlane_model::customers::{Answers, CustomerList, Letter, LetterDelivery, Letterhead};
+use pitlane_model::record::{Record, Select};
+use pitlane_ports::Mailing;
 use serde_json::{from_value, json};
 use tower::ServiceExt as _;
 
 use super::{Public, router};
-use crate::model::customers::{Answers, CustomerList, Letter, LetterDelivery, Letterhead};
-use crate::model::record::{Record, Select};
-use crate::ports::Mailing;
-use crate::web::tests::fakes::{Parts, at, parts};
-use crate::web::tests::text;
+use crate::tests::fakes::{Parts, at, parts};
+use crate::tests::text;
 
 /// With one letter at this stage; the tokens of its page and of the customer's calendar.
 async fn site(stage: &str) -> (Parts, Router, [String; 2]) {
-    let (mut parts, texts) = (parts(), crate::config::texts::shipped());
+    let (mut parts, texts) = (parts(), pitlane_config::texts::shipped());
     let provider = json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
     let letterhead =
         Letterhead { provider: from_value(provider).expect("a provider"), texts, secret: "old".into() };

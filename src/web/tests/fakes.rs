@@ -4,38 +4,37 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use sha2::{Digest, Sha256};
-use tokio::sync::{Notify, watch};
-
-use crate::config::policy::rules_of;
-use crate::model::access::{KnownToken, Role};
-use crate::model::alert::{Episode, Episodes};
-use crate::model::case::{Case, Handover, Origin, Phase};
-use crate::model::fault::FaultKey;
-use crate::model::ids::{CaseId, GuestId, NodeName, RequestId};
-use crate::model::jobs::{Jobs, Machine};
-use crate::model::note::{Note, Noted};
-use crate::model::observed::{Guest, GuestKind, NodeRow, Opinion, Power};
-use crate::model::owed::{Debt, Owed, WorkOrderDebt};
-use crate::model::plan::{How, Move, Plan};
-use crate::model::rates::{Basis, DrainTimes, Forecast};
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::request::{Reply, Request};
-use crate::model::round::{Round, RoundFile};
-use crate::model::rules::{
+use pitlane_config::policy::rules_of;
+use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::alert::{Episode, Episodes};
+use pitlane_model::case::{Case, Handover, Origin, Phase};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{CaseId, GuestId, NodeName, RequestId};
+use pitlane_model::jobs::{Jobs, Machine};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::observed::{Guest, GuestKind, NodeRow, Opinion, Power};
+use pitlane_model::owed::{Debt, Owed, WorkOrderDebt};
+use pitlane_model::plan::{How, Move, Plan};
+use pitlane_model::rates::{Basis, DrainTimes, Forecast};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rules::{
     Confirm, ContainerPolicy, ImmovablePolicy, Mode, Policy, ProofCheck, Prove, Respond, Response, Rules,
     WorkOrderText,
 };
-use crate::model::seen::{Seen, Trouble};
-use crate::model::shown::{InForce, Judged, RefusedConfig, Shown, Unread, Unreadable};
-use crate::model::state::{Decision, State};
-use crate::model::step::{Attempt, Outcome, StepId};
-use crate::model::time::{Period, Time, after};
-use crate::model::verdict::{Answer, Check, CheckName, Verdict};
-use crate::model::wait::Wait;
-use crate::ports::{Archive, Clock, Configuration, Ingested, Looker, Store, Uncommitted};
-use crate::service::telemetry::Metrics;
-use crate::web::{Access, App};
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::shown::{InForce, Judged, RefusedConfig, Shown, Unread, Unreadable};
+use pitlane_model::state::{Decision, State};
+use pitlane_model::step::{Attempt, Outcome, StepId};
+use pitlane_model::time::{Period, Time, after};
+use pitlane_model::verdict::{Answer, Check, CheckName, Verdict};
+use pitlane_model::wait::Wait;
+use pitlane_ports::{Archive, Clock, Configuration, Ingested, Looker, Store, Uncommitted};
+use sha2::{Digest, Sha256};
+use tokio::sync::{Notify, watch};
+
+use crate::{Access, App};
 
 pub const NOON: &str = "2026-01-01T12:00:00Z";
 
@@ -169,8 +168,8 @@ impl Store for World {
 
     async fn level(
         &self,
-        _: Vec<crate::model::alert::Listed>,
-        _: Vec<crate::model::alert::EpisodeKey>,
+        _: Vec<pitlane_model::alert::Listed>,
+        _: Vec<pitlane_model::alert::EpisodeKey>,
         _: Time,
     ) -> Result<Ingested, Trouble> {
         panic!("a face told what fires")
@@ -180,11 +179,11 @@ impl Store for World {
         Ok(())
     }
 
-    async fn learn(&self, _: Vec<crate::model::rates::Measured>) -> Result<(), Trouble> {
+    async fn learn(&self, _: Vec<pitlane_model::rates::Measured>) -> Result<(), Trouble> {
         panic!("a face measured something")
     }
 
-    async fn learned(&self) -> Result<Vec<crate::model::rates::Measured>, Trouble> {
+    async fn learned(&self) -> Result<Vec<pitlane_model::rates::Measured>, Trouble> {
         Ok(Vec::new())
     }
 
@@ -217,8 +216,8 @@ impl Archive for World {
         let mut all = vec![what];
         let called = self.called();
         if !called.is_empty() {
-            let (by, text) = (crate::model::ids::Person::from(called.as_str()), called);
-            let technician = || crate::model::ids::Person::from("technician at the machine");
+            let (by, text) = (pitlane_model::ids::Person::from(called.as_str()), called);
+            let technician = || pitlane_model::ids::Person::from("technician at the machine");
             all.extend([
                 Noted::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },
                 Noted::Remark { by, text: text.clone() },
@@ -472,14 +471,14 @@ pub fn parts() -> Parts {
         cluster: None,
         store: world.clone(),
         archive: world.clone(),
-        records: Arc::new(crate::adapters::store::MemoryStore::in_memory(clock.clone())),
+        records: Arc::new(pitlane_adapters::store::MemoryStore::in_memory(clock.clone())),
         shown,
         mailing: tokio::sync::watch::channel(None).1,
         looker: Arc::new(Judge),
         clock: clock.clone(),
         rules: Arc::new(rules),
         wake: Arc::new(Notify::new()),
-        registry: Metrics::new().expect("names differ").registry(),
+        registry: prometheus::Registry::new(),
         access: Arc::new(Access::new(tokens(), false)),
         pace: Arc::default(),
         configuration: Some(Arc::new(Wrong)),

@@ -14,6 +14,7 @@ mod ways;
 use std::sync::Arc;
 use std::time::Duration;
 
+use house::House;
 use pitlane::sim::world::{Expect, audit};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -21,13 +22,11 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_postgres::NoTls;
+use trouble::Troubles;
+use watch::Tally;
 
 use crate::end_to_end::site::SOON;
 use crate::postgres::{Database, database};
-
-use house::House;
-use trouble::Troubles;
-use watch::Tally;
 
 /// In the ordinary run.
 const SEEDS: u64 = 6;

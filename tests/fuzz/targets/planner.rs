@@ -4,7 +4,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use pitlane::config::planning::{instance, plan_file};
-use pitlane::decide::planner::{Wishes, plan};
+use pitlane::planner::{Wishes, plan};
 
 fuzz_target!(|text: &str| {
     let Ok(instance) = instance(text, "instance.json") else { return };

@@ -13,14 +13,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{BmcView, Inventory, LocateTarget};
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_model::step::Switch;
+
 use super::error::BmcError;
 use super::exclusive::{self, Exclusive};
 use super::{LIST_MAX, VIEW_MAX};
-use crate::adapters::child::{self, Output, Run, last_words};
-use crate::model::ids::NodeName;
-use crate::model::observed::{BmcView, Inventory, LocateTarget};
-use crate::model::reach::{Call, Effect, System};
-use crate::model::step::Switch;
+use crate::child::{self, Output, Run, last_words};
 
 /// Two programs for a lamp; a step of the loop takes 75 s at most.
 const LOCATE_MAX: Duration = Duration::from_secs(35);
@@ -247,8 +248,9 @@ fn write_account(path: &Path, lines: &str) -> std::io::Result<()> {
 mod tests {
     use std::os::unix::fs::PermissionsExt;
 
+    use pitlane_model::observed::{PartKey, PartKind};
+
     use super::*;
-    use crate::model::observed::{PartKey, PartKind};
 
     fn config(password: &str) -> IpmiConfig {
         IpmiConfig {

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::adapters::bmc::error::BmcError;
-use crate::model::observed::{BmcView, LocateTarget, Part, PartKey, PartKind};
-use crate::model::step::Switch;
+use pitlane_model::observed::{BmcView, LocateTarget, Part, PartKey, PartKind};
+use pitlane_model::step::Switch;
+
+use crate::bmc::error::BmcError;
 
 /// Columns: id, name, type, state, reading, units, event. An event may have commas; nothing before it has.
 const COLUMNS: usize = 7;

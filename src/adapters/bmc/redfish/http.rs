@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::Response;
+use pitlane_net::http::{Client, Failure, Login, Settings};
 use reqwest::header::{ACCEPT, ETAG, HeaderValue, IF_MATCH};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::{ROOT, RedfishConfig};
-use crate::adapters::bmc::error::BmcError;
-use crate::adapters::bmc::exclusive::{self, Exclusive};
-use crate::net::http::{Client, Failure, Login, Settings};
+use crate::bmc::error::BmcError;
+use crate::bmc::exclusive::{self, Exclusive};
 
 /// The two methods that a controller is ever spoken to with.
 pub(super) const READ: Method = Method::GET;

@@ -1,8 +1,7 @@
 //! A locate LED, in the new or the old words.
 
+use pitlane_model::step::Switch;
 use serde_json::{Value, json};
-
-use crate::model::step::Switch;
 
 /// All that is ever changed.
 pub(super) const NEW_WORD: &str = "LocationIndicatorActive";

@@ -12,18 +12,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use http::{Http, Round};
+use lamp::Lamp;
+use parts::Parts;
+use pitlane_model::observed::{BmcView, Inventory, LocateTarget, Part, PartKey, PartKind};
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_model::step::Switch;
+use pitlane_net::tls::Trust;
 use reqwest::Url;
 use serde_json::Value;
 
 use super::error::BmcError;
 use super::{LIST_MAX, VIEW_MAX};
-use crate::model::observed::{BmcView, Inventory, LocateTarget, Part, PartKey, PartKind};
-use crate::model::reach::{Call, Effect, System};
-use crate::model::step::Switch;
-use crate::net::tls::Trust;
-use http::{Http, Round};
-use lamp::Lamp;
-use parts::Parts;
 
 /// A lamp's page is read and written; a step of the loop takes 75 s at most.
 const LOCATE_MAX: Duration = Duration::from_secs(70);

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::observed::{Inventory, Part, PartKey, PartKind};
+use pitlane_model::step::Switch;
 use serde_json::Value;
 
 use super::http::Round;
 use super::lamp::Lamp;
-use crate::adapters::bmc::error::BmcError;
-use crate::model::observed::{Inventory, Part, PartKey, PartKind};
-use crate::model::step::Switch;
+use crate::bmc::error::BmcError;
 
 /// Parts as they are found, and where the bays' resources are.
 #[derive(Default)]
@@ -211,8 +211,9 @@ fn list(value: &Value) -> Vec<Value> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn an_empty_place_is_no_part_and_two_of_one_name_are_two() {

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::time::Time;
+
 use super::*;
-use crate::adapters::pve::wire::Envelope;
-use crate::model::ids::GuestId;
-use crate::model::time::Time;
+use crate::pve::wire::Envelope;
 
 fn read(body: &str) -> Result<Result<HaView, Trouble>, String> {
     Ok(ha(Envelope::<ManagerStatus>::read(body.as_bytes())?.data))
@@ -17,7 +18,7 @@ fn view(body: &str) -> HaView {
 
 #[test]
 fn recorded_states_are_read() {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/pve/recordings");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/pve/recordings");
     let files = std::fs::read_dir(dir).expect("the recordings").map(|file| file.expect("a file").path());
     let mut seen = 0;
     for path in files.filter(|path| path.to_string_lossy().contains("manager-status")) {

@@ -1,7 +1,7 @@
 //! What a member says of guests; and what cannot be read is no answer.
 
 use super::*;
-use crate::adapters::pve::wire::Envelope;
+use crate::pve::wire::Envelope;
 
 fn rows(body: &str) -> Result<Vec<Resource>, String> {
     Ok(Envelope::read(body.as_bytes())?.data)

@@ -27,10 +27,9 @@ pub use hardware::{DiskRow, MachineRow, NetworkRow};
 pub use lenient::{Flag, Int, Items, Stat, Table, Text};
 pub use migrate::{Obstacles, Preconditions};
 pub use node::{BackupRow, NodeStatus, NodeTime, ReplicationJob, ServiceRow, StorageConfig, StorageStatus};
-pub use task::{LogLine, TaskRow};
-
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+pub use task::{LogLine, TaskRow};
 
 /// `{"data": …, "total": …}` around every answer.
 #[derive(Debug, Deserialize)]

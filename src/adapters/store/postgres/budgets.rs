@@ -4,16 +4,16 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shared::Place;
+use pitlane_ports::{Claimed, Fleet, LeaseCheck};
 
 use super::cluster::Cluster;
 use super::conn::{Conn, Failure, READ};
 use super::pool::{DEADLINE, Pool, attempt};
-use crate::adapters::store::places;
-use crate::adapters::store::sql::{Access, Database as _, Transaction, query};
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
-use crate::model::shared::Place;
-use crate::ports::{Claimed, Fleet, LeaseCheck};
+use crate::store::places;
+use crate::store::sql::{Access, Database as _, Transaction, query};
 
 /// Made by [`PostgresFleet::budgets`](super::PostgresFleet::budgets).
 #[derive(Clone)]

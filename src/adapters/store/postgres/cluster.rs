@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use pitlane_model::ids::ClusterName;
+use pitlane_ports::{Fence, LeaseCheck};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
@@ -12,11 +14,9 @@ use super::conn::{Answers, Conn, Failure, READ, READ_ALL, WRITE, WRITE_ALL};
 use super::lease::fencing;
 use super::pool::{DEADLINE, PATIENCE, Pool};
 use super::wakes::wake;
-use crate::adapters::store::SqlStore;
-use crate::adapters::store::error::StoreError;
-use crate::adapters::store::sql::{Access, Database, Query, Row, Transaction, Value};
-use crate::model::ids::ClusterName;
-use crate::ports::{Fence, LeaseCheck};
+use crate::store::SqlStore;
+use crate::store::error::StoreError;
+use crate::store::sql::{Access, Database, Query, Row, Transaction, Value};
 
 /// One cluster's store. Made by [`PostgresFleet::store`](super::PostgresFleet::store).
 pub type PostgresStore = SqlStore<Cluster>;

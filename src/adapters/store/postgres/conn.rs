@@ -4,6 +4,7 @@
 use std::time::Instant;
 
 use futures::future::{BoxFuture, FutureExt as _, join_all};
+use pitlane_net::in_full;
 use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::ToSql;
@@ -12,9 +13,8 @@ use tokio_postgres::{Client, Error, NoTls};
 use super::settings::Dial;
 use super::tls::Rustls;
 use super::values;
-use crate::adapters::store::error::StoreError;
-use crate::adapters::store::sql::{Query, Row};
-use crate::net::in_full;
+use crate::store::error::StoreError;
+use crate::store::sql::{Query, Row};
 
 /// What is answered is on the database's disk. A process that was stopped in the middle must not hold others up: its
 /// transaction is ended by the database.

@@ -4,6 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Clock, LeaseCheck, Wakes};
 
 use super::budgets::PostgresBudgets;
 use super::cluster::{Cluster, PostgresStore};
@@ -11,11 +14,8 @@ use super::lease::PostgresLeases;
 use super::pool::{DEADLINE, Pool, attempt};
 use super::settings::{Dial, PostgresSettings, dial};
 use super::{schema, wakes};
-use crate::adapters::store::SqlStore;
-use crate::adapters::store::error::StoreError;
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
-use crate::ports::{Clock, LeaseCheck, Wakes};
+use crate::store::SqlStore;
+use crate::store::error::StoreError;
 
 /// Of one instance, for all of its clusters. A turn needs one for some milliseconds.
 const CONNECTIONS: usize = 8;
@@ -49,7 +49,7 @@ impl PostgresFleet {
         Arc::clone(&self.leases)
     }
 
-    /// One cluster. Under [`NoTenure`](crate::ports::NoTenure) it reads and takes in, and nothing is decided.
+    /// One cluster. Under [`NoTenure`](pitlane_ports::NoTenure) it reads and takes in, and nothing is decided.
     ///
     /// # Errors
     /// The name is empty.

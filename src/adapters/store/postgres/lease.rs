@@ -5,15 +5,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use async_trait::async_trait;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
+use pitlane_ports::{Fence, Lease, LeaseCheck, LeaseHolder, Leases, Renewed};
 
 use super::conn::{Conn, Failure, READ, WRITE};
 use super::pool::{Pool, attempt};
 use super::schema::KNOWN;
-use crate::adapters::store::error::StoreError;
-use crate::adapters::store::sql::{Query, Row, query};
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
-use crate::ports::{Fence, Lease, LeaseCheck, LeaseHolder, Leases, Renewed};
+use crate::store::error::StoreError;
+use crate::store::sql::{Query, Row, query};
 
 /// Limit of one renewal: a request without an answer must leave time to try again before the lease ends.
 const ASK_MAX: Duration = Duration::from_secs(3);

@@ -6,17 +6,17 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use pitlane_model::ids::ClusterName;
+use pitlane_ports::NoLease;
 use serde::Serialize;
 
 use super::cluster::Cluster;
 use super::fleet::PostgresFleet;
-use crate::adapters::store::error::StoreError;
-use crate::adapters::store::inspect::{self, Inspected};
-use crate::adapters::store::meta::Meta;
-use crate::adapters::store::sql::{Access, Database as _, Query, Transaction, query};
-use crate::adapters::store::sqlite::Leaving;
-use crate::model::ids::ClusterName;
-use crate::ports::NoLease;
+use crate::store::error::StoreError;
+use crate::store::inspect::{self, Inspected};
+use crate::store::meta::Meta;
+use crate::store::sql::{Access, Database as _, Query, Transaction, query};
+use crate::store::sqlite::Leaving;
 
 /// What was moved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -119,7 +119,7 @@ macro_rules! attempt {
                 }
             }
         };
-        let late = $crate::adapters::store::error::StoreError::Late { doing: $doing, secs: $limit.as_secs() };
+        let late = $crate::store::error::StoreError::Late { doing: $doing, secs: $limit.as_secs() };
         tokio::time::timeout($limit, round).await.unwrap_or(Err(late))
     }};
 }

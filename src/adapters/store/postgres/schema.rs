@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use super::conn::{Conn, Failure, READ, WRITE_ALL};
 use super::pool::{PATIENCE, Pool, attempt};
-use crate::adapters::store::error::StoreError;
-use crate::adapters::store::sql::query;
+use crate::store::error::StoreError;
+use crate::store::sql::query;
 
 /// One change of the schema.
 struct Change {

@@ -6,13 +6,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_model::database_address::{DatabaseAddress, RootCert, SslMode as Mode};
+use pitlane_net::tls::{OwnCertificate, Trust};
 use rustls::ClientConfig;
 use tokio_postgres::Config;
 use tokio_postgres::config::{Host, SslMode, TargetSessionAttrs};
 
 use super::super::error::StoreError;
-use crate::model::database_address::{DatabaseAddress, RootCert, SslMode as Mode};
-use crate::net::tls::{OwnCertificate, Trust};
 
 /// A lease lasts so long without being renewed.
 pub const LEASE: Duration = Duration::from_secs(15);

@@ -3,7 +3,7 @@
 use tokio_postgres::Row as Found;
 use tokio_postgres::types::{ToSql, Type};
 
-use crate::adapters::store::sql::{Kind, Row, Value};
+use crate::store::sql::{Kind, Row, Value};
 
 /// With its type, so that the database need not be asked for one.
 pub(super) fn typed(value: Value) -> (Box<dyn ToSql + Sync + Send>, Type) {

@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::ClusterName;
+
 use super::conn::{Conn, Failure, READ};
-use crate::adapters::store::sql::{Query, Row, query};
-use crate::model::ids::ClusterName;
+use crate::store::sql::{Query, Row, query};
 
 pub(super) fn wake(cluster: &ClusterName) -> Query {
     query!(

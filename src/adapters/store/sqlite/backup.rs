@@ -12,6 +12,10 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use pitlane_model::ids::Person;
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::state::{Decision, Pause};
+use pitlane_model::time::Time;
 use rusqlite::Connection;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::config::DbConfig;
@@ -21,13 +25,9 @@ use super::inspect::{inspect, inspected};
 use super::swap::{give_to_owner, swap, synced, there};
 use super::transaction::OnFile;
 use super::{mark, open};
-use crate::adapters::store::inspect::Inspected;
-use crate::adapters::store::meta::Meta;
-use crate::adapters::store::state;
-use crate::model::ids::Person;
-use crate::model::note::{Note, Noted};
-use crate::model::state::{Decision, Pause};
-use crate::model::time::Time;
+use crate::store::inspect::Inspected;
+use crate::store::meta::Meta;
+use crate::store::state;
 
 /// Cases that may have been opened since the backup. Their numbers are keys in other people's systems.
 const NUMBERS_LEFT_OUT: u64 = 1_000;

@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+use pitlane_model::time::{Time, age};
 
 use super::backup::backup;
 use super::error::StoreError;
 use super::open;
-use crate::adapters::store::inspect::Inspected;
-use crate::model::time::{Time, age};
+use crate::store::inspect::Inspected;
 
 const NAME: (&str, &str) = ("pitlane-", ".db");
 const STAMP: &str = "%Y%m%dT%H%M%SZ";

@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_model::time::{Time, age};
+use pitlane_ports::Clock;
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 use tokio_util::sync::CancellationToken;
 
 use super::copies::Copies;
 use super::error::StoreError;
-use crate::model::time::{Time, age};
-use crate::ports::Clock;
 
 /// A store of some hundred MiB takes seconds. A disk behind a network that has gone may hang for ever, and holds up nobody.
 const WITHIN: Duration = Duration::from_secs(600);

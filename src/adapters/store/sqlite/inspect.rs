@@ -7,7 +7,7 @@ use rusqlite::Connection;
 use super::error::StoreError;
 use super::transaction::OnFile;
 use super::{mark, open};
-use crate::adapters::store::inspect::{self, Inspected};
+use crate::store::inspect::{self, Inspected};
 
 /// Inspects a file that no service uses: a backup, or what is left of a store.
 ///

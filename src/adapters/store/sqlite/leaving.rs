@@ -11,25 +11,25 @@ use super::error::StoreError;
 use super::inspect::inspected;
 use super::open::{self, Writable};
 use super::transaction::OnFile;
-use crate::adapters::store::inspect::Inspected;
-use crate::adapters::store::sql::{Query, Row, Transaction as _};
+use crate::store::inspect::Inspected;
+use crate::store::sql::{Query, Row, Transaction as _};
 
 /// Beside the database: where its contents are now.
 const MOVED: &str = "pitlane.moved";
 
 /// A state directory that this process holds, and what was read in it.
-pub(in crate::adapters::store) struct Leaving {
+pub(in crate::store) struct Leaving {
     _held: Mutex<Writable>,
     dir: PathBuf,
-    pub(in crate::adapters::store) holds: Inspected,
+    pub(in crate::store) holds: Inspected,
     /// Of each question what it found. A store of years is some tens of megabytes.
-    pub(in crate::adapters::store) found: Vec<Vec<Row>>,
+    pub(in crate::store) found: Vec<Vec<Row>>,
 }
 
 impl Leaving {
     /// # Errors
     /// There is no store, somebody holds it, or something in it is not whole.
-    pub(in crate::adapters::store) fn of(dir: &Path, questions: Vec<Query>) -> Result<Self, StoreError> {
+    pub(in crate::store) fn of(dir: &Path, questions: Vec<Query>) -> Result<Self, StoreError> {
         if !dir.join(open::DATABASE).exists() {
             let why = format!("there is no {} in it, so there is nothing to move", open::DATABASE);
             return Err(StoreError::Directory { dir: dir.into(), why });
@@ -41,7 +41,7 @@ impl Leaving {
     }
 
     /// Before the other side keeps it for good: whatever happens then, two of them never both count.
-    pub(in crate::adapters::store) fn mark(&self, to: &str) -> Result<(), StoreError> {
+    pub(in crate::store) fn mark(&self, to: &str) -> Result<(), StoreError> {
         let path = self.dir.join(MOVED);
         let write = || {
             let mut file =
@@ -57,7 +57,7 @@ impl Leaving {
     }
 
     /// The other side certainly did not keep it.
-    pub(in crate::adapters::store) fn unmark(&self) {
+    pub(in crate::store) fn unmark(&self) {
         match fs::remove_file(self.dir.join(MOVED)) {
             Err(why) if why.kind() != ErrorKind::NotFound => {
                 tracing::warn!(

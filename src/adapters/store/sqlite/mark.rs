@@ -13,8 +13,8 @@ use rusqlite::Connection;
 
 use super::error::StoreError;
 use super::transaction::OnFile;
-use crate::adapters::store::meta::Meta;
-use crate::adapters::store::seal::{hex, seal};
+use crate::store::meta::Meta;
+use crate::store::seal::{hex, seal};
 
 pub(super) const MARK: &str = "pitlane.mark";
 

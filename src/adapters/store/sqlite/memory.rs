@@ -3,14 +3,14 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use pitlane_ports::Clock;
 use rusqlite::Connection;
 
 use super::error::{StoreError, sql};
 use super::open;
 use super::transaction::OnFile;
-use crate::adapters::store::SqlStore;
-use crate::adapters::store::sql::{Access, Database, Transaction};
-use crate::ports::Clock;
+use crate::store::SqlStore;
+use crate::store::sql::{Access, Database, Transaction};
 
 /// Everything is gone with its last clone.
 pub type MemoryStore = SqlStore<InMemory>;

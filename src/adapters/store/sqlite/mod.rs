@@ -33,13 +33,13 @@ pub use inspect::{inspect, inspect_state};
 pub(super) use leaving::Leaving;
 pub use leaving::nothing_left;
 pub use memory::MemoryStore;
+use pitlane_ports::Clock;
 pub use place::fit;
 pub use places::SqliteFleet;
 
 use super::SqlStore;
 use super::error::{self, StoreError};
 use super::sql::{Access, Database, Transaction};
-use crate::ports::Clock;
 
 /// For one read, waiting for a free connection included.
 const READ: Duration = Duration::from_secs(10);

@@ -6,17 +6,17 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shared::Place;
+use pitlane_ports::{Claimed, Fleet};
 use rusqlite::{Connection, TransactionBehavior};
 
 use super::error::{StoreError, sql};
 use super::open::{explain, ours_alone};
 use super::transaction::OnFile;
-use crate::adapters::store::places;
-use crate::adapters::store::sql::Transaction;
-use crate::model::ids::ClusterName;
-use crate::model::seen::Trouble;
-use crate::model::shared::Place;
-use crate::ports::{Claimed, Fleet};
+use crate::store::places;
+use crate::store::sql::Transaction;
 
 const FILE: &str = "fleet.db";
 
@@ -108,8 +108,9 @@ impl Fleet for SqliteFleet {
 mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
+    use pitlane_model::ids::CaseId;
+
     use super::*;
-    use crate::model::ids::CaseId;
 
     fn place(cluster: &str, node: &str, case: Option<u64>) -> Place {
         let since = "2026-03-01T10:00:00Z".parse().expect("a time");

@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 use super::error::{StoreError, sql};
 use super::open;
 use super::transaction::OnFile;
-use crate::adapters::store::sql::Transaction;
+use crate::store::sql::Transaction;
 
 /// Readers at once: the loop and one face. More of them would only share the same disk.
 const READERS: usize = 2;

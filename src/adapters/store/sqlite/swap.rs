@@ -8,9 +8,10 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
 
+use pitlane_model::time::Time;
+
 use super::error::StoreError;
 use super::{mark, open};
-use crate::model::time::Time;
 
 /// Puts `new` in the database's place, and says where the old one is, if there was one. `moved` is called after each change.
 ///

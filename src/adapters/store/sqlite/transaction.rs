@@ -7,7 +7,7 @@ use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, params_from_iter};
 
 use super::error::{StoreError, sql};
-use crate::adapters::store::sql::{Kind, Query, Row, Transaction, Value};
+use crate::store::sql::{Kind, Query, Row, Transaction, Value};
 
 /// A transaction that the caller has begun, and ends.
 pub struct OnFile<'c> {

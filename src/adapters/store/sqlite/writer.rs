@@ -16,8 +16,8 @@ use super::error::{StoreError, in_words};
 use super::mark;
 use super::open::Writable;
 use super::transaction::OnFile;
-use crate::adapters::store::meta::Meta;
-use crate::adapters::store::sql::Transaction;
+use crate::store::meta::Meta;
+use crate::store::sql::Transaction;
 
 /// Writes that may wait. With more, the next write fails after [`DEADLINE`].
 const WAITING_MAX: usize = 1024;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::NodeName;
+use pitlane_net::http::Failure;
+
 use super::*;
-use crate::model::ids::NodeName;
-use crate::net::http::Failure;
 
 /// A ticket system in memory.
 #[derive(Default)]
@@ -255,7 +256,7 @@ async fn where_the_search_lags_a_new_process_waits_before_it_creates() {
     let tickets = TeamTickets::new(Box::new(system.clone()), "T", "lab", time.clone());
     assert!(matches!(open(&tickets).await, Err(Trouble::TooSlow(_))));
     assert_eq!(system.data().tickets.len(), 0);
-    let later = crate::model::time::after(tickets.clock.now(), Duration::from_secs(30));
+    let later = pitlane_model::time::after(tickets.clock.now(), Duration::from_secs(30));
     *lock(&time.0) = later;
     assert!(open(&tickets).await.is_ok());
     // Not in the index yet; its own page is asked instead.

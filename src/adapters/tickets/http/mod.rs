@@ -11,15 +11,15 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use minijinja::Value as Given;
+use pitlane_model::ticket_template::{Pointer, TicketTemplate, TicketTemplateParts};
+use pitlane_net::tls::{OwnCertificate, Trust};
 use reqwest::{StatusCode, Url};
 use serde_json::{Map, Value};
+use talk::Talk;
 
 use super::contract::{Become, Carries, Depth, NewTicket, Ticket, TicketSystem};
 use super::error::TicketError;
-use crate::adapters::template::{Fill, at, text_of};
-use crate::model::ticket_template::{Pointer, TicketTemplate, TicketTemplateParts};
-use crate::net::tls::{OwnCertificate, Trust};
-use talk::Talk;
+use crate::template::{Fill, at, text_of};
 
 /// More tickets of one case than this nobody could have made.
 const FOUND_MAX: usize = 200;
@@ -275,8 +275,9 @@ fn mentions(text: &Value, receipt: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn a_receipt_is_found_in_rich_text_and_not_in_a_longer_one() {

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minijinja::Value as Given;
+use pitlane_model::ticket_template::{LookupTemplate, MethodName, RequestTemplate, TicketTemplate};
+use pitlane_net::http::Failure;
 use reqwest::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, Url};
 use serde_json::Value;
 
 use super::HttpConfig;
-use crate::adapters::template::{Fill, at, text_of, words};
-use crate::adapters::tickets::call::Caller;
-use crate::adapters::tickets::error::{TicketError, short};
-use crate::model::ticket_template::{LookupTemplate, MethodName, RequestTemplate, TicketTemplate};
-use crate::net::http::Failure;
+use crate::template::{Fill, at, text_of, words};
+use crate::tickets::call::Caller;
+use crate::tickets::error::{TicketError, short};
 
 /// A logout is tried so often, where the system asked us to come back later or was not at work.
 const LOGOUT_TRIES: u32 = 5;

@@ -1,9 +1,8 @@
 //! Every question and order for Request Tracker's REST 2.0: a closed list.
 
+use pitlane_model::reach::{Call, Effect, System};
+use pitlane_net::http::encoded;
 use reqwest::Method;
-
-use crate::model::reach::{Call, Effect, System};
-use crate::net::http::encoded;
 
 /// One call below `REST/2.0/`.
 #[derive(Clone, Copy, Debug)]

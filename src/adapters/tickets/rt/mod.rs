@@ -16,18 +16,17 @@ mod words;
 use std::time::Duration;
 
 use async_trait::async_trait;
+pub use calls::ApiCall;
+use pitlane_model::observed::WorkOrderStatus;
+use pitlane_model::tickets::StatusWords;
+use pitlane_net::tls::{OwnCertificate, Trust};
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, IF_MATCH};
 use reqwest::{StatusCode, Url};
 use serde_json::{Value, json};
 
-pub use calls::ApiCall;
-
 use super::call::{Answer, Caller};
 use super::contract::{Become, Carries, Depth, NewTicket, Survey, Ticket, TicketSystem};
 use super::error::TicketError;
-use crate::model::observed::WorkOrderStatus;
-use crate::model::tickets::StatusWords;
-use crate::net::tls::{OwnCertificate, Trust};
 
 /// More tickets of one case than this nobody could have made.
 const FOUND_MAX: usize = 50;

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::tickets::StatusWords;
+
 use super::{ApiCall, RequestTracker, TicketError, wire};
-use crate::adapters::tickets::contract::Survey;
-use crate::model::tickets::StatusWords;
+use crate::tickets::contract::Survey;
 
 /// What Request Tracker 5 ships under this name.
 const DEFAULT: (&str, [&str; 6]) = ("default", ["new", "open", "stalled", "resolved", "rejected", "deleted"]);

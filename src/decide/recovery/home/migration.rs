@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Guest, GuestKind, Power, storage_of};
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::recovery::{Advice, DataState, PlanLine, Will};
+use pitlane_model::words::list;
+
 use super::old_cloudinit_drive;
-use crate::decide::recovery::facts::Facts;
-use crate::decide::recovery::{adjustments, commands};
-use crate::model::ids::NodeName;
-use crate::model::observed::{Guest, GuestKind, Power, storage_of};
-use crate::model::plain::shell_word as word;
-use crate::model::recovery::{Advice, DataState, PlanLine, Will};
-use crate::model::words::list;
+use crate::recovery::facts::Facts;
+use crate::recovery::{adjustments, commands};
 
 /// One advice for each node and warning. HA's guests follow HA's rules.
 pub fn advice(home: &NodeName, away: &[(&PlanLine, &Guest)], facts: &Facts) -> Vec<Advice> {

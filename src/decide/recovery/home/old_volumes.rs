@@ -4,17 +4,18 @@
 //! guest's present node, and leaves out what that uses. What is to be kept is also named while that is not read yet, or people
 //! would take the list for done and close it.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Disk, Guest, storage_of};
+use pitlane_model::plain::shell_word as word;
+use pitlane_model::plan::Plan;
+use pitlane_model::recovery::{Advice, Outage, PlanLine, Way, Will};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{list, size};
+
 use super::{has_left, left_disks};
-use crate::decide::recovery::facts::Facts;
-use crate::decide::recovery::{adjustments, commands};
-use crate::decide::view::View;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Disk, Guest, storage_of};
-use crate::model::plain::shell_word as word;
-use crate::model::plan::Plan;
-use crate::model::recovery::{Advice, Outage, PlanLine, Way, Will};
-use crate::model::wait::Wait;
-use crate::model::words::{list, size};
+use crate::recovery::facts::Facts;
+use crate::recovery::{adjustments, commands};
+use crate::view::View;
 
 pub fn advice(line: &PlanLine, row: &Guest, facts: &Facts) -> Vec<Advice> {
     let now = facts.wills.get(&line.will.guest);

@@ -1,13 +1,14 @@
 //! The way back of a guest that has lost disks. A restore rolls every disk back, so it is chosen only if the backup has data that
 //! neither a replica nor a surviving disk has.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Disk;
+use pitlane_model::recovery::{DataState, Finding, FindingKind, Way, WayBack, Will};
+use pitlane_model::time::{age, to_the_second};
+use pitlane_model::words::{list, them};
+
 use super::{BY_HAND, WayFinder};
-use crate::decide::placement::Arrival;
-use crate::model::ids::NodeName;
-use crate::model::observed::Disk;
-use crate::model::recovery::{DataState, Finding, FindingKind, Way, WayBack, Will};
-use crate::model::time::{age, to_the_second};
-use crate::model::words::{list, them};
+use crate::placement::Arrival;
 
 /// Proxmox refuses to remove it from a container.
 const ROOT_DISK: &str = "rootfs";

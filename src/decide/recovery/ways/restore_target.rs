@@ -1,11 +1,12 @@
 //! Where a restore goes, and what the guest loses by it.
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Disk, GuestKind, storage_of};
+use pitlane_model::recovery::{DataState, WayBack};
+use pitlane_model::words::{list, size};
+
 use super::WayFinder;
-use crate::decide::recovery::adjustments::has_storage;
-use crate::model::ids::NodeName;
-use crate::model::observed::{Disk, GuestKind, storage_of};
-use crate::model::recovery::{DataState, WayBack};
-use crate::model::words::{list, size};
+use crate::recovery::adjustments::has_storage;
 
 impl WayFinder<'_> {
     /// Room counts by the whole size of the disks. A storage of the same name as before comes first.

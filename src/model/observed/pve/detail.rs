@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::{LiveState, Power};
-use crate::model::ids::NodeName;
-use crate::model::observed::{Replica, Requirements};
+use crate::ids::NodeName;
+use crate::observed::{Replica, Requirements};
 
 /// What its node and its configuration say. A disk that is made anew at the target (cloud-init) is none of these.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,7 +32,7 @@ pub struct GuestDetail {
     pub backup_bytes: u64,
     /// Tells its backups from those of another guest with its ID.
     #[serde(default)]
-    pub identity: crate::model::observed::GuestIdentity,
+    pub identity: crate::observed::GuestIdentity,
     #[serde(flatten)]
     pub requirements: Requirements,
     /// Addresses of its network cards, lower case.

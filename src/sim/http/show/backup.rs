@@ -1,14 +1,14 @@
 //! Backups on storages, and replication jobs.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Backup, GuestKind, JobGuests};
 use serde_json::{Value, json};
 
 use super::cluster::kind_word;
 use super::object;
-use crate::model::ids::GuestId;
-use crate::model::observed::{Backup, GuestKind, JobGuests};
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::Refusal;
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::Refusal;
 
 /// Replication runs so often.
 const EVERY_SECS: i64 = 900;

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::CephView;
 use serde_json::{Value, json};
 
-use crate::model::ids::OsdId;
-use crate::model::observed::CephView;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::http::{api, ceph_json};
-use crate::sim::world::{Actor, Ceph, Cut, Refusal};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::http::{api, ceph_json};
+use crate::world::{Actor, Ceph, Cut, Refusal};
 
 /// Without a quorum of monitors every call ends so, after so long.
 const TIMEOUT: &str = "got timeout";

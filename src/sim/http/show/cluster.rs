@@ -1,14 +1,14 @@
 //! The cluster as a whole: its members, its resources, its options.
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
 use serde_json::{Value, json};
 
 use super::object;
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::GuestKind;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::guest::Listed;
-use crate::sim::world::{Guest, Node};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::guest::Listed;
+use crate::world::{Guest, Node};
 
 /// Bytes. The world has no disks of nodes; one size for all, which means nothing.
 const ROOT_DISK: u64 = 256 << 30;

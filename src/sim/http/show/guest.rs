@@ -1,16 +1,16 @@
 //! Guests as their own node shows them: no lag, but 500 where the configuration is not.
 
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::GuestKind;
 use serde_json::{Map, Value, json};
 
 use super::cluster::GUEST_DISK;
 use super::{digest, object};
-use crate::model::ids::GuestId;
-use crate::model::observed::GuestKind;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::backups::mac;
-use crate::sim::world::build::{CD_DRIVE, USUAL_BRIDGE, USUAL_CPU};
-use crate::sim::world::{Guest, Refusal, World};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::backups::mac;
+use crate::world::build::{CD_DRIVE, USUAL_BRIDGE, USUAL_CPU};
+use crate::world::{Guest, Refusal, World};
 
 /// Where the generated drive of a cloud image lies.
 const CLOUDINIT_DRIVE: &str = "ide3";

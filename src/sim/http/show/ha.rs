@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Affinity, HaNodeState, LrmMode, NodeAffinity};
+use pitlane_model::time::{Time, age};
 use serde_json::{Map, Value, json};
 
 use super::{digest, object};
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, HaNodeState, LrmMode, NodeAffinity};
-use crate::model::time::{Time, age};
-use crate::sim::World;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::Refusal;
-use crate::sim::world::ha::{Service, ServiceState};
+use crate::World;
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::Refusal;
+use crate::world::ha::{Service, ServiceState};
 
 /// Older than that is "old timestamp - dead?".
 const OLD_SECS: u64 = 30;
@@ -235,7 +235,7 @@ fn nodes_with_priorities(rule: &NodeAffinity) -> String {
 }
 
 /// The file `ha/manager_status`, which the API passes on.
-pub(in crate::sim::http) fn manager_status(world: &World) -> Value {
+pub(in crate::http) fn manager_status(world: &World) -> Value {
     let ha = &world.ha;
     if ha.services.is_empty() && !ha.nodes.values().any(|member| member.requested) {
         return json!({ "node_status": {} });

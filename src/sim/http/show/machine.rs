@@ -1,10 +1,10 @@
 //! One node's hardware, as its running system lists it.
 
+use pitlane_model::observed::{Part, PartKind};
 use serde_json::json;
 
-use crate::model::observed::{Part, PartKind};
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
 
 impl Call<'_> {
     fn parts(&self, kind: PartKind) -> impl Iterator<Item = (&str, &Part)> {

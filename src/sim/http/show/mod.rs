@@ -14,7 +14,7 @@ mod storage;
 mod task;
 
 pub(super) use ha::manager_status;
-
+use pitlane_model::hex;
 use serde_json::Value;
 
 /// A JSON object from pairs, leaving out what is absent: Proxmox does not write `null` for what it does not know.
@@ -25,5 +25,5 @@ pub(super) fn object<const N: usize>(members: [(&str, Option<Value>); N]) -> Val
 /// SHA-256 in place of Proxmox's SHA-1: forty hex digits that change when the file does.
 pub(super) fn digest(of: &str) -> String {
     use sha2::{Digest, Sha256};
-    Sha256::digest(of).iter().take(20).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&Sha256::digest(of)[..20])
 }

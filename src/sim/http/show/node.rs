@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::cluster::REPOSITORY;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::{Actor, Refusal};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::{Actor, Refusal};
 
 /// Service → what it is, as Proxmox describes it.
 const DESCRIPTIONS: [(&str, &str); 8] = [
@@ -20,7 +20,7 @@ const DESCRIPTIONS: [(&str, &str); 8] = [
 ];
 
 impl Call<'_> {
-    fn node(&self) -> Result<&crate::sim::world::Node, Refusal> {
+    fn node(&self) -> Result<&crate::world::Node, Refusal> {
         let missing = || Refusal::died(format!("no such cluster node '{}'", self.at));
         self.world.nodes.get(self.at).ok_or_else(missing)
     }

@@ -3,17 +3,17 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::GuestKind;
 use serde_json::{Map, Value, json};
 
 use super::object;
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::GuestKind;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::http::tokens::PITLANE;
-use crate::sim::world::migrate::{MigrateCall, NotAllowed, Preconditions};
-use crate::sim::world::task::{Errand, Then};
-use crate::sim::world::{Actor, Refusal, Run};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::http::tokens::PITLANE;
+use crate::world::migrate::{MigrateCall, NotAllowed, Preconditions};
+use crate::world::task::{Errand, Then};
+use crate::world::{Actor, Refusal, Run};
 
 /// Deleting a running task blocks until its worker has ended; 4 s was the longest seen.
 const CANCEL_TAKES: Duration = Duration::from_secs(4);

@@ -1,10 +1,10 @@
 //! What the API shows of storages with a server, and of the addresses by which they name it.
 
+use pitlane_model::ids::GuestId;
 use serde_json::{Value, json};
 
-use crate::model::ids::GuestId;
-use crate::sim::http::call::Call;
-use crate::sim::world::served_storage::SHARED_CD_DRIVE;
+use crate::http::call::Call;
+use crate::world::served_storage::SHARED_CD_DRIVE;
 
 impl Call<'_> {
     /// Completes a row of `/storage`.

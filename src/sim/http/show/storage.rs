@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::Storage;
 use serde_json::{Value, json};
 
 use super::{digest, object};
-use crate::model::ids::NodeName;
-use crate::model::observed::Storage;
-use crate::sim::World;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::backups::DIRECTORIES;
+use crate::World;
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::backups::DIRECTORIES;
 
 impl Call<'_> {
     /// The storages' rows of `/cluster/resources`.

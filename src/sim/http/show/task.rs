@@ -1,12 +1,12 @@
 //! Tasks: lists, status, log, and the end of one.
 
+use pitlane_model::ids::Upid;
 use serde_json::{Value, json};
 
 use super::object;
-use crate::model::ids::Upid;
-use crate::sim::http::answer::Answer;
-use crate::sim::http::call::{Call, CallResult};
-use crate::sim::world::{Refusal, Task, TaskState};
+use crate::http::answer::Answer;
+use crate::http::call::{Call, CallResult};
+use crate::world::{Refusal, Task, TaskState};
 
 /// How many of each node `/cluster/tasks` shows.
 const RECENT_PER_NODE: usize = 25;

@@ -1,9 +1,9 @@
 //! What can be done to Ceph: flags, the manager, and the things that people and disks do to it.
 
-use crate::model::ids::{HostName, OsdId};
-use crate::model::observed::HealthCheck;
-use crate::model::seen::Trouble;
-use crate::model::step::Switch;
+use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::observed::HealthCheck;
+use pitlane_model::seen::Trouble;
+use pitlane_model::step::Switch;
 
 use super::super::{Actor, World};
 

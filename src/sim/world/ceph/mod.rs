@@ -8,9 +8,9 @@ mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{CephView, HealthCheck, Pool};
-use crate::model::time::{Time, after, age};
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{CephView, HealthCheck, Pool};
+use pitlane_model::time::{Time, after, age};
 
 use super::{Actor, Cut, NodeState, World};
 

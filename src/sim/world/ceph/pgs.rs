@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::OsdId;
-use crate::model::observed::OkToStop;
-use crate::model::time::{Time, after, age};
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::OkToStop;
+use pitlane_model::time::{Time, after, age};
 
 use super::{Ceph, Osd, Pg};
 
@@ -43,7 +43,7 @@ impl Ceph {
             .iter()
             .map(|id| {
                 let seed = (pool as u64) << 40 | (pg as u64) << 20 | u64::from(id.0);
-                (crate::sim::world::Chance::new(seed).draw(), *id)
+                (crate::world::Chance::new(seed).draw(), *id)
             })
             .collect();
         order.sort_unstable();

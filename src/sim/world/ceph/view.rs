@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{HostName, NodeName, OsdId};
-use crate::model::observed::{self, CephView, HealthCheck, OkToStop};
-use crate::model::seen::Trouble;
-use crate::model::time::age;
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{self, CephView, HealthCheck, OkToStop};
+use pitlane_model::seen::Trouble;
+use pitlane_model::time::age;
 
 use super::super::World;
 use super::Ceph;
@@ -40,7 +40,7 @@ impl World {
     ///
     /// # Errors
     /// Without a manager it hangs until it is killed; while one takes over it says "unknown state".
-    pub fn ask_ok_to_stop(&self, osds: &BTreeSet<crate::model::ids::OsdId>) -> Result<OkToStop, Trouble> {
+    pub fn ask_ok_to_stop(&self, osds: &BTreeSet<pitlane_model::ids::OsdId>) -> Result<OkToStop, Trouble> {
         let ceph = self.a_ceph()?;
         match (&ceph.active_mgr, ceph.mgr_lost) {
             (None, _) => Err(Trouble::TooSlow("no manager answers".into())),

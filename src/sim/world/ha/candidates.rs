@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{Affinity, HaNodeState, NodeAffinity};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Affinity, HaNodeState, NodeAffinity};
 
 use super::super::World;
 use super::{Ha, ServiceState};

@@ -1,9 +1,9 @@
 //! The master's round, every 10 s: nodes, then commands, then services.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{HaNodeState, LrmMode};
-use crate::model::step::Switch;
-use crate::model::time::age;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{HaNodeState, LrmMode};
+use pitlane_model::step::Switch;
+use pitlane_model::time::age;
 
 use super::super::{NodeState, TaskState, World};
 use super::{Command, Service, ServiceState};

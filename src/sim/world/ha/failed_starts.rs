@@ -3,9 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::ids::{GuestId, NodeName};
 use serde::{Deserialize, Serialize};
-
-use crate::model::ids::{GuestId, NodeName};
 
 use super::super::{Actor, World};
 use super::{Service, ServiceState};

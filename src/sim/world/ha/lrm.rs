@@ -1,8 +1,8 @@
 //! Each node's own worker, every 5 s: takes up its mode, runs migrations, starts and stops guests.
 
-use crate::model::ids::{GuestId, NodeName};
-use crate::model::observed::{GuestKind, LrmMode};
-use crate::model::time::age;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, LrmMode};
+use pitlane_model::time::age;
 
 use super::super::migrate::MigrateCall;
 use super::super::{Actor, Run, World};

@@ -13,11 +13,10 @@ mod lrm;
 use std::collections::{BTreeMap, VecDeque};
 
 use jiff::SignedDuration;
-
-use crate::model::ids::{GuestId, NodeName, Upid};
-use crate::model::observed::{Affinity, GuestKind, HaNodeState, LrmMode, NodeAffinity, ResourceAffinity};
-use crate::model::step::Switch;
-use crate::model::time::Time;
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::{Affinity, GuestKind, HaNodeState, LrmMode, NodeAffinity, ResourceAffinity};
+use pitlane_model::step::Switch;
+use pitlane_model::time::Time;
 
 use super::migrate::MigrateCall;
 use super::task::{Errand, Then};

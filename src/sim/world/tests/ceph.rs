@@ -1,9 +1,10 @@
+use pitlane_model::ids::OsdId;
+use pitlane_model::observed::{CephView, HealthCheck, PoolKind};
+use pitlane_model::seen::Trouble;
+
 use super::super::ceph::Osd;
 use super::*;
-use crate::model::ids::OsdId;
-use crate::model::observed::{CephView, HealthCheck, PoolKind};
-use crate::model::seen::Trouble;
-use crate::sim::world::build::pool;
+use crate::world::build::pool;
 
 fn cluster(nodes: u32) -> World {
     World::builder(nodes).ceph(2).build()

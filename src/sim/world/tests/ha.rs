@@ -1,6 +1,7 @@
+use pitlane_model::observed::{Affinity, HaNodeState, LrmMode};
+
 use super::*;
-use crate::model::observed::{Affinity, HaNodeState, LrmMode};
-use crate::sim::world::ha::{Service, ServiceState};
+use crate::world::ha::{Service, ServiceState};
 
 fn cluster() -> World {
     World::builder(3).vm(101, "pve1").vm(102, "pve1").vm(103, "pve2").ha(&[101, 103]).build()

@@ -7,10 +7,11 @@ mod migrating;
 mod nodes;
 mod unsafe_acts;
 
+use pitlane_model::ids::HostName;
+use pitlane_model::observed::GuestKind;
+use pitlane_model::step::Switch;
+
 use super::*;
-use crate::model::ids::HostName;
-use crate::model::observed::GuestKind;
-use crate::model::step::Switch;
 
 fn node(name: &str) -> NodeName {
     name.into()
@@ -35,7 +36,7 @@ fn call(world: &World, id: u32, to: &str) -> MigrateCall {
 }
 
 /// As pitlane, through pve3.
-fn migrate(world: &mut World, id: u32, to: &str) -> Result<crate::model::ids::Upid, Refusal> {
+fn migrate(world: &mut World, id: u32, to: &str) -> Result<pitlane_model::ids::Upid, Refusal> {
     let call = call(world, id, to);
     world.migrate(Actor::Pitlane, &node("pve3"), &call)
 }
@@ -44,7 +45,7 @@ fn at(world: &World, id: u32) -> &str {
     world.guests[&GuestId(id)].node.as_str()
 }
 
-fn status(world: &World, upid: &crate::model::ids::Upid) -> String {
+fn status(world: &World, upid: &pitlane_model::ids::Upid) -> String {
     match &world.tasks.iter().find(|t| &t.upid == upid).expect("a task").state {
         TaskState::Running => "running".into(),
         TaskState::Ended { status, .. } => status.clone(),

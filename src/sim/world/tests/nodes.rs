@@ -1,5 +1,6 @@
+use pitlane_model::observed::Power;
+
 use super::*;
-use crate::model::observed::Power;
 
 #[test]
 fn a_death_is_noticed_after_seconds_and_its_guests_read_running_for_minutes() {

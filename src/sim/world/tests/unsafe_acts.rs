@@ -1,8 +1,9 @@
 //! Each rule of `safety.rs`, broken on purpose.
 
+use pitlane_model::ids::CaseId;
+use pitlane_model::step::{StepId, WorkOrder};
+
 use super::*;
-use crate::model::ids::CaseId;
-use crate::model::step::{StepId, WorkOrder};
 
 fn cluster() -> World {
     World::builder(4).vm(101, "pve1").vm(102, "pve1").vm(103, "pve1").vm(104, "pve1").ceph(1).build()

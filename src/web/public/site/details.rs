@@ -1,11 +1,11 @@
 //! The page of one maintenance, and of one incident.
 
 use maud::{Markup, html};
+use pitlane_model::maintenance::{Change, Maintenance, Stage};
+use pitlane_model::news::{Incident, Promise};
+use pitlane_model::time::{Time, age};
 
 use super::{File, View, incident_path, work_path};
-use crate::model::maintenance::{Change, Maintenance, Stage};
-use crate::model::news::{Incident, Promise};
-use crate::model::time::{Time, age};
 
 pub fn maintenance(view: &View, work: &Maintenance) -> File {
     let (words, latest) = (view.words, &work.latest);

@@ -1,13 +1,13 @@
 //! The Atom feed, the calendar and the badge.
 
 use maud::{Markup, html};
+use pitlane_model::icalendar::{self, Event};
+use pitlane_model::maintenance::{Maintenance, Stage};
+use pitlane_model::news::Level;
+use pitlane_model::plain::deceives;
+use pitlane_model::time::{Time, to_the_second};
 
 use super::{View, incident_path, statuspage, work_path};
-use crate::model::icalendar::{self, Event};
-use crate::model::maintenance::{Maintenance, Stage};
-use crate::model::news::Level;
-use crate::model::plain::deceives;
-use crate::model::time::{Time, to_the_second};
 
 const ENTRIES_MAX: usize = 100;
 

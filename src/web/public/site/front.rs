@@ -3,11 +3,11 @@
 use jiff::ToSpan as _;
 use jiff::civil::Date;
 use maud::{Markup, html};
+use pitlane_model::maintenance::Stage;
+use pitlane_model::news::Incident;
 
 use super::parts::mark;
 use super::{File, View, history, incident_path, work_path};
-use crate::model::maintenance::Stage;
-use crate::model::news::Incident;
 
 const DAYS: usize = 60;
 /// Of each open incident; its own page has all.

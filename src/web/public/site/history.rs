@@ -2,10 +2,10 @@
 
 use jiff::civil::Date;
 use maud::{Markup, html};
+use pitlane_model::maintenance::Stage;
+use pitlane_model::time::{Time, age};
 
 use super::{File, View, incident_path, work_path};
-use crate::model::maintenance::Stage;
-use crate::model::time::{Time, age};
 
 /// A maintenance or an incident that is over.
 pub struct PastEvent {

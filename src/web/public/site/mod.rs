@@ -8,14 +8,14 @@ mod parts;
 mod statuspage;
 
 use maud::{Markup, html};
+use pitlane_model::maintenance::Maintenance;
+use pitlane_model::news::{Files, Incident, POSTS_DIR, STATE_FILE, Site, Wording};
+use pitlane_model::texts::Language;
+use pitlane_model::time::Time;
 use serde_json::json;
 
 use super::Frame;
-use crate::model::maintenance::Maintenance;
-use crate::model::news::{Files, Incident, POSTS_DIR, STATE_FILE, Site, Wording};
-use crate::model::texts::Language;
-use crate::model::time::Time;
-use crate::web::console::STYLE;
+use crate::console::STYLE;
 
 pub fn render(site: &Site, now: Time) -> Files {
     let incidents = site.incidents();

@@ -1,12 +1,12 @@
 //! Parts that several public pages have.
 
 use maud::{Markup, html};
+use pitlane_model::maintenance::{Eta, Maintenance, Stage};
+use pitlane_model::news::{Incident, Level, Post, Promise};
+use pitlane_model::time::Time;
 
 use super::View;
-use crate::model::maintenance::{Eta, Maintenance, Stage};
-use crate::model::news::{Incident, Level, Post, Promise};
-use crate::model::time::Time;
-use crate::web::console::Mark;
+use crate::console::Mark;
 
 const STEPS: [Stage; 5] = [Stage::Announced, Stage::Moving, Stage::Working, Stage::Checking, Stage::Done];
 

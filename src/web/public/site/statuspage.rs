@@ -1,12 +1,13 @@
 //! The files of Statuspage's public API v2, so that dashboards and bots that know it read this page, too.
 
+use pitlane_model::hex;
+use pitlane_model::maintenance::{Harm, Maintenance, Stage};
+use pitlane_model::news::{Impact, Incident, Level, Progress};
+use pitlane_model::time::Time;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::{File, View, incident_path, work_path};
-use crate::model::maintenance::{Harm, Maintenance, Stage};
-use crate::model::news::{Impact, Incident, Level, Progress};
-use crate::model::time::Time;
 
 /// As many as Statuspage lists.
 const LISTED_MAX: usize = 50;
@@ -60,7 +61,7 @@ pub fn status(stage: Stage) -> &'static str {
 /// The same for the same page and name, and different between pages.
 fn id(view: &View, name: &str) -> String {
     let hash = Sha256::digest(format!("{} {name}", view.site.settings.provider.site()));
-    hash[..6].iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&hash[..6])
 }
 
 fn page_id(view: &View) -> String {

@@ -160,7 +160,7 @@ async fn every_phase_comes_back_as_it_was() {
     let bench = Bench::new();
     let read = |when| EmptyRead { at: when, members: BTreeSet::from([NodeName::from("pve2")]) };
     let proof = Drained::of(read(at(10)), read(at(30))).expect("far enough apart");
-    let handover = crate::model::case::Handover::Drained { proof };
+    let handover = pitlane_model::case::Handover::Drained { proof };
     let mut handed = case(2, Phase::HandedOver { since: at(31), handover, claim: None, cancelled: None });
     let debt = Debt { since: at(1), reason: "fan".into(), alarm_at: at(9), seen: true, unsure: false };
     handed.owed.noout = Some(("host-a".into(), debt.clone()));
@@ -208,10 +208,10 @@ async fn a_document_that_claims_too_much_stops_the_load_and_is_named() {
 #[tokio::test]
 async fn unreadable_measurements_do_not_stop_a_load() {
     let bench = Bench::new();
-    let measured = crate::model::rates::Measured {
-        task: crate::model::ids::Upid("UPID:pve1:1".into()),
-        guest: crate::model::ids::GuestId(101),
-        kind: crate::model::observed::GuestKind::Qemu,
+    let measured = pitlane_model::rates::Measured {
+        task: pitlane_model::ids::Upid("UPID:pve1:1".into()),
+        guest: pitlane_model::ids::GuestId(101),
+        kind: pitlane_model::observed::GuestKind::Qemu,
         from: "pve1".into(),
         to: "pve2".into(),
         started: at(0),
@@ -230,5 +230,5 @@ async fn unreadable_measurements_do_not_stop_a_load() {
     bench.meddle("DROP TABLE measured");
     bench.set(at(7_200));
     let rates = bench.store().load().await.expect("a turn needs no measurements").rates;
-    assert_eq!(rates, crate::model::rates::Rates::default());
+    assert_eq!(rates, pitlane_model::rates::Rates::default());
 }

@@ -1,8 +1,9 @@
 //! Closed cases and old entries of the journal, let go where it was asked for.
 
+use pitlane_model::record::{RecordWrite, Select};
+use pitlane_ports::Records as _;
+
 use super::*;
-use crate::model::record::{RecordWrite, Select};
-use crate::ports::Records as _;
 
 fn closed(id: u64) -> Case {
     let paid = Settled::of(&Owed::default()).expect("nothing is owed");

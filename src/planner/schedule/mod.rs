@@ -8,14 +8,14 @@ mod flow;
 mod improve;
 mod job;
 
+use decode::Decoder;
+use improve::improve;
+use job::Workload;
+
 use super::instance::{GuestAt, Instance, Kind, Way};
 use super::order::Ordered;
 use super::outcome::PlannedMove;
 use super::wishes::{Effort, Foreign};
-
-use decode::Decoder;
-use improve::improve;
-use job::Workload;
 
 /// Moves with their waits, as they start, and the seconds for which guests are slowed down.
 #[derive(Clone, Debug, Default)]

@@ -26,7 +26,6 @@ mod own_guest;
 mod phases;
 mod placement;
 mod plan;
-pub mod planner;
 mod preflight;
 mod promised;
 mod queue;
@@ -48,24 +47,22 @@ mod witness;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::model::case::{Case, Ending, Origin, Phase};
-use crate::model::fault::{Fault, FaultKey};
-use crate::model::ids::{CaseId, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{Observed, Wish};
-use crate::model::rules::Rules;
-use crate::model::state::{Decision, State};
-use crate::model::time::Period;
-use crate::model::wait::Wait;
-
 pub use faults::{believed, place as place_alert};
 pub use on_request::{judge, might_make_room};
+use pitlane_model::case::{Case, Ending, Origin, Phase};
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{Observed, Wish};
+use pitlane_model::rules::Rules;
+use pitlane_model::state::{Decision, State};
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
 pub use preflight::NEEDED_PRIVILEGES;
-pub use resolve::{Cluster, ResolveStep, explain as explain_alert};
-pub use rounds::{draft as draft_round, plan_further as plan_round_further};
-
 use recovery::Outages;
+pub use resolve::{Cluster, ResolveStep, explain as explain_alert};
 use rounds::RoundTurn;
+pub use rounds::{draft as draft_round, plan_further as plan_round_further};
 use turn::Turn;
 use view::View;
 

@@ -14,35 +14,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
-
-use crate::model::alert::{Episode, EpisodeKey, Episodes, Listed};
-use crate::model::certificate_pin::PinState;
-use crate::model::fault::FaultKey;
-use crate::model::ids::{CaseId, GuestId, HostName, NodeName, OsdId, RequestId, TicketRef, Upid};
-use crate::model::note::Note;
-use crate::model::notice::{ChannelName, Notice, NoticeId, Undelivered};
-use crate::model::observed::layout::{Addresses, ClusterLayout};
-use crate::model::observed::software::Software;
-use crate::model::observed::{
-    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HaRules, HelperView, Inventory,
-    LocateTarget, OkToStop, PveView, Reading, Replica, Survey, Task, TaskLog, WorkOrderView,
-};
-use crate::model::plan::How;
-use crate::model::rates::Measured;
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::request::{Reply, Request};
-use crate::model::round::{Job, Round, RoundFile};
-use crate::model::rules::SensorQuery;
-use crate::model::seen::{Seen, Trouble};
-use crate::model::shared::Place;
-use crate::model::silence::{Silence, SilenceMark, SilencesView};
-use crate::model::state::{Decision, State};
-use crate::model::step::{Outcome, StepId, Switch, WorkOrder};
-use crate::model::time::Time;
-
 pub use clock::CorrectedClock;
 pub use customers::{CustomerChannel, Customers, Mailing};
 pub use leases::{Fence, FileLock, Lease, LeaseCheck, LeaseHolder, Leases, NoLease, Renewed, Wakes};
+use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed};
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, OsdId, RequestId, TicketRef, Upid};
+use pitlane_model::note::Note;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, Undelivered};
+use pitlane_model::observed::layout::{Addresses, ClusterLayout};
+use pitlane_model::observed::software::Software;
+use pitlane_model::observed::{
+    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HaRules, HelperView, Inventory,
+    LocateTarget, OkToStop, PveView, Reading, Replica, Survey, Task, TaskLog, WorkOrderView,
+};
+use pitlane_model::plan::How;
+use pitlane_model::rates::Measured;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::request::{Reply, Request};
+use pitlane_model::round::{Job, Round, RoundFile};
+use pitlane_model::rules::SensorQuery;
+use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::shared::Place;
+use pitlane_model::silence::{Silence, SilenceMark, SilencesView};
+use pitlane_model::state::{Decision, State};
+use pitlane_model::step::{Outcome, StepId, Switch, WorkOrder};
+use pitlane_model::time::Time;
 pub use random::random_hex;
 pub use records::Records;
 
@@ -406,8 +404,8 @@ pub enum Uncommitted {
 #[async_trait]
 pub trait Archive: Send + Sync {
     /// Newest first, open ones before closed ones.
-    async fn cases(&self, limit: usize) -> Result<Vec<crate::model::case::Case>, Trouble>;
-    async fn case(&self, id: CaseId) -> Result<Option<crate::model::case::Case>, Trouble>;
+    async fn cases(&self, limit: usize) -> Result<Vec<pitlane_model::case::Case>, Trouble>;
+    async fn case(&self, id: CaseId) -> Result<Option<pitlane_model::case::Case>, Trouble>;
     /// A case's story (`None`: everything), oldest first, after the given sequence number.
     async fn journal(
         &self,
@@ -417,24 +415,24 @@ pub trait Archive: Send + Sync {
     ) -> Result<Vec<(u64, Note)>, Trouble>;
     /// The sequence number of the journal's last entry; 0: it has none.
     async fn newest_entry(&self) -> Result<u64, Trouble>;
-    async fn ledger(&self, case: CaseId) -> Result<BTreeMap<StepId, crate::model::step::Attempt>, Trouble>;
+    async fn ledger(&self, case: CaseId) -> Result<BTreeMap<StepId, pitlane_model::step::Attempt>, Trouble>;
     /// How many deliveries were unreadable, and the newest of them.
-    async fn unreadable(&self, newest: usize) -> Result<crate::model::shown::Unreadable, Trouble>;
+    async fn unreadable(&self, newest: usize) -> Result<pitlane_model::shown::Unreadable, Trouble>;
 }
 
 /// The configuration of a running service, for faces: they ask for it to be read again, they never read it.
 #[async_trait]
 pub trait Configuration: Send + Sync {
     /// Reads all files again. What is wrong changes nothing; what is right counts from the next turn on.
-    async fn reload(&self) -> crate::model::shown::InForce;
-    fn in_force(&self) -> crate::model::shown::InForce;
+    async fn reload(&self) -> pitlane_model::shown::InForce;
+    fn in_force(&self) -> pitlane_model::shown::InForce;
 }
 
 /// A fresh judgement on request: the loop looks and judges, and touches nothing.
 #[async_trait]
 pub trait Looker: Send + Sync {
     /// Ends within 15 s. What could not be seen is in the verdict; an error means that there is none.
-    async fn judge(&self, node: &NodeName) -> Result<crate::model::shown::Judged, Trouble>;
+    async fn judge(&self, node: &NodeName) -> Result<pitlane_model::shown::Judged, Trouble>;
 
     /// From the stored wills. Only a node's plan looks at the cluster, and is shown also if that fails.
     async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble>;
@@ -465,7 +463,7 @@ pub trait Meter: Send + Sync {
     fn begins(&self) {}
     /// The loop is alive and waits for its next turn: called every few seconds, by the loop itself.
     fn waits(&self) {}
-    fn turn(&self, took: Duration, shown: &crate::model::shown::Shown);
-    fn look(&self, source: crate::model::wait::Source, outcome: Result<(), &Trouble>);
-    fn step(&self, action: &crate::model::step::Action, outcome: &Outcome);
+    fn turn(&self, took: Duration, shown: &pitlane_model::shown::Shown);
+    fn look(&self, source: pitlane_model::wait::Source, outcome: Result<(), &Trouble>);
+    fn step(&self, action: &pitlane_model::step::Action, outcome: &Outcome);
 }

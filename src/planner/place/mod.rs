@@ -12,21 +12,20 @@ mod spare;
 mod spread;
 mod squeeze;
 
+pub use board::{Board, UnitAt};
+use exact::exact;
+use exchange::exchange;
+pub use greedy::{Fit, best};
+use greedy::{Order, greedy, order};
+use spare::spare;
+pub use spread::imbalance;
+use spread::spread;
+use squeeze::{Scope, send_home, squeeze};
+
 use super::absorb::HaGuests;
 use super::instance::{GuestAt, Instance, NPlusOne, NodeAt};
 use super::load::{NOWHERE, Ties};
 use super::wishes::Wishes;
-
-pub use board::{Board, UnitAt};
-pub use greedy::{Fit, best};
-pub use spread::imbalance;
-
-use exact::exact;
-use exchange::exchange;
-use greedy::{Order, greedy, order};
-use spare::spare;
-use spread::spread;
-use squeeze::{Scope, send_home, squeeze};
 
 /// Questions ("does it fit there?") for each of the searches. A million take some ten milliseconds.
 const FUEL_CHAINS: u64 = 1_500_000;

@@ -38,33 +38,30 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use backoff::backoff::Backoff;
-use tokio::sync::{Notify, watch};
-use tokio_util::sync::CancellationToken;
-use tracing::{Instrument, error, info, info_span, warn};
-
-use crate::decide;
-use crate::model::fault::Unplaced;
-use crate::model::ids::{Fingerprint, NodeName};
-use crate::model::note::Noted;
-use crate::model::observed::{BackupFails, Observed};
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::round::{Round, RoundFile};
-use crate::model::rules::Rules;
-use crate::model::seen::Trouble;
-use crate::model::shown::{Judged, Shown};
-use crate::model::state::Decision;
-use crate::model::time::{Period, Time};
 use gap::TurnGap;
 use heartbeat::Heartbeat;
 use memory::Memory;
-use quick_look::QuickLook;
-pub use spread::Spread;
-pub use wills::load as load_wills;
-
-use crate::ports::{
+use pitlane_model::fault::Unplaced;
+use pitlane_model::ids::{Fingerprint, NodeName};
+use pitlane_model::note::Noted;
+use pitlane_model::observed::{BackupFails, Observed};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::{Judged, Shown};
+use pitlane_model::state::Decision;
+use pitlane_model::time::{Period, Time};
+use pitlane_ports::{
     Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Mailing, Meter, Pve, Records, Sensors,
     Store, Tickets, Uncommitted,
 };
+use quick_look::QuickLook;
+pub use spread::Spread;
+use tokio::sync::{Notify, watch};
+use tokio_util::sync::CancellationToken;
+use tracing::{Instrument, error, info, info_span, warn};
+pub use wills::load as load_wills;
 
 /// A turn that wants to be followed at once comes after this: the systems need a moment to change.
 const AT_ONCE: Duration = Duration::from_secs(1);
@@ -214,7 +211,7 @@ impl Reconciler {
         world.meter.begins();
         self.check_clock().await;
         let state = self.memory.state(world).await.map_err(TurnFailed::Load)?;
-        let wish = drain_requests::look_at_drained(decide::wish(&state), &state.requests);
+        let wish = drain_requests::look_at_drained(pitlane_decide::wish(&state), &state.requests);
         let before = Arc::clone(&self.shown.borrow());
         let mut observed = look::look(world, rules, &self.memory, &wish, &state, &before.observed)
             .await
@@ -361,8 +358,8 @@ struct NoMeter;
 
 impl Meter for NoMeter {
     fn turn(&self, _took: Duration, _shown: &Shown) {}
-    fn look(&self, _source: crate::model::wait::Source, _outcome: Result<(), &Trouble>) {}
-    fn step(&self, _action: &crate::model::step::Action, _outcome: &crate::model::step::Outcome) {}
+    fn look(&self, _source: pitlane_model::wait::Source, _outcome: Result<(), &Trouble>) {}
+    fn step(&self, _action: &pitlane_model::step::Action, _outcome: &pitlane_model::step::Outcome) {}
 }
 
 #[async_trait]

@@ -12,5 +12,4 @@ pub mod ports;
 pub mod world;
 
 pub use ports::SimulatedPorts;
-
 pub use world::World;

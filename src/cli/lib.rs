@@ -46,38 +46,35 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use async_trait::async_trait;
-use serde::Serialize;
-use serde_json::json;
-
 pub use args::{
     AuditCommand, Cli, Command, ConfigCommand, DemoArgs, DiscoverArgs, DrainArgs, Global, PolicyCommand,
     StoreCommand, normal,
 };
+use async_trait::async_trait;
+use client::Client;
 pub use complete::answer_the_shell;
 pub use discover::{Ceph, Discovered};
 pub use exit::{Ended, Exit, Stop};
 pub use meant::Meant;
 pub use news::SiteCopy;
+use pitlane_config::{Config, Whereabouts};
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::coverage::Coverage;
+use pitlane_model::ids::{CaseId, GuestId, NodeName};
+use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::{HelperVersion, Privileges};
+use pitlane_model::plain::{deceives, printable};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::report::{PostMortem, Report, Reports};
+use pitlane_model::request::Ask;
+use pitlane_model::rights::{CephRights, TokenRights};
+use pitlane_model::seen::Trouble;
+use pitlane_model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, Recorded, Status, Unreadable};
+use pitlane_model::time::Time;
+use pitlane_ports::Archive;
 pub use round::RoundCommand;
-
-use crate::config::{self, Config, Whereabouts};
-use crate::model::certificate_pin::PinState;
-use crate::model::coverage::Coverage;
-use crate::model::ids::{CaseId, GuestId, NodeName};
-use crate::model::notice::ChannelName;
-use crate::model::observed::{HelperVersion, Privileges};
-use crate::model::plain::{deceives, printable};
-use crate::model::recovery::{RecoveryQuery, RecoveryView};
-use crate::model::report::{PostMortem, Report, Reports};
-use crate::model::request::Ask;
-use crate::model::rights::{CephRights, TokenRights};
-use crate::model::seen::Trouble;
-use crate::model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, Recorded, Status, Unreadable};
-use crate::model::time::Time;
-use crate::ports::Archive;
-
-use client::Client;
+use serde::Serialize;
+use serde_json::json;
 
 /// Cases that `cases` lists and `owed --offline` looks through.
 const CASES_MAX: usize = 1_000;
@@ -159,7 +156,7 @@ pub trait Local: Send + Sync {
     fn site_copy(&self, dir: &std::path::Path) -> Box<dyn SiteCopy>;
 
     /// Everything that this program can say to other systems.
-    fn calls(&self) -> Vec<crate::model::reach::Call>;
+    fn calls(&self) -> Vec<pitlane_model::reach::Call>;
 
     /// Looks around in the team's ticket system, and creates nothing. `None`: the built-in board alone.
     async fn test_tickets(&self, config: &Config) -> Option<TicketsTold>;
@@ -445,13 +442,13 @@ async fn against(global: &Global, members: Option<&str>) -> Result<resolve::Agai
 
 /// Where the configuration keeps the state, without reading anything that it names but what a database needs.
 fn state_dir(global: &Global) -> Result<Whereabouts, Stop> {
-    config::whereabouts(&global.config, global.cluster.as_deref())
+    pitlane_config::whereabouts(&global.config, global.cluster.as_deref())
         .map_err(|text| Stop::new(Exit::Usage, text))
 }
 
 /// Where the policies of the cluster that is meant are named.
 fn cluster_file(global: &Global) -> Result<PathBuf, Stop> {
-    config::cluster_file(&global.config, global.cluster.as_deref())
+    pitlane_config::cluster_file(&global.config, global.cluster.as_deref())
         .map_err(|text| Stop::new(Exit::Usage, text))
 }
 

@@ -30,30 +30,28 @@ mod swap;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use auth::{Access, Who};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, FromRef};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::Response;
 use axum::routing::{get, post};
-use tokio::sync::{Notify, watch};
-use tower_http::catch_panic::CatchPanicLayer;
-use tower_http::timeout::TimeoutLayer;
-
-use crate::model::ids::ClusterName;
-use crate::model::jobs::Jobs;
-use crate::model::rules::Rules;
-use crate::model::shown::Shown;
-use crate::ports::{Archive, Clock, Configuration, Looker, Mailing, Records, Store};
-
-pub use auth::{Access, Who};
 pub use clients::Clients;
 use entries::Gate;
 pub use entries::{ENTRIES, Entry};
 pub use fleet::{FLEET_ENTRIES, Front, Member, front};
 pub use pace::Pace;
+use pitlane_model::ids::ClusterName;
+use pitlane_model::jobs::Jobs;
+use pitlane_model::rules::Rules;
+use pitlane_model::shown::Shown;
+use pitlane_ports::{Archive, Clock, Configuration, Looker, Mailing, Records, Store};
 pub use serve::{Bounds, Listening, Renewal, serve, serve_within, tls_config};
 pub use swap::{Replace, replaceable};
+use tokio::sync::{Notify, watch};
+use tower_http::catch_panic::CatchPanicLayer;
+use tower_http::timeout::TimeoutLayer;
 
 /// Bodies of our own API are a few lines of JSON.
 const BODY_MAX: usize = 64 << 10;

@@ -16,18 +16,17 @@ mod schedule;
 mod sorted;
 mod wishes;
 
+use absorb::HaGuests;
 pub use bound::bound;
 pub use check::{Admission, Checked, Violation, check};
 pub use instance::Instance;
-pub use outcome::{Forecast, Left, Planned, PlannedMove, Reason};
-pub use wishes::{Effort, Foreign, Wishes};
-
-use absorb::HaGuests;
 use instance::{GuestAt, Kind, NodeAt, Way};
 use load::{Load, NOWHERE, Ties};
 use order::Ordered;
+pub use outcome::{Forecast, Left, Planned, PlannedMove, Reason};
 use place::{Board, Fit, UnitAt, imbalance};
 use schedule::Timetable;
+pub use wishes::{Effort, Foreign, Wishes};
 
 /// A plan that the planner's own check refused: a mistake of the planner, caught before anybody saw the plan.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

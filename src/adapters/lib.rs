@@ -16,7 +16,7 @@ mod template;
 mod text;
 pub mod tickets;
 
-use crate::model::reach::Call;
+use pitlane_model::reach::Call;
 
 /// Everything that pitlane can say to the systems around it.
 pub fn statement() -> Vec<Call> {

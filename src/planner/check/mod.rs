@@ -7,9 +7,10 @@ mod world;
 
 use std::fmt;
 
+use world::World;
+
 use super::instance::{GuestAt, Instance, Kind, NodeAt, RuleKind, THROTTLED_GAIN, Work};
 use super::outcome::{Planned, PlannedMove, Reason};
-use world::World;
 
 /// How a move is treated whose turn has come, when the plan is carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
