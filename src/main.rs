@@ -1,5 +1,5 @@
-//! The program. All of it is in the library, so that it is built once.
+//! The program's entry point. All the code is in the library, so that it is compiled only once.
 
 fn main() -> std::process::ExitCode {
-    pitlane::service::program()
+    pitlane::service::run_program()
 }

@@ -1,4 +1,4 @@
-//! Every test that uses the library or the program from outside, in one program: it is linked once.
+//! All integration tests, in one binary so that it is linked only once.
 //!
 //! `cargo test --test all stories::` runs one kind. `tests/run` runs them all, and installs what they need.
 

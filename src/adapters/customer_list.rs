@@ -1,50 +1,55 @@
-//! The list of customers at the address of another system, such as billing. It is only read.
+//! Reads the list of customers from another system's URL, such as a billing system's.
 
 use std::time::Duration;
 
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::encoding;
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_model::seen::Trouble;
-use pitlane_net::http::{Client, Login, Settings, Setup};
-use pitlane_net::tls::Trust;
+use pitlane_model::seen::PortError;
+use pitlane_net::http::{HttpAuth, HttpClient, HttpClientSettings, HttpSetupError};
+use pitlane_net::tls::TlsTrust;
 use reqwest::Method;
 
-/// Below the deadline of a look.
+/// Shorter than the deadline of an observation.
 const DEADLINE: Duration = Duration::from_secs(8);
 
-pub struct ListServer {
-    client: Client,
+pub struct CustomerListClient {
+    client: HttpClient,
     url: String,
 }
 
-impl ListServer {
+impl CustomerListClient {
     /// # Errors
-    /// A matter of configuration: the token or the certificates.
-    pub fn new(url: String, token: Option<String>, trust: Trust, body_max: usize) -> Result<Self, Setup> {
-        let settings =
-            Settings { trust, login: Login::of(token), deadline: DEADLINE, body_max, ..Settings::default() };
-        Ok(Self { client: Client::new(settings)?, url })
+    /// The token or the certificates are configured wrongly.
+    pub fn new(url: String, token: Option<String>, trust: TlsTrust, body_max: usize) -> Result<Self, HttpSetupError> {
+        let settings = HttpClientSettings {
+            trust,
+            login: HttpAuth::from_token(token),
+            deadline: DEADLINE,
+            body_max,
+            ..HttpClientSettings::default()
+        };
+        Ok(Self { client: HttpClient::new(settings)?, url })
     }
 
     /// # Errors
-    /// It does not answer, or not with a text.
-    pub async fn fetch(&self) -> Result<String, Trouble> {
-        let answer = self.client.send(self.client.request(Method::GET, &self.url)).await;
-        let answer = answer.map_err(|failure| Trouble::Unreachable(format!("customers.url: {failure}")))?;
+    /// The server does not answer, returns an error, or sends something that is not text.
+    pub async fn fetch_list(&self) -> Result<String, PortError> {
+        let answer = self.client.send(self.client.build_request(Method::GET, &self.url)).await;
+        let answer = answer.map_err(|failure| PortError::Unreachable(format!("customers.url: {failure}")))?;
         if !answer.status().is_success() {
-            return Err(Trouble::Refused(format!("customers.url answered {}", answer.status())));
+            return Err(PortError::Refused(format!("customers.url answered {}", answer.status())));
         }
-        encoding::text(answer.into_body().into())
-            .map_err(|why| Trouble::Nonsense(format!("customers.url: {why}")))
+        encoding::decode_text(answer.into_body().into())
+            .map_err(|why| PortError::BadResponse(format!("customers.url: {why}")))
     }
 }
 
-pub fn statement() -> Vec<Call> {
-    vec![Call::new(
-        System::CustomerList,
+pub fn list_calls() -> Vec<ExternalCall> {
+    vec![ExternalCall::new(
+        ExternalSystem::CustomerList,
         Method::GET,
         "customers.url",
-        Effect::Read,
+        CallEffect::Read,
         "its token, if it has one",
     )]
 }

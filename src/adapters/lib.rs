@@ -1,4 +1,4 @@
-//! The outside systems, one folder each; none knows another.
+//! Adapters for the outside systems, one folder each. No adapter depends on another.
 
 pub mod alertmanager;
 pub mod bmc;
@@ -9,28 +9,28 @@ pub mod helper;
 pub mod notify;
 pub mod pve;
 pub mod sensors;
-pub mod site_copy;
 pub mod smtp;
+pub mod status_page_copy;
 pub mod store;
 mod template;
 mod text;
 pub mod tickets;
 
-use pitlane_model::reach::Call;
+use pitlane_model::call_catalog::ExternalCall;
 
-/// Everything that pitlane can say to the systems around it.
-pub fn statement() -> Vec<Call> {
+/// Returns every call that pitlane can make to an outside system.
+pub fn list_calls() -> Vec<ExternalCall> {
     let mut all = [
-        pve::statement::statement(),
-        helper::Verb::statement(),
-        ceph::Command::statement(),
-        bmc::statement(),
-        sensors::statement(),
-        alertmanager::ApiCall::statement(),
-        tickets::statement(),
-        notify::statement(),
-        site_copy::statement(),
-        customer_list::statement(),
+        pve::call_list::list_calls(),
+        helper::HelperVerb::list_calls(),
+        ceph::CephCommand::list_calls(),
+        bmc::list_calls(),
+        sensors::list_calls(),
+        alertmanager::AlertmanagerCall::list_calls(),
+        tickets::list_calls(),
+        notify::list_calls(),
+        status_page_copy::list_calls(),
+        customer_list::list_calls(),
     ]
     .concat();
     all.sort();

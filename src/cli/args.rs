@@ -1,4 +1,4 @@
-//! The command line: what may be written, and its help.
+//! The command line's arguments and their help texts.
 
 mod setup;
 
@@ -11,14 +11,14 @@ use pitlane_config::LogFormat;
 use pitlane_model::time::Period;
 pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, InitArgs, PolicyCommand, StoreCommand};
 
+use super::case_ref::CaseRef;
 use super::complete;
 use super::customers::CustomersCommand;
-use super::date::{DateArgs, ProceedArgs};
-use super::exit::HELP;
+use super::exit::HELP_FOOTER;
 use super::files::FilesArgs;
-use super::meant::Meant;
 use super::recovery::RecoveryArgs;
 use super::round::RoundCommand;
+use super::schedule::{DateArgs, ProceedArgs};
 use super::vendor::VendorArgs;
 
 #[derive(Debug, Parser)]
@@ -26,22 +26,22 @@ use super::vendor::VendorArgs;
     name = "pitlane",
     version,
     about = "Takes a sick Proxmox VE node off the track, gets it serviced, and puts it back",
-    after_help = HELP,
+    after_help = HELP_FOOTER,
     arg_required_else_help = true
 )]
-pub struct Cli {
+pub struct CliArgs {
     #[command(flatten)]
-    pub global: Global,
+    pub global: GlobalArgs,
     /// The same as `drain NODE --wait`; takes the options of `drain`.
-    #[arg(long = "drain", value_name = "NODE", add = ArgValueCandidates::new(complete::nodes))]
+    #[arg(long = "drain", value_name = "NODE", add = ArgValueCandidates::new(complete::node_candidates))]
     pub flag_drain: Option<String>,
     #[command(subcommand)]
-    pub command: Option<Command>,
+    pub command: Option<CliCommand>,
 }
 
 /// Where pitlane is, and how it answers.
 #[derive(Clone, Debug, Default, Args)]
-pub struct Global {
+pub struct GlobalArgs {
     /// Answer in JSON.
     #[arg(long, global = true)]
     pub json: bool,
@@ -71,7 +71,7 @@ pub struct Global {
 pub const DEFAULT_CONFIG: &str = "/etc/pitlane/pitlane.yaml";
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum CliCommand {
     /// Run the service: look, decide, write down, act.
     Run,
     /// From nothing to a verdict for each node: make pitlane known to a cluster, and write the configuration.
@@ -83,7 +83,7 @@ pub enum Command {
     /// May this node leave now, yes or no, and why?
     Check {
         /// Its name, as Proxmox shows it. Without it every node is judged.
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: Option<String>,
         /// Every check with its reading, and what could be restored of each guest.
         #[arg(long)]
@@ -95,7 +95,7 @@ pub enum Command {
     /// What would be done to drain this node?
     Plan {
         /// Its name, as Proxmox shows it.
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
     },
     /// Take a node out of service.
@@ -116,17 +116,17 @@ pub enum Command {
     Cases,
     /// One case and its story.
     Show {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
     },
     /// What happened in a case, what was promised and kept, and what stood in the way: in Markdown.
     Report {
         #[arg(
             value_name = "CASE|NODE",
             required_unless_present = "since",
-            add = ArgValueCandidates::new(complete::cases)
+            add = ArgValueCandidates::new(complete::case_candidates)
         )]
-        case: Option<Meant>,
+        case: Option<CaseRef>,
         /// Instead of one case: all of so long until now, a line each with the promises that were kept.
         #[arg(long, value_name = "SPAN", conflicts_with = "case")]
         since: Option<Period>,
@@ -136,15 +136,15 @@ pub enum Command {
     },
     /// Agree to a plan, named by its hash or the hash's beginning (12 characters or more).
     Approve {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         #[arg(long, value_name = "HASH")]
         plan: String,
     },
     /// Call a case off. Everything goes back; after the hand-over only when `done --hands-off` says that nobody works on the machine.
     Abort {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         #[arg(long)]
         reason: String,
         #[command(flatten)]
@@ -152,8 +152,8 @@ pub enum Command {
     },
     /// End a drain that nobody works on yet; everything goes back.
     Undrain {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         #[arg(long, default_value = "the drain is not wanted any more")]
         reason: String,
         #[command(flatten)]
@@ -161,8 +161,8 @@ pub enum Command {
     },
     /// The work is done. That is a claim: the checks have to stay good for the soak time.
     Done {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         #[arg(long, default_value = "")]
         note: String,
         /// Nobody works on the machine any more (after a case was called off).
@@ -173,8 +173,8 @@ pub enum Command {
     },
     /// Add a remark to the story.
     Note {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         text: String,
         /// A person has to hear of it now: notices go to those who are called.
         #[arg(long)]
@@ -182,16 +182,16 @@ pub enum Command {
     },
     /// Close a case whose node does not come back.
     Retire {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         #[arg(long)]
         reason: String,
     },
     /// Explain a difference in the machine's parts: a part by its name, `bmc` for a controller that cannot be read any
     /// more, `led` for a lamp that cannot be put out.
     Accept {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         part: String,
         #[arg(long)]
         reason: String,
@@ -210,15 +210,15 @@ pub enum Command {
     Customers(CustomersCommand),
     /// Give noout back although OSDs are down, so that Ceph heals.
     Heal {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
     },
     /// Try moves and starts that failed again now: of one guest, or of all.
     Retry {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::cases))]
-        case: Meant,
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        case: CaseRef,
         /// Its number; all guests of the case if not given.
-        #[arg(value_parser = guest)]
+        #[arg(value_parser = parse_guest_id)]
         guest: Option<u32>,
     },
     /// Pull the kill switch: nothing new is begun.
@@ -288,14 +288,14 @@ pub enum Command {
     Files(FilesArgs),
 }
 
-fn guest(text: &str) -> Result<u32, String> {
+fn parse_guest_id(text: &str) -> Result<u32, String> {
     text.parse().map_err(|_| "write the guest's number, such as 101".to_owned())
 }
 
 #[derive(Clone, Debug, Args)]
 pub struct DrainArgs {
     /// Its name, as Proxmox shows it.
-    #[arg(add = ArgValueCandidates::new(complete::nodes))]
+    #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
     pub node: String,
     /// Why; it stands in the journal and on the work order.
     #[arg(long, default_value = "")]
@@ -341,11 +341,10 @@ pub struct DemoArgs {
     pub dir: Option<PathBuf>,
 }
 
-/// The command line with the flag form `--drain NODE` rewritten to what it stands for.
-pub fn normal(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
+/// Rewrites the flag form `--drain NODE` to `drain NODE --wait`.
+pub fn expand_drain_flag(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut args: Vec<OsString> = args.into_iter().collect();
-    let Some(i) = args.iter().position(|a| a == "--drain" || a.to_string_lossy().starts_with("--drain="))
-    else {
+    let Some(i) = args.iter().position(|a| a == "--drain" || a.to_string_lossy().starts_with("--drain=")) else {
         return args;
     };
     let node = args[i].to_string_lossy().strip_prefix("--drain=").map(OsString::from);
@@ -365,13 +364,13 @@ mod tests {
 
     use super::*;
 
-    fn parse(line: &str) -> Result<Cli, clap::Error> {
-        Cli::try_parse_from(normal(line.split(' ').map(OsString::from)))
+    fn parse_command_line(line: &str) -> Result<CliArgs, clap::Error> {
+        CliArgs::try_parse_from(expand_drain_flag(line.split(' ').map(OsString::from)))
     }
 
     #[test]
     fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
+        CliArgs::command().debug_assert();
     }
 
     #[test]
@@ -381,8 +380,8 @@ mod tests {
             "pitlane --json --drain=pve2 --reason fan --yes --wait",
             "pitlane drain pve2 --reason fan --yes --wait",
         ] {
-            match parse(line).expect(line).command {
-                Some(Command::Drain(drain)) => {
+            match parse_command_line(line).expect(line).command {
+                Some(CliCommand::Drain(drain)) => {
                     assert_eq!((drain.node.as_str(), drain.reason.as_str()), ("pve2", "fan"), "{line}");
                     assert!(drain.yes && drain.wait.wait, "{line}");
                 }
@@ -393,7 +392,7 @@ mod tests {
 
     #[test]
     fn a_wrong_duration_says_what_to_write() {
-        let said = parse("pitlane drain pve2 --timeout 90").expect_err("no unit").to_string();
+        let said = parse_command_line("pitlane drain pve2 --timeout 90").expect_err("no unit").to_string();
         assert!(said.contains("such as 10m"), "{said}");
     }
 }

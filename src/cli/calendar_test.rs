@@ -1,68 +1,72 @@
-//! `policy test` of calendars: a time in, open or closed out, by the very code that decides in service.
+//! `policy test` for calendars: checks whether a calendar is open at given times, using the same code as the service.
 
-use pitlane_config::calendar_test::{CalendarCase, parse};
-use pitlane_config::mistakes::{Mistakes, Place};
-use pitlane_config::wall::Wall;
+use pitlane_config::calendar_test::{CalendarTestCase, parse_calendar_tests};
+use pitlane_config::mistakes::{Mistakes, SourcePosition};
+use pitlane_config::wall_time::WallTime;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::time::Time;
 
-use super::policy_test::Outcome;
+use super::policy_test::PolicyTestOutcome;
 
-/// Were all calendars of the directory right? One that is wrong has been told, and is not missing.
-pub(super) fn file(
+/// Runs the tests in one calendar test file. If `all_calendars_valid` is false, a missing calendar is not reported,
+/// because it may be one whose mistakes already were.
+pub(super) fn run_calendar_tests(
     name: &str,
     text: &str,
     calendars: &[Calendar],
-    whole: bool,
+    all_calendars_valid: bool,
     mistakes: &mut Mistakes,
-) -> Vec<Outcome> {
-    mistakes.turn_to(name);
-    let Some(tests) = parse(text, mistakes) else { return Vec::new() };
+) -> Vec<PolicyTestOutcome> {
+    mistakes.switch_to_file(name);
+    let Some(tests) = parse_calendar_tests(text, mistakes) else { return Vec::new() };
     let Some(calendar) = calendars.iter().find(|calendar| calendar.name == tests.calendar) else {
-        if whole {
-            mistakes.add(Place::START, format!("there is no calendar {} beside this test", tests.calendar));
+        if all_calendars_valid {
+            mistakes.add_mistake(
+                SourcePosition::START,
+                format!("there is no calendar {} beside this test", tests.calendar),
+            );
         }
         return Vec::new();
     };
-    let outcome = |test: &CalendarCase| Outcome {
+    let outcome = |test: &CalendarTestCase| PolicyTestOutcome {
         file: name.to_owned(),
         test: test.name.clone(),
-        wrong: wrong(test, calendar).unwrap_or_else(|why| vec![why]),
+        wrong: find_mismatches(test, calendar).unwrap_or_else(|why| vec![why]),
     };
     tests.tests.iter().map(outcome).collect()
 }
 
 /// # Errors
-/// A time of the test that the zone's clocks do not show, or show twice.
-fn wrong(test: &CalendarCase, calendar: &Calendar) -> Result<Vec<String>, String> {
-    let now = test.at.in_zone(&calendar.zone)?;
+/// A time in the test does not exist in the calendar's zone, or is ambiguous.
+fn find_mismatches(test: &CalendarTestCase, calendar: &Calendar) -> Result<Vec<String>, String> {
+    let now = test.at.to_instant(&calendar.zone)?;
     let open = calendar.is_open(now);
     let mut wrong = Vec::new();
     if test.expect.open.is_some_and(|expected| expected != open) {
         wrong.push(format!("open: expected {}, found {open}", !open));
     }
-    // While it is open, what opens next is the opening after this one.
-    let span = calendar.first(now, |_| true);
+    // If the calendar is open, `opens` means the opening after the current one.
+    let span = calendar.find_open_span(now, |_| true);
     let closes = span.filter(|_| open).and_then(|span| span.closes);
     let opens =
-        if open { closes.and_then(|closes| calendar.opens_at(closes)) } else { span.map(|span| span.opens) };
-    differs("opens", test.expect.opens, opens, calendar, &mut wrong)?;
-    differs("closes", test.expect.closes, closes, calendar, &mut wrong)?;
+        if open { closes.and_then(|closes| calendar.next_opening(closes)) } else { span.map(|span| span.opens) };
+    check_expected_time("opens", test.expect.opens, opens, calendar, &mut wrong)?;
+    check_expected_time("closes", test.expect.closes, closes, calendar, &mut wrong)?;
     Ok(wrong)
 }
 
-pub(super) fn differs(
+pub(super) fn check_expected_time(
     what: &str,
-    expected: Option<Wall>,
+    expected: Option<WallTime>,
     found: Option<Time>,
     calendar: &Calendar,
     wrong: &mut Vec<String>,
 ) -> Result<(), String> {
     let Some(expected) = expected else { return Ok(()) };
-    let expected = expected.in_zone(&calendar.zone)?;
+    let expected = expected.to_instant(&calendar.zone)?;
     if found != Some(expected) {
-        let said = found.map_or_else(|| "never".to_owned(), |at| calendar.moment(at).wall);
-        wrong.push(format!("{what}: expected {}, found {said}", calendar.moment(expected)));
+        let said = found.map_or_else(|| "never".to_owned(), |at| calendar.local_moment(at).wall);
+        wrong.push(format!("{what}: expected {}, found {said}", calendar.local_moment(expected)));
     }
     Ok(())
 }

@@ -1,19 +1,19 @@
-//! `pitlane calls`: what this program can say to other systems, for whoever audits it or writes its roles.
+//! `pitlane calls`: lists the calls that this program can make to other systems, for audits and for defining its roles.
 
-use pitlane_model::reach::Call;
+use pitlane_model::call_catalog::ExternalCall;
 
-use super::Say;
-use super::screen::{as_lines, table};
+use super::Printer;
+use super::screen::{render_table, table_with_header};
 
-pub fn run(calls: &[Call], say: Say) {
-    say.print(&calls, || text(calls));
+pub fn print_calls(calls: &[ExternalCall], printer: Printer) {
+    printer.print_result(&calls, || render_calls_table(calls));
 }
 
-fn text(calls: &[Call]) -> String {
-    let mut rows = table(["system", "effect", "call", "needs"]);
+fn render_calls_table(calls: &[ExternalCall]) -> String {
+    let mut rows = table_with_header(["system", "effect", "call", "needs"]);
     for call in calls {
         let what = format!("{} {}", call.method, call.path);
         rows.add_row([call.system.to_string(), call.effect.to_string(), what, call.needs.clone()]);
     }
-    as_lines(rows)
+    render_table(rows)
 }

@@ -1,75 +1,90 @@
-//! `check`: may this node leave now, or which nodes may? Asked of the service, or judged in this process.
+//! `pitlane check`: whether one node, or each node, may leave now. The verdict comes from the service or is computed in
+//! this process.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::shown::{Judged, Status};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::words::count;
+use pitlane_model::views::{ServiceStatus, VerdictWithPlan};
+use pitlane_model::words::format_count;
 
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
-use super::screen::{as_lines, columns};
-use super::{Global, Local, Say, ask, verdict};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::screen::{plain_table, render_table};
+use super::{GlobalArgs, LocalBackend, Printer, request, verdict};
 
-pub struct Question<'a> {
-    /// `None`: every member.
+pub struct CheckOptions<'a> {
+    /// The node to check; `None` for every member.
     pub node: Option<&'a str>,
-    /// Every check with its reading.
+    /// Whether to print every check with its reading.
     pub all: bool,
     pub standalone: bool,
 }
 
-pub async fn run(global: &Global, question: &Question<'_>, local: &dyn Local, say: Say) -> Ended {
-    let node = question.node.map(super::node).transpose()?;
-    let judged = if question.standalone {
-        here(global, node.as_ref(), local).await?
+pub async fn run_check(
+    global: &GlobalArgs,
+    options: &CheckOptions<'_>,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
+    let node = options.node.map(super::parse_node_name).transpose()?;
+    let judged = if options.standalone {
+        standalone_verdicts(global, node.as_ref(), local).await?
     } else {
-        of_the_service(global, node.as_ref()).await?
+        fetch_service_verdicts(global, node.as_ref()).await?
     };
     if let (Some(_), [one]) = (&node, judged.as_slice()) {
-        say.print(one, || match question.all {
-            true => verdict::whole(&one.verdict),
-            false => verdict::short(&one.verdict, if question.standalone { " --standalone" } else { "" }),
+        printer.print_result(one, || match options.all {
+            true => verdict::format_full_verdict(&one.verdict),
+            false => {
+                verdict::format_verdict_summary(&one.verdict, if options.standalone { " --standalone" } else { "" })
+            }
         });
-        if !one.verdict.clear() && one.of_manual_drain().verdict.clear() {
+        if !one.verdict.is_clear() && one.for_manual_drain().verdict.is_clear() {
             let node = &one.verdict.node;
-            say.hint(&format!(
+            printer.print_hint(&format!(
                 "This is the verdict of the alarm's case. A person may drain it: pitlane drain {node}"
             ));
         }
     } else {
-        say.print(&judged, || table(&judged, question.standalone));
+        printer.print_result(&judged, || render_verdict_table(&judged, options.standalone));
     }
     Ok(judged
         .iter()
-        .map(|judged| ask::exit_of(&judged.verdict))
-        .max_by_key(|exit| worse(*exit))
-        .unwrap_or(Exit::Unseen))
+        .map(|judged| request::exit_for_verdict(&judged.verdict))
+        .max_by_key(|exit| exit_severity(*exit))
+        .unwrap_or(CliExit::Unseen))
 }
 
-/// What one of many answers says about them all: unknown before no, no before yes.
-fn worse(exit: Exit) -> u8 {
+/// Ranks exit statuses, so that the worst of several nodes is reported: unknown is worse than refused, which is worse
+/// than passed.
+fn exit_severity(exit: CliExit) -> u8 {
     match exit {
-        Exit::Done => 0,
-        Exit::Refused => 1,
+        CliExit::Done => 0,
+        CliExit::Refused => 1,
         _ => 2,
     }
 }
 
-async fn here(global: &Global, node: Option<&NodeName>, local: &dyn Local) -> Result<Vec<Judged>, Stop> {
-    let usage = |text: String| Stop::new(Exit::Usage, text);
-    let service = pitlane_config::serve(&global.config).map_err(|mistakes| usage(told(global, &mistakes)))?;
-    let config = service.cluster(global.cluster.as_deref()).map_err(usage)?;
-    local.judge(config, super::state_dir(global).ok().as_ref(), node).await
+async fn standalone_verdicts(
+    global: &GlobalArgs,
+    node: Option<&NodeName>,
+    local: &dyn LocalBackend,
+) -> Result<Vec<VerdictWithPlan>, CliError> {
+    let usage = |text: String| CliError::new(CliExit::Usage, text);
+    let service = pitlane_config::load_service_config(&global.config)
+        .map_err(|mistakes| usage(describe_config_mistakes(global, &mistakes)))?;
+    let config = service.find_cluster(global.cluster.as_deref()).map_err(usage)?;
+    local.compute_verdicts(config, super::store_location(global).ok().as_ref(), node).await
 }
 
-/// The cure of such mistakes is no edit.
-fn told(global: &Global, mistakes: &pitlane_config::Mistakes) -> String {
-    let cure = not_set_up(global).map(|text| format!("{text}\n")).unwrap_or_default();
+/// Formats configuration mistakes. If pitlane is not set up, says so first, since `init` fixes that and editing does
+/// not.
+fn describe_config_mistakes(global: &GlobalArgs, mistakes: &pitlane_config::Mistakes) -> String {
+    let cure = missing_setup_hint(global).map(|text| format!("{text}\n")).unwrap_or_default();
     format!("{cure}{mistakes}")
 }
 
-/// Why a configuration that cannot be read cannot be there, or has no secrets.
-pub fn not_set_up(global: &Global) -> Option<String> {
+/// Advises running `pitlane init` if the configuration file or the Proxmox secret is missing.
+pub fn missing_setup_hint(global: &GlobalArgs) -> Option<String> {
     let secrets = global.config.with_file_name("secrets");
     if !global.config.exists() {
         Some("pitlane is not set up here yet: pitlane init root@MEMBER".to_owned())
@@ -80,56 +95,59 @@ pub fn not_set_up(global: &Global) -> Option<String> {
     }
 }
 
-async fn of_the_service(global: &Global, node: Option<&NodeName>) -> Result<Vec<Judged>, Stop> {
-    let without = |stop: Stop| {
+async fn fetch_service_verdicts(
+    global: &GlobalArgs,
+    node: Option<&NodeName>,
+) -> Result<Vec<VerdictWithPlan>, CliError> {
+    let without = |error: CliError| {
         let node = node.map(|node| format!(" {node}")).unwrap_or_default();
-        Stop::new(stop.exit, format!("{stop}\nWithout a service: pitlane check{node} --standalone"))
+        CliError::new(error.exit, format!("{error}\nWithout a service: pitlane check{node} --standalone"))
     };
-    let no_service = |stop: Stop| if stop.exit == Exit::Unseen { without(stop) } else { stop };
-    let client = Client::new(global).map_err(|stop| match &global.token_file {
-        None => without(stop),
-        Some(_) => stop,
+    let no_service = |error: CliError| if error.exit == CliExit::Unseen { without(error) } else { error };
+    let client = ServiceClient::new(global).map_err(|error| match &global.token_file {
+        None => without(error),
+        Some(_) => error,
     })?;
     let nodes = match node {
         Some(node) => vec![node.clone()],
-        None => client.get::<Status>("/api/v1/status").await.map_err(no_service)?.members,
+        None => client.get_json::<ServiceStatus>("/api/v1/status").await.map_err(no_service)?.members,
     };
     let mut all = Vec::new();
     for node in &nodes {
-        all.push(client.get(&format!("/api/v1/nodes/{node}/verdict")).await.map_err(no_service)?);
+        all.push(client.get_json(&format!("/api/v1/nodes/{node}/verdict")).await.map_err(no_service)?);
     }
     if all.is_empty() {
-        return Err(Stop::new(Exit::Unseen, "pitlane cannot see the cluster; `pitlane status` says why"));
+        return Err(CliError::new(CliExit::Unseen, "pitlane cannot see the cluster; `pitlane status` says why"));
     }
     Ok(all)
 }
 
-/// One line for each node, with the first reason.
-fn table(all: &[Judged], standalone: bool) -> String {
-    let mut rows = columns();
-    for Judged { verdict, .. } in all {
-        let answer = if verdict.clear() { "YES" } else { "NO" };
-        rows.add_row([verdict.node.to_string(), answer.to_owned(), first_reason(verdict)]);
+/// Renders one line per node, with its verdict and the first reason.
+fn render_verdict_table(all: &[VerdictWithPlan], standalone: bool) -> String {
+    let mut rows = plain_table();
+    for VerdictWithPlan { verdict, .. } in all {
+        let answer = if verdict.is_clear() { "YES" } else { "NO" };
+        rows.add_row([verdict.node.to_string(), answer.to_owned(), summarize_reasons(verdict)]);
     }
-    let asked = all.iter().find(|judged| !judged.verdict.clear()).or(all.first());
+    let asked = all.iter().find(|judged| !judged.verdict.is_clear()).or(all.first());
     let example = asked.map(|judged| judged.verdict.node.to_string()).unwrap_or_default();
     let how = if standalone { " --standalone" } else { "" };
-    let alone = match all.iter().filter(|judged| judged.verdict.clear()).count() {
+    let alone = match all.iter().filter(|judged| judged.verdict.is_clear()).count() {
         0 | 1 => "",
         _ => "Each YES is for one node alone.\n",
     };
     format!(
         "May this node leave now?\n\n{}\n{alone}All reasons, and what helps: pitlane check {example}{how}; with --all every check and warning\n",
-        as_lines(rows)
+        render_table(rows)
     )
 }
 
-fn first_reason(verdict: &Verdict) -> String {
-    let reasons = verdict.reasons();
+fn summarize_reasons(verdict: &Verdict) -> String {
+    let reasons = verdict.blocking_reasons();
     let Some(first) = reasons.first() else {
         return match verdict.warnings().count() {
             0 => String::new(),
-            n => format!("with {}", count(n, "warning")),
+            n => format!("with {}", format_count(n, "warning")),
         };
     };
     match reasons.len() - 1 {

@@ -1,197 +1,196 @@
-//! Asking the service. Every call ends by itself; what goes wrong is told with what to do.
+//! The command line's HTTP client for the service. Every call has a deadline, and every error message says what to do.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use pitlane_config::{ServiceAddress, cluster_name, secret_in};
-use pitlane_net::http::{self, Failure, Login, Settings};
-use pitlane_net::tls::Trust;
+use pitlane_config::{ServiceAddress, read_secret, validate_cluster_name};
+use pitlane_net::http::{self, HttpAuth, HttpCallError, HttpClientSettings};
+use pitlane_net::tls::TlsTrust;
 use reqwest::{Method, StatusCode, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::args::Global;
-use super::exit::{Exit, Stop};
+use super::args::GlobalArgs;
+use super::exit::{CliError, CliExit};
 
-const CONNECT_WITHIN: Duration = Duration::from_secs(5);
-/// Above the 20 s in which the service answers or gives up.
-const ANSWER_WITHIN: Duration = Duration::from_secs(25);
-/// A story of years is smaller.
-const ANSWER_MAX: usize = 64 << 20;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Longer than the 20 s within which the service responds or gives up.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(25);
+/// The limit on a response; even years of journal entries are smaller.
+const RESPONSE_BYTES_MAX: usize = 64 << 20;
 
-pub struct Client {
-    http: http::Client,
+pub struct ServiceClient {
+    http: http::HttpClient,
     base: String,
 }
 
-/// Why a call failed, for a caller who has to say whether it had an effect.
-pub struct CallFailed {
-    pub stop: Stop,
-    /// The request was sent, and the service did not say what became of it.
+/// A failed call, for callers that must tell the user whether it may have taken effect.
+pub struct ServiceCallError {
+    pub stop: CliError,
+    /// Whether the request may have reached the service, although no response confirmed it.
     pub may_have_arrived: bool,
 }
 
-impl From<Stop> for CallFailed {
-    fn from(stop: Stop) -> Self {
+impl From<CliError> for ServiceCallError {
+    fn from(stop: CliError) -> Self {
         Self { stop, may_have_arrived: false }
     }
 }
 
-impl Client {
-    /// Asks the cluster that is meant; without a name, the only one there is.
+impl ServiceClient {
+    /// Creates a client for the cluster that `--cluster` names, or for the service's only cluster.
     ///
     /// # Errors
-    /// No address, no token, or files that cannot be read: usage.
-    pub fn new(global: &Global) -> Result<Self, Stop> {
-        let client = Self::of_the_fleet(global)?;
+    /// A usage error if the address or token is missing, or a file cannot be read.
+    pub fn new(global: &GlobalArgs) -> Result<Self, CliError> {
+        let client = Self::for_fleet(global)?;
         let Some(cluster) = &global.cluster else { return Ok(client) };
-        cluster_name(cluster).map_err(|text| Stop::new(Exit::Usage, text))?;
+        validate_cluster_name(cluster).map_err(|text| CliError::new(CliExit::Usage, text))?;
         Ok(Self { base: format!("{}/clusters/{cluster}", client.base), ..client })
     }
 
-    /// Asks what is served, whichever clusters it has.
+    /// Creates a client for the service as a whole, ignoring `--cluster`.
     ///
     /// # Errors
-    /// As [`Self::new`].
-    pub fn of_the_fleet(global: &Global) -> Result<Self, Stop> {
-        let usage = |text: String| Stop::new(Exit::Usage, text);
-        let told = ServiceAddress::read(&global.config);
+    /// As for [`Self::new`].
+    pub fn for_fleet(global: &GlobalArgs) -> Result<Self, CliError> {
+        let usage = |text: String| CliError::new(CliExit::Usage, text);
+        let told = ServiceAddress::from_config_file(&global.config);
         let base = match (&global.url, &told) {
-            (Some(url), _) => address(url).map_err(usage)?,
-            (None, Ok(told)) => told.url(),
+            (Some(url), _) => normalize_service_url(url).map_err(usage)?,
+            (None, Ok(told)) => told.local_url(),
             (None, Err(why)) => {
-                return Err(usage(format!(
-                    "where is the service? {why}; write --url URL, or set PITLANE_URL"
-                )));
+                return Err(usage(format!("where is the service? {why}; write --url URL, or set PITLANE_URL")));
             }
         };
         let token = match &global.token {
             Some(token) => token.clone(),
-            None => token_of(global.token_file.as_deref())?,
+            None => read_token(global.token_file.as_deref())?,
         };
         let trusted = global.ca_file.clone().or_else(|| told.ok().and_then(|t| t.certificate));
-        let http = Settings {
-            trust: trusted.map_or(Trust::System, Trust::SystemAndFile),
-            login: Login::Bearer(token),
-            deadline: ANSWER_WITHIN,
-            connect: CONNECT_WITHIN,
-            body_max: ANSWER_MAX,
-            ..Settings::default()
+        let http = HttpClientSettings {
+            trust: trusted.map_or(TlsTrust::System, TlsTrust::SystemAndFile),
+            login: HttpAuth::Bearer(token),
+            deadline: RESPONSE_TIMEOUT,
+            connect_timeout: CONNECT_TIMEOUT,
+            body_max: RESPONSE_BYTES_MAX,
+            ..HttpClientSettings::default()
         };
-        let http = http::Client::new(http).map_err(|why| usage(why.to_string()))?;
+        let http = http::HttpClient::new(http).map_err(|why| usage(why.to_string()))?;
         Ok(Self { http, base })
     }
 
-    /// For an answer that takes longer than most.
-    pub fn waiting(mut self, deadline: Duration) -> Self {
+    /// Sets a different deadline, for calls that take unusually long.
+    pub fn with_deadline(mut self, deadline: Duration) -> Self {
         self.http.deadline = deadline;
         self
     }
 
     /// # Errors
-    /// As the service says, or that it does not answer.
-    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Stop> {
-        self.send(Method::GET, path, None::<&()>, None).await.map_err(|failed| failed.stop)
+    /// The service returned an error or did not respond.
+    pub async fn get_json<T: DeserializeOwned>(&self, path: &str) -> Result<T, CliError> {
+        self.send_request(Method::GET, path, None::<&()>, None).await.map_err(|failed| failed.stop)
     }
 
-    /// The same key twice is one request.
+    /// Posts `body`. Calls with the same idempotency `key` count as one request.
     ///
     /// # Errors
-    /// As [`Self::get`].
-    pub async fn post<T: DeserializeOwned>(
+    /// As for [`Self::get_json`].
+    pub async fn post_json<T: DeserializeOwned>(
         &self,
         path: &str,
         body: &impl Serialize,
         key: &str,
-    ) -> Result<T, Stop> {
-        self.try_post(path, body, key).await.map_err(|failed| failed.stop)
+    ) -> Result<T, CliError> {
+        self.try_post_json(path, body, key).await.map_err(|failed| failed.stop)
     }
 
     /// # Errors
-    /// As [`Self::post`], and whether the service may have taken it all the same.
-    pub async fn try_post<T: DeserializeOwned>(
+    /// As for [`Self::post_json`]; the error also tells whether the service may have received the request.
+    pub async fn try_post_json<T: DeserializeOwned>(
         &self,
         path: &str,
         body: &impl Serialize,
         key: &str,
-    ) -> Result<T, CallFailed> {
-        self.send(Method::POST, path, Some(body), Some(key)).await
+    ) -> Result<T, ServiceCallError> {
+        self.send_request(Method::POST, path, Some(body), Some(key)).await
     }
 
-    async fn send<T: DeserializeOwned>(
+    async fn send_request<T: DeserializeOwned>(
         &self,
         method: Method,
         path: &str,
         body: Option<&impl Serialize>,
         key: Option<&str>,
-    ) -> Result<T, CallFailed> {
-        let mut request = self.http.request(method, format!("{}{path}", self.base));
+    ) -> Result<T, ServiceCallError> {
+        let mut request = self.http.build_request(method, format!("{}{path}", self.base));
         if let Some(body) = body {
             request = request.json(body);
         }
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
         }
-        let answer = self.http.send(request).await.map_err(|failure| CallFailed {
-            stop: self.unreachable(&failure),
-            may_have_arrived: !failure.certainly_not_sent(),
+        let answer = self.http.send(request).await.map_err(|failure| ServiceCallError {
+            stop: self.connection_error(&failure),
+            may_have_arrived: !failure.was_certainly_not_sent(),
         })?;
         if !answer.status().is_success() {
-            if answer.status() == StatusCode::NOT_FOUND && said(answer.body()).is_none() {
-                let text =
-                    format!("there is no pitlane at {}; write its address without a page's path", self.base);
-                return Err(Stop::new(Exit::Usage, text).into());
+            if answer.status() == StatusCode::NOT_FOUND && parse_error_message(answer.body()).is_none() {
+                let text = format!("there is no pitlane at {}; write its address without a page's path", self.base);
+                return Err(CliError::new(CliExit::Usage, text).into());
             }
-            let may_have_arrived =
-                matches!(answer.status(), StatusCode::BAD_GATEWAY | StatusCode::GATEWAY_TIMEOUT);
-            return Err(CallFailed { stop: said_no(answer.status(), answer.body()), may_have_arrived });
+            let may_have_arrived = matches!(answer.status(), StatusCode::BAD_GATEWAY | StatusCode::GATEWAY_TIMEOUT);
+            return Err(ServiceCallError {
+                stop: error_from_response(answer.status(), answer.body()),
+                may_have_arrived,
+            });
         }
         serde_json::from_slice(answer.body()).map_err(|error| {
             let text = format!(
                 "{} answered what this pitlane does not understand ({error}); is it the same version?",
                 self.base
             );
-            Stop::new(Exit::Failed, text).into()
+            CliError::new(CliExit::Failed, text).into()
         })
     }
 
-    fn unreachable(&self, failure: &Failure) -> Stop {
-        if let Failure::TooLarge(_) = failure {
-            return Stop::new(Exit::Failed, "the answer is larger than 64 MiB");
+    fn connection_error(&self, failure: &HttpCallError) -> CliError {
+        if let HttpCallError::TooLarge(_) = failure {
+            return CliError::new(CliExit::Failed, "the answer is larger than 64 MiB");
         }
-        let text = format!(
-            "pitlane at {} does not answer: {failure}. Does it run? Try `systemctl status pitlane`",
-            self.base
-        );
-        Stop::new(Exit::Unseen, text)
+        let text =
+            format!("pitlane at {} does not answer: {failure}. Does it run? Try `systemctl status pitlane`", self.base);
+        CliError::new(CliExit::Unseen, text)
     }
 }
 
-/// Where a person's token lies if nothing else is said.
-pub fn own_token_file() -> Option<PathBuf> {
+/// The default token file, `~/.pitlane-token`.
+pub fn default_token_file() -> Option<PathBuf> {
     std::env::var_os("HOME").map(|home| Path::new(&home).join(".pitlane-token"))
 }
 
-/// The address as people copy it, without what a browser adds behind the path. A proxy may serve pitlane below a path.
+/// Normalises the service's URL by removing the query, fragment and trailing slash. The path stays, because a proxy may
+/// serve pitlane below one.
 ///
 /// # Errors
-/// It is no address. A missing `https://` is not guessed: the token would go over the wire before the guess is seen to be wrong.
-fn address(text: &str) -> Result<String, String> {
-    const WHERE: &str = "--url, or the variable PITLANE_URL,";
+/// The text is not an HTTP or HTTPS URL. A missing scheme is not guessed, because a wrong guess could send the token in
+/// plaintext.
+fn normalize_service_url(text: &str) -> Result<String, String> {
+    const URL_OPTION: &str = "--url, or the variable PITLANE_URL,";
     const EXAMPLE: &str = "http://127.0.0.1:9690";
     let text = text.trim();
     if text.is_empty() {
         return Err(format!(
-            "{WHERE} is empty; write the service's address, such as {EXAMPLE}, or unset the variable: then the configuration \
+            "{URL_OPTION} is empty; write the service's address, such as {EXAMPLE}, or unset the variable: then the configuration \
              tells it"
         ));
     }
     if !text.contains("://") {
         return Err(format!(
-            "{WHERE} is {text:?}, without its beginning; write https://{text} if the service has a certificate, else http://{text}"
+            "{URL_OPTION} is {text:?}, without its beginning; write https://{text} if the service has a certificate, else http://{text}"
         ));
     }
-    let no_address = |why: String| format!("{WHERE} is {text:?}: {why}; write an address such as {EXAMPLE}");
+    let no_address = |why: String| format!("{URL_OPTION} is {text:?}: {why}; write an address such as {EXAMPLE}");
     let mut url = Url::parse(text).map_err(|why| no_address(why.to_string()))?;
     if !matches!(url.scheme(), "http" | "https") {
         return Err(no_address(format!("{} is not spoken here", url.scheme())));
@@ -201,58 +200,55 @@ fn address(text: &str) -> Result<String, String> {
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }
 
-fn token_of(file: Option<&Path>) -> Result<String, Stop> {
-    let usage = |text: String| Stop::new(Exit::Usage, text);
-    let own = own_token_file().filter(|own| file.is_none() && own.exists());
+fn read_token(file: Option<&Path>) -> Result<String, CliError> {
+    let usage = |text: String| CliError::new(CliExit::Usage, text);
+    let own = default_token_file().filter(|own| file.is_none() && own.exists());
     let file = file.or(own.as_deref()).ok_or_else(|| {
-        usage(
-            "which token? Write --token-file FILE, or set PITLANE_TOKEN_FILE; FILE holds the token alone"
-                .into(),
-        )
+        usage("which token? Write --token-file FILE, or set PITLANE_TOKEN_FILE; FILE holds the token alone".into())
     })?;
-    let token = secret_in(file).map_err(|why| usage(format!("--token-file: {why}")))?;
+    let token = read_secret(file).map_err(|why| usage(format!("--token-file: {why}")))?;
     if !token.bytes().all(|b| b.is_ascii_graphic()) {
         return Err(usage(format!("{} holds no token; it must be one line of plain text", file.display())));
     }
     Ok(token)
 }
 
-fn said(body: &[u8]) -> Option<String> {
+fn parse_error_message(body: &[u8]) -> Option<String> {
     serde_json::from_slice::<serde_json::Value>(body).ok()?["error"].as_str().map(str::to_owned)
 }
 
-/// The service's own words, with the exit code that belongs to them.
-fn said_no(status: StatusCode, body: &[u8]) -> Stop {
-    let words = said(body).unwrap_or_else(|| status.to_string());
+/// Converts an error response to an error with the service's message and the matching exit status.
+fn error_from_response(status: StatusCode, body: &[u8]) -> CliError {
+    let message = parse_error_message(body).unwrap_or_else(|| status.to_string());
     let exit = match status {
-        // A wrong token is no verdict: a script must not read it as "this node may not leave".
-        StatusCode::UNAUTHORIZED => Exit::Usage,
-        StatusCode::FORBIDDEN => Exit::Refused,
-        StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE => Exit::Usage,
-        StatusCode::SERVICE_UNAVAILABLE | StatusCode::GATEWAY_TIMEOUT => Exit::Unseen,
-        _ => Exit::Failed,
+        // A wrong token is a usage error, so that a script does not mistake it for "this node may not leave".
+        StatusCode::UNAUTHORIZED => CliExit::Usage,
+        StatusCode::FORBIDDEN => CliExit::Refused,
+        StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE => CliExit::Usage,
+        StatusCode::SERVICE_UNAVAILABLE | StatusCode::GATEWAY_TIMEOUT => CliExit::Unseen,
+        _ => CliExit::Failed,
     };
-    Stop::new(exit, words)
+    CliError::new(exit, message)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::address;
+    use super::normalize_service_url;
 
     #[test]
-    fn an_address_is_taken_as_it_is_copied() {
+    fn a_pasted_address_is_normalized() {
         for (written, meant) in [
             (" http://127.0.0.1:9690/ \n", "http://127.0.0.1:9690"),
             ("https://pitlane.example/?tab=1#top", "https://pitlane.example"),
             ("https://proxy.example/pitlane/", "https://proxy.example/pitlane"),
             ("http://[::1]:9690", "http://[::1]:9690"),
         ] {
-            assert_eq!(address(written).as_deref(), Ok(meant));
+            assert_eq!(normalize_service_url(written).as_deref(), Ok(meant));
         }
     }
 
     #[test]
-    fn what_is_no_address_names_its_variable_and_what_to_write() {
+    fn an_invalid_address_is_reported_with_its_variable_and_a_remedy() {
         for (written, told) in [
             ("", "unset the variable"),
             ("pitlane.example:9690", "https://pitlane.example:9690 if"),
@@ -260,7 +256,7 @@ mod tests {
             ("ftp://10.0.0.5", "ftp is not spoken"),
             ("http://pit lane:9690", "such as http://"),
         ] {
-            let why = address(written).expect_err(written);
+            let why = normalize_service_url(written).expect_err(written);
             assert!(why.contains("PITLANE_URL") && why.contains(told), "{why}");
         }
     }

@@ -1,5 +1,5 @@
-//! What TAB offers: commands and options, and the nodes and cases of the running service. If it does not answer at once, or
-//! there is no token, nothing is offered and nothing is said.
+//! Shell completion of commands and options, and of the running service's nodes and cases. If the service is slow or
+//! there is no token, nodes and cases are silently omitted.
 
 use std::ffi::OsString;
 use std::time::Duration;
@@ -8,90 +8,93 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::Shells;
-use pitlane_model::shown::{CaseLine, Status};
+use pitlane_model::views::{CaseListEntry, ServiceStatus};
 use serde::de::DeserializeOwned;
 
-use super::args::{Cli, Global};
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
+use super::args::{CliArgs, GlobalArgs};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
 
-/// With this variable the shell's script asks the program itself.
-const VARIABLE: &str = "PITLANE_COMPLETE";
-/// Somebody waits at the keyboard.
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// The environment variable that the completion script sets when it calls this program.
+const COMPLETE_ENV_VAR: &str = "PITLANE_COMPLETE";
+/// Short, because the user is waiting for the completion.
+const COMPLETION_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Answers the shell and ends, if it is the shell that asks. Needs to come before any other output.
-pub fn answer_the_shell() {
-    CompleteEnv::with_factory(offered).var(VARIABLE).complete();
+/// If the shell is asking for completions, prints them and exits. Must be called before any other output.
+pub fn handle_completion_request() {
+    CompleteEnv::with_factory(command_for_completion).var(COMPLETE_ENV_VAR).complete();
 }
 
-/// Options are offered once a word begins with `-`, or where nothing else fits: a dozen of them would hide the nodes.
-fn offered() -> Command {
+/// The command definition to complete from. Options are hidden while the current word is empty, because a dozen of them
+/// would bury the node names.
+fn command_for_completion() -> Command {
     let index = std::env::var("_CLAP_COMPLETE_INDEX").ok().and_then(|index| index.parse().ok());
     let line: Vec<OsString> = std::env::args_os().skip_while(|arg| arg != "--").skip(1).collect();
     let word = index.map_or_else(|| line.last(), |index: usize| line.get(index));
-    if word.is_none_or(|word| word.is_empty()) { without_options(Cli::command()) } else { Cli::command() }
+    if word.is_none_or(|word| word.is_empty()) { hide_options(CliArgs::command()) } else { CliArgs::command() }
 }
 
-fn without_options(command: Command) -> Command {
+fn hide_options(command: Command) -> Command {
     let hidden = |arg: Arg| if arg.is_positional() { arg } else { arg.hide(true) };
-    command
-        .disable_help_flag(true)
-        .disable_version_flag(true)
-        .mut_args(hidden)
-        .mut_subcommands(without_options)
+    command.disable_help_flag(true).disable_version_flag(true).mut_args(hidden).mut_subcommands(hide_options)
 }
 
-/// The script that makes a shell ask.
-pub fn script(shell: clap_complete::Shell) -> Ended {
-    let failed =
-        |why: String| Stop::new(Exit::Failed, format!("there are no completions for {shell}: {why}"));
+/// Prints the script that registers completion with the shell.
+pub fn print_completion_script(shell: clap_complete::Shell) -> CliResult {
+    let failed = |why: String| CliError::new(CliExit::Failed, format!("there are no completions for {shell}: {why}"));
     let shells = Shells::builtins();
     let asked = shells.completer(&shell.to_string()).ok_or_else(|| failed("unknown shell".into()))?;
     let mut script = Vec::new();
     asked
-        .write_registration(VARIABLE, "pitlane", "pitlane", "pitlane", &mut script)
+        .write_registration(COMPLETE_ENV_VAR, "pitlane", "pitlane", "pitlane", &mut script)
         .map_err(|e| failed(e.to_string()))?;
     script.extend_from_slice(b"\n# `pitlane drain` and TAB: the nodes, as the service knows them.\n");
-    // A reader that has read enough closes the pipe; that is its choice.
+    // Ignore write errors: the reader may have closed the pipe.
     let _ = std::io::Write::write_all(&mut std::io::stdout(), &script);
-    Ok(Exit::Done)
+    Ok(CliExit::Done)
 }
 
-pub fn nodes() -> Vec<CompletionCandidate> {
-    let status: Option<Status> = asked("/api/v1/status");
-    status.map(|status| status.members).unwrap_or_default().iter().map(|node| offer(node, None)).collect()
+pub fn node_candidates() -> Vec<CompletionCandidate> {
+    let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
+    status
+        .map(|status| status.members)
+        .unwrap_or_default()
+        .iter()
+        .map(|node| completion_candidate(node, None))
+        .collect()
 }
 
-/// Open cases by number and by node.
-pub fn cases() -> Vec<CompletionCandidate> {
-    let status: Option<Status> = asked("/api/v1/status");
+/// Offers each open case by its number and by its node.
+pub fn case_candidates() -> Vec<CompletionCandidate> {
+    let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     let cases = status.map(|status| status.cases).unwrap_or_default();
-    let numbers =
-        cases.iter().map(|case: &CaseLine| offer(case.id, Some(format!("{}, {}", case.node, case.phase))));
-    let nodes = cases.iter().map(|case| offer(&case.node, Some(format!("case {}, {}", case.id, case.phase))));
+    let numbers = cases
+        .iter()
+        .map(|case: &CaseListEntry| completion_candidate(case.id, Some(format!("{}, {}", case.node, case.phase))));
+    let nodes =
+        cases.iter().map(|case| completion_candidate(&case.node, Some(format!("case {}, {}", case.id, case.phase))));
     numbers.chain(nodes).collect()
 }
 
-fn offer(value: impl ToString, help: Option<String>) -> CompletionCandidate {
+fn completion_candidate(value: impl ToString, help: Option<String>) -> CompletionCandidate {
     CompletionCandidate::new(value.to_string()).help(help.map(Into::into))
 }
 
-fn asked<T: DeserializeOwned>(path: &str) -> Option<T> {
-    let client = Client::new(&global(std::env::args_os())?).ok()?;
+fn try_fetch_from_service<T: DeserializeOwned>(path: &str) -> Option<T> {
+    let client = ServiceClient::new(&parse_global_args(std::env::args_os())?).ok()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
-    runtime.block_on(async { tokio::time::timeout(ANSWER_WITHIN, client.get(path)).await.ok()?.ok() })
+    runtime.block_on(async { tokio::time::timeout(COMPLETION_TIMEOUT, client.get_json(path)).await.ok()?.ok() })
 }
 
-/// The options that stand on the line already, and the environment: `… -- pitlane --config FILE drain`.
-fn global(args: impl Iterator<Item = OsString>) -> Option<Global> {
+/// Parses the global options from the environment and the line being completed: `… -- pitlane --config FILE drain`.
+fn parse_global_args(args: impl Iterator<Item = OsString>) -> Option<GlobalArgs> {
     let line = args.skip_while(|arg| arg != "--").skip(1);
-    let whole = Cli::command().ignore_errors(true).try_get_matches_from(line).ok()?;
+    let whole = CliArgs::command().ignore_errors(true).try_get_matches_from(line).ok()?;
     let mut matches = &whole;
     while let Some((_, inner)) = matches.subcommand() {
         matches = inner;
     }
-    Global::from_arg_matches(matches).ok()
+    GlobalArgs::from_arg_matches(matches).ok()
 }
 
 #[cfg(test)]
@@ -101,7 +104,7 @@ mod tests {
     #[test]
     fn options_before_and_after_the_command_count() {
         for line in ["x -- pitlane --url http://a drain ", "x -- pitlane drain --url http://a --reason "] {
-            let url = global(line.split(' ').map(OsString::from)).and_then(|global| global.url);
+            let url = parse_global_args(line.split(' ').map(OsString::from)).and_then(|global| global.url);
             assert_eq!(url.as_deref(), Some("http://a"), "{line}");
         }
     }

@@ -1,51 +1,53 @@
-//! `pitlane customers`: the ledger of a case, its letters before they leave, and a customer's data.
+//! `pitlane customers`: a case's letters and answers, previews of letters before they are sent, and a customer's stored
+//! data.
 
 use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use pitlane_model::customers::{
-    CustomerData, CustomerId, CustomerLedger, LedgerLine, Preview, RecordedAnswer, Reported, Route, Standing,
+    ContactStatus, CustomerData, CustomerId, CustomerLedger, CustomerLedgerRow, CustomerRoute, LetterPreview,
+    RecordedAnswer, ReportedAnswer,
 };
-use pitlane_model::plain::one_line;
-use pitlane_model::words::{count, list};
+use pitlane_model::sanitize::one_line;
+use pitlane_model::words::{format_count, format_list};
 use pitlane_ports::random_hex;
 use serde_json::json;
 
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
-use super::meant::Meant;
-use super::{Say, screen};
+use super::case_ref::CaseRef;
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::{Printer, screen};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum CustomersCommand {
     /// Who gets letters about a case, what became of them, and who has answered.
     Ledger {
         #[arg(value_name = "CASE|NODE")]
-        case: Meant,
+        case: CaseRef,
     },
     /// The customers to call, with their telephone numbers.
     Calls {
         #[arg(value_name = "CASE|NODE")]
-        case: Meant,
+        case: CaseRef,
     },
     /// The newest letter to one customer, or to each. Before the approval: as it would leave.
     Preview {
         #[arg(value_name = "CASE|NODE")]
-        case: Meant,
+        case: CaseRef,
         customer: Option<CustomerId>,
     },
     /// Send one customer's letter to the test recipient.
     Test {
         #[arg(value_name = "CASE|NODE")]
-        case: Meant,
+        case: CaseRef,
         customer: CustomerId,
     },
     /// Write down what a customer said, or that their mail came back.
     Answer {
         #[arg(value_name = "CASE|NODE")]
-        case: Meant,
+        case: CaseRef,
         customer: CustomerId,
-        #[arg(value_parser = PossibleValuesParser::new(["read", "later", "call", "bounced"]).try_map(reported))]
-        answer: Reported,
+        #[arg(value_parser = PossibleValuesParser::new(["read", "later", "call", "bounced"]).try_map(parse_reported_answer))]
+        answer: ReportedAnswer,
         /// With whom you spoke, or what they want.
         #[arg(long, default_value = "")]
         text: String,
@@ -56,94 +58,102 @@ pub enum CustomersCommand {
     Forget { customer: CustomerId },
 }
 
-fn reported(word: String) -> serde_json::Result<Reported> {
+fn parse_reported_answer(word: String) -> serde_json::Result<ReportedAnswer> {
     serde_json::from_value(word.into())
 }
 
-pub async fn run(client: &Client, command: &CustomersCommand, say: Say) -> Ended {
-    let of =
-        async |case: &Meant| Ok::<_, Stop>(format!("/api/v1/cases/{}/customers", case.any(client).await?));
+pub async fn run_customers_command(client: &ServiceClient, command: &CustomersCommand, printer: Printer) -> CliResult {
+    let of = async |case: &CaseRef| {
+        Ok::<_, CliError>(format!("/api/v1/cases/{}/customers", case.resolve_latest_case(client).await?))
+    };
     let key = random_hex::<16>();
     match command {
         CustomersCommand::Ledger { case } => {
-            let ledger: CustomerLedger = client.get(&of(case).await?).await?;
-            say.print(&ledger, || table(&ledger.customers) + &summary(&ledger));
+            let ledger: CustomerLedger = client.get_json(&of(case).await?).await?;
+            printer
+                .print_result(&ledger, || render_customer_table(&ledger.customers) + &render_ledger_summary(&ledger));
         }
         CustomersCommand::Calls { case } => {
-            let mut ledger: CustomerLedger = client.get(&of(case).await?).await?;
+            let mut ledger: CustomerLedger = client.get_json(&of(case).await?).await?;
             ledger.customers.retain(|line| line.to_call);
-            say.print(&ledger.customers, || table(&ledger.customers));
-            let (n, case) = (count(ledger.customers.len(), "customer"), ledger.case);
-            say.hint(&format!(
+            printer.print_result(&ledger.customers, || render_customer_table(&ledger.customers));
+            let (n, case) = (format_count(ledger.customers.len(), "customer"), ledger.case);
+            printer.print_hint(&format!(
                 "To call: {n}. Write down what they say: pitlane customers answer {case} ID read|later|call"
             ));
         }
         CustomersCommand::Preview { case, customer } => {
-            preview(client, &of(case).await?, customer.as_ref(), say).await?
+            print_letter_previews(client, &of(case).await?, customer.as_ref(), printer).await?
         }
         CustomersCommand::Test { case, customer } => {
-            let to: Route = client.post(&format!("{}/{customer}/test", of(case).await?), &(), &key).await?;
-            say.print(&to, || format!("Sent to {to}.\n"));
+            let to: CustomerRoute =
+                client.post_json(&format!("{}/{customer}/test", of(case).await?), &(), &key).await?;
+            printer.print_result(&to, || format!("Sent to {to}.\n"));
         }
         CustomersCommand::Answer { case, customer, answer, text } => {
             let said = RecordedAnswer { answer: *answer, text: text.clone() };
             let ledger: CustomerLedger =
-                client.post(&format!("{}/{customer}/answer", of(case).await?), &said, &key).await?;
-            say.print(&ledger, || summary(&ledger));
+                client.post_json(&format!("{}/{customer}/answer", of(case).await?), &said, &key).await?;
+            printer.print_result(&ledger, || render_ledger_summary(&ledger));
         }
         CustomersCommand::Export { customer } => {
-            let data: CustomerData = client.get(&format!("/api/v1/customers/{customer}")).await?;
-            Say { json: true }.print(&data, String::new);
+            let data: CustomerData = client.get_json(&format!("/api/v1/customers/{customer}")).await?;
+            Printer { json: true }.print_result(&data, String::new);
         }
         CustomersCommand::Forget { customer } => {
-            let letters: usize =
-                client.post(&format!("/api/v1/customers/{customer}/forget"), &(), &key).await?;
+            let letters: usize = client.post_json(&format!("/api/v1/customers/{customer}/forget"), &(), &key).await?;
             let words = || {
                 format!(
                     "Forgotten, with {}. Your list of customers and older backups are not changed.\n",
-                    count(letters, "letter")
+                    format_count(letters, "letter")
                 )
             };
-            say.print(&json!({"letters": letters}), words);
+            printer.print_result(&json!({"letters": letters}), words);
         }
     }
-    Ok(Exit::Done)
+    Ok(CliExit::Done)
 }
 
-async fn preview(client: &Client, path: &str, only: Option<&CustomerId>, say: Say) -> Result<(), Stop> {
-    let ledger: CustomerLedger = client.get(path).await?;
+async fn print_letter_previews(
+    client: &ServiceClient,
+    path: &str,
+    only: Option<&CustomerId>,
+    printer: Printer,
+) -> Result<(), CliError> {
+    let ledger: CustomerLedger = client.get_json(path).await?;
     let ids = only.map_or_else(|| ledger.customers.iter().map(|line| &line.id).collect(), |id| vec![id]);
-    let mut all: Vec<Preview> = Vec::new();
+    let mut all: Vec<LetterPreview> = Vec::new();
     for id in ids {
-        all.push(client.get(&format!("{path}/{id}/preview")).await?);
+        all.push(client.get_json(&format!("{path}/{id}/preview")).await?);
     }
-    let text =
-        |Preview { to, subject, body }: &Preview| format!("To: {}\nSubject: {subject}\n\n{body}\n", list(to));
-    say.print(&all, || all.iter().map(text).collect::<String>() + &summary(&ledger));
+    let text = |LetterPreview { to, subject, body }: &LetterPreview| {
+        format!("To: {}\nSubject: {subject}\n\n{body}\n", format_list(to))
+    };
+    printer.print_result(&all, || all.iter().map(text).collect::<String>() + &render_ledger_summary(&ledger));
     Ok(())
 }
 
-fn summary(ledger: &CustomerLedger) -> String {
-    ledger.summary().join("\n") + "\n"
+fn render_ledger_summary(ledger: &CustomerLedger) -> String {
+    ledger.summary_sentences().join("\n") + "\n"
 }
 
-fn table(lines: &[LedgerLine]) -> String {
-    let mut table = screen::table(["ID", "NAME", "TELEPHONE", "STATE", "EFFECT", "NOTE"]);
+fn render_customer_table(lines: &[CustomerLedgerRow]) -> String {
+    let mut table = screen::table_with_header(["ID", "NAME", "TELEPHONE", "STATE", "EFFECT", "NOTE"]);
     for line in lines {
         let unsent = line
             .letters
             .last()
-            .filter(|letter| letter.delivery.accepted_at().is_none() && line.standing != Standing::Draft);
+            .filter(|letter| letter.delivery.accepted_at().is_none() && line.standing != ContactStatus::Draft);
         let note = unsent
-            .map(|letter| letter.progress())
+            .map(|letter| letter.describe_delivery())
             .into_iter()
             .chain(line.answer.iter().map(|answer| answer.text.clone()));
         let note = note.filter(|text| !text.is_empty()).collect::<Vec<_>>().join("; ");
         let phone = line.phone.as_deref().unwrap_or("-");
         table.add_row(
-            [line.id.as_str(), &line.name, phone, &line.standing.to_string(), &line.effect(), &note]
+            [line.id.as_str(), &line.name, phone, &line.standing.to_string(), &line.describe_effect(), &note]
                 .map(one_line),
         );
     }
-    if lines.is_empty() { String::new() } else { screen::as_lines(table) }
+    if lines.is_empty() { String::new() } else { screen::render_table(table) }
 }

@@ -1,74 +1,74 @@
-//! `config discover`: what a cluster says of itself, as a whole configuration file to begin with.
+//! `config discover`: prints a complete starter configuration from what a cluster reports about itself.
 //!
-//! It writes nothing and asks nothing but what the token may see. What cannot be found out (the helper's key, Ceph's
-//! key, the people's tokens) stands there as a comment that says where it is made.
+//! It writes nothing, and reads only what the token may see. Settings that cannot be discovered (the helper's key,
+//! Ceph's key, users' tokens) appear as comments that point to the instructions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::rules::Declared;
+use pitlane_model::rules::DeclaredLocation;
 use serde_json::json;
 
-use super::Say;
+use super::Printer;
 use super::args::DiscoverArgs;
 
-/// What was found, in words that need no Proxmox.
+/// What was discovered about a cluster, independent of Proxmox's wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
-pub struct Discovered {
+pub struct DiscoveredCluster {
     /// The member that answered.
     pub member: NodeName,
     pub version: Option<String>,
     pub quorate: bool,
-    /// Member → its address in the cluster's network, where that is told.
+    /// Each member's address in the cluster network, if it is reported.
     pub nodes: BTreeMap<NodeName, Option<String>>,
     pub guests: usize,
-    /// Guests that HA manages; `None`: HA could not be seen.
+    /// The number of HA-managed guests; `None` if the HA state could not be read.
     pub ha_guests: Option<usize>,
-    pub ceph: Ceph,
-    /// Privilege and path that a drain needs and the token lacks.
+    pub ceph: DiscoveredCeph,
+    /// Each privilege, with its path, that a drain needs and the token lacks.
     pub lacking: Vec<(String, String)>,
 }
 
-/// What Ceph there is.
+/// The kind of Ceph setup that was found.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case", tag = "setup")]
-pub enum Ceph {
+pub enum DiscoveredCeph {
     None,
     External { storages: Vec<String> },
     Hyperconverged { osds: u64 },
     Unclear { why: String },
 }
 
-/// What is there already, and needs no comment that says how to make it.
+/// What is already set up, so that the generated configuration can use it instead of explaining it in a comment.
 #[derive(Clone, Debug, Default)]
-pub struct Ready {
-    /// `secrets/hand` and `known_hosts`.
+pub struct ExistingSetup {
+    /// Whether `secrets/hand` and `known_hosts` exist.
     pub helper: bool,
-    /// `secrets/ceph.client.pitlane.keyring` and `ceph.conf`.
+    /// Whether `secrets/ceph.client.pitlane.keyring` and `ceph.conf` exist.
     pub ceph_key: bool,
-    /// `tokens.yaml`.
+    /// Whether `tokens.yaml` exists.
     pub tokens: bool,
-    /// `policies`.
+    /// Whether the directory `policies` exists.
     pub policies: bool,
-    /// Of members whose certificate the cluster's authority does not vouch for.
+    /// The certificate fingerprints of members whose certificates are not signed by the cluster's authority.
     pub fingerprints: BTreeMap<String, String>,
-    /// Member → URL, where the system's authorities vouch for all of them.
+    /// Each member's URL, if the system's authorities trust all of their certificates; otherwise empty.
     pub urls: BTreeMap<String, String>,
     /// The members' DNS domains.
     pub domains: BTreeSet<String>,
     /// Where pitlane itself runs.
-    pub runs_on: Declared,
+    pub runs_on: DeclaredLocation,
 }
 
-/// Prints the configuration; with `--json` what was found.
-pub fn print(found: &Discovered, args: &DiscoverArgs, say: Say) {
-    let text = yaml(found, args, &Ready::default());
-    say.print(&json!({"found": found, "configuration": text}), || text.clone());
+/// Prints the configuration; with `--json`, also the discovered facts.
+pub fn print_discovered_config(found: &DiscoveredCluster, args: &DiscoverArgs, printer: Printer) {
+    let text = render_config_yaml(found, args, &ExistingSetup::default());
+    printer.print_result(&json!({"found": found, "configuration": text}), || text.clone());
 }
 
-/// The configuration file. Every line of it is one that `config check` accepts.
-pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
+/// Renders the configuration file, in a form that `config check` accepts.
+pub fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs, existing: &ExistingSetup) -> String {
     let mut out = String::new();
     let mut line = |text: &str| {
         out.push_str(text);
@@ -95,13 +95,13 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
     line("");
     line("mode: observe                 # touches nothing; approve and act come later");
     line("# Where pitlane itself runs: {outside: true}, {vmid: N} or {node: NAME}. Mode act needs it.");
-    line(&match &ready.runs_on {
-        Declared::Unset => "# self: {outside: true}".to_owned(),
-        Declared::Outside => "self: {outside: true}".to_owned(),
-        Declared::Guest(id) => format!("self: {{vmid: {id}}}"),
-        Declared::Node(node) => format!("self: {{node: {node}}}"),
+    line(&match &existing.runs_on {
+        DeclaredLocation::Unset => "# self: {outside: true}".to_owned(),
+        DeclaredLocation::Outside => "self: {outside: true}".to_owned(),
+        DeclaredLocation::Guest(id) => format!("self: {{vmid: {id}}}"),
+        DeclaredLocation::Node(node) => format!("self: {{node: {node}}}"),
     });
-    if ready.policies {
+    if existing.policies {
         line("policies: policies            # which alarms count, and what happens then");
     }
     line("");
@@ -111,7 +111,7 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
         false => "  endpoints:                  # one is enough: the other members are found through it",
     });
     line(&format!("    - {{node: {}, url: {:?}}}", found.member, args.endpoint));
-    for (node, url) in more_endpoints(found, args, ready) {
+    for (node, url) in additional_endpoints(found, args, existing) {
         line(&format!("    - {{node: {node}, url: {url:?}}}"));
     }
     line(&format!("  token_file: {:?}", args.api_token_file.display().to_string()));
@@ -125,29 +125,27 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
             );
             line(&format!("    {}: [{pin:?}]", found.member));
             for node in found.nodes.keys().filter(|node| **node != found.member) {
-                line(&match ready.fingerprints.get(node.as_str()) {
+                line(&match existing.fingerprints.get(node.as_str()) {
                     Some(pin) => format!("    {node}: [{pin:?}]"),
                     None => format!("    # {node}: [\"AB:CD:…\"]"),
                 });
             }
         }
-        (None, None) if !ready.urls.is_empty() => {
+        (None, None) if !existing.urls.is_empty() => {
             line("  # The system's certificate authorities vouch for these names.")
         }
         (None, None) => line("  # ca_file: pve-root-ca.pem  # without it only named endpoints are asked"),
     }
     line("");
-    line(
-        "# Alerts may name a member with these domains. One from another domain drains no node without approval.",
-    );
-    line(&match ready.domains.is_empty() {
+    line("# Alerts may name a member with these domains. One from another domain drains no node without approval.");
+    line(&match existing.domains.is_empty() {
         true => "# mapping: {domains: [example.org]}".to_owned(),
-        false => format!("mapping: {{domains: {}}}", json!(ready.domains)),
+        false => format!("mapping: {{domains: {}}}", json!(existing.domains)),
     });
     line("");
-    let off = if ready.helper { "" } else { "# " };
+    let off = if existing.helper { "" } else { "# " };
     line("# The root helper does what the API cannot: HA maintenance.");
-    if !ready.helper {
+    if !existing.helper {
         line("# docs/ACCESS.md#helper makes its key.");
     }
     line(&format!("{off}hand:"));
@@ -159,7 +157,7 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
         line(&format!("{off}    - {{node: {node}, address: {address:?}}}"));
     }
     line("");
-    for text in ceph(&found.ceph, ready) {
+    for text in render_ceph_section(&found.ceph, existing) {
         line(&text);
     }
     line("");
@@ -168,19 +166,23 @@ pub fn yaml(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> String {
     line("");
     line("http:");
     line("  listen: 127.0.0.1:9690");
-    line(match ready.tokens {
+    line(match existing.tokens {
         true => "  tokens_file: tokens.yaml    # who may ask what",
         false => "  # tokens_file: tokens.yaml  # who may ask what; docs/ACCESS.md#tokens",
     });
     out
 }
 
-/// Two more, so that the service finds its cluster also while the first member is down. Only where their certificates are
-/// known, and where the first one shows that nothing stands between the members and us.
-fn more_endpoints(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> Vec<(NodeName, String)> {
-    // The system's authorities vouch for no member that is found through the cluster, so all are named.
-    if !ready.urls.is_empty() {
-        let others = ready.urls.iter().filter(|(node, _)| *node != found.member.as_str());
+/// Picks up to two further endpoints, so that the service can start while the first member is down. They must have
+/// trusted certificates, and the first member must be reached at its own address instead of through a proxy.
+fn additional_endpoints(
+    found: &DiscoveredCluster,
+    args: &DiscoverArgs,
+    existing: &ExistingSetup,
+) -> Vec<(NodeName, String)> {
+    // With the system's authorities, members that are discovered at runtime are not trusted, so list all of them.
+    if !existing.urls.is_empty() {
+        let others = existing.urls.iter().filter(|(node, _)| *node != found.member.as_str());
         return others.map(|(node, url)| (node.as_str().into(), url.clone())).collect();
     }
     let direct = |address: &String| match address.contains(':') {
@@ -191,35 +193,30 @@ fn more_endpoints(found: &Discovered, args: &DiscoverArgs, ready: &Ready) -> Vec
     if first.as_ref() != Some(&args.endpoint) {
         return Vec::new();
     }
-    let believed =
-        |node: &NodeName| args.api_ca_file.is_some() || ready.fingerprints.contains_key(node.as_str());
-    let others = found.nodes.iter().filter(|(node, _)| **node != found.member && believed(node));
+    let is_trusted = |node: &NodeName| args.api_ca_file.is_some() || existing.fingerprints.contains_key(node.as_str());
+    let others = found.nodes.iter().filter(|(node, _)| **node != found.member && is_trusted(node));
     others.filter_map(|(node, address)| Some((node.clone(), direct(address.as_ref()?)))).take(2).collect()
 }
 
-fn ceph(found: &Ceph, ready: &Ready) -> Vec<String> {
+fn render_ceph_section(found: &DiscoveredCeph, existing: &ExistingSetup) -> Vec<String> {
     let mut out = String::new();
     let _ = match found {
-        Ceph::None => writeln!(out, "ceph: {{setup: none}}          # no Ceph was found"),
-        Ceph::External { storages } => {
-            writeln!(
-                out,
-                "# Storages of a Ceph elsewhere: {}.\nceph: {{setup: external}}",
-                storages.join(", ")
-            )
+        DiscoveredCeph::None => writeln!(out, "ceph: {{setup: none}}          # no Ceph was found"),
+        DiscoveredCeph::External { storages } => {
+            writeln!(out, "# Storages of a Ceph elsewhere: {}.\nceph: {{setup: external}}", storages.join(", "))
         }
-        Ceph::Hyperconverged { osds } if ready.ceph_key => writeln!(
+        DiscoveredCeph::Hyperconverged { osds } if existing.ceph_key => writeln!(
             out,
             "# Ceph runs on the members: {osds} OSDs.\nceph:\n  setup: hyperconverged\n  client: {{keyring: \
              secrets/ceph.client.pitlane.keyring, conf: ceph.conf}}"
         ),
-        Ceph::Hyperconverged { osds } => writeln!(
+        DiscoveredCeph::Hyperconverged { osds } => writeln!(
             out,
             "# Ceph runs on the members: {osds} OSDs. Until its key is there Ceph cannot be seen, and unknown is no.\n\
              ceph:\n  setup: hyperconverged\n  # client: {{keyring: secrets/ceph.client.pitlane.keyring}}   # \
              docs/ACCESS.md#ceph"
         ),
-        Ceph::Unclear { why } => writeln!(
+        DiscoveredCeph::Unclear { why } => writeln!(
             out,
             "# Whether there is Ceph could not be told ({}). Write none, external or hyperconverged.\n# ceph: {{setup: \
              none}}",
@@ -231,12 +228,12 @@ fn ceph(found: &Ceph, ready: &Ready) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_config::{ConfigFile, Mistakes, read};
+    use pitlane_config::{ConfigFile, Mistakes, parse_document};
 
     use super::*;
 
-    fn found(ceph: Ceph) -> Discovered {
-        Discovered {
+    fn sample_discovery(ceph: DiscoveredCeph) -> DiscoveredCluster {
+        DiscoveredCluster {
             member: "pve1".into(),
             version: Some("9.2.11".into()),
             quorate: true,
@@ -248,7 +245,7 @@ mod tests {
         }
     }
 
-    fn args(ca: Option<&str>, pin: Option<&str>) -> DiscoverArgs {
+    fn sample_args(ca: Option<&str>, pin: Option<&str>) -> DiscoverArgs {
         DiscoverArgs {
             endpoint: "https://192.0.2.11:8006".into(),
             api_token_file: "secrets/proxmox".into(),
@@ -261,46 +258,45 @@ mod tests {
     fn what_is_printed_is_a_configuration_whatever_was_found() {
         let pin = "AB".repeat(32);
         for ceph in [
-            Ceph::None,
-            Ceph::External { storages: vec!["rbd".into()] },
-            Ceph::Hyperconverged { osds: 9 },
-            Ceph::Unclear { why: "got\ntimeout".into() },
+            DiscoveredCeph::None,
+            DiscoveredCeph::External { storages: vec!["rbd".into()] },
+            DiscoveredCeph::Hyperconverged { osds: 9 },
+            DiscoveredCeph::Unclear { why: "got\ntimeout".into() },
         ] {
-            for args in [args(Some("ca.pem"), None), args(None, Some(&pin)), args(None, None)] {
-                let text = yaml(&found(ceph.clone()), &args, &Ready::default());
-                let mut mistakes = Mistakes::of("found.yaml");
-                let document = read::<ConfigFile>(&text, &mut mistakes);
+            for args in [sample_args(Some("ca.pem"), None), sample_args(None, Some(&pin)), sample_args(None, None)] {
+                let text = render_config_yaml(&sample_discovery(ceph.clone()), &args, &ExistingSetup::default());
+                let mut mistakes = Mistakes::for_file("found.yaml");
+                let document = parse_document::<ConfigFile>(&text, &mut mistakes);
                 assert!(mistakes.is_empty() && document.is_some(), "{mistakes}\n{text}");
-                // What is commented out must be right, too, once it is wanted.
-                let whole = text
-                    .replace("\n# hand", "\nhand")
-                    .replace("\n#   ", "\n  ")
-                    .replace("\n#     ", "\n    ");
-                let mut mistakes = Mistakes::of("whole.yaml");
-                read::<ConfigFile>(&whole, &mut mistakes);
+                // The commented-out helper section must also be valid once it is enabled.
+                let whole = text.replace("\n# hand", "\nhand").replace("\n#   ", "\n  ").replace("\n#     ", "\n    ");
+                let mut mistakes = Mistakes::for_file("whole.yaml");
+                parse_document::<ConfigFile>(&whole, &mut mistakes);
                 assert!(mistakes.is_empty(), "{mistakes}\n{whole}");
             }
         }
     }
 
     #[test]
-    fn other_members_are_named_where_they_are_believed_and_reached_directly() {
-        let mut found = found(Ceph::None);
+    fn other_members_are_listed_if_trusted_and_reached_directly() {
+        let mut found = sample_discovery(DiscoveredCeph::None);
         found.nodes.insert("pve2".into(), Some("fd00::12".into()));
-        let more = |found: &Discovered, args| more_endpoints(found, &args, &Ready::default());
+        let more = |found: &DiscoveredCluster, args| additional_endpoints(found, &args, &ExistingSetup::default());
         let pve2 = ("pve2".into(), "https://[fd00::12]:8006".to_owned());
-        assert_eq!(more(&found, args(Some("ca.pem"), None)), [pve2]);
-        assert_eq!(more(&found, args(None, Some("AB"))), [], "its certificate is unknown");
+        assert_eq!(more(&found, sample_args(Some("ca.pem"), None)), [pve2]);
+        assert_eq!(more(&found, sample_args(None, Some("AB"))), [], "its certificate is unknown");
         found.nodes.insert("pve1".into(), Some("10.0.0.1".into()));
-        assert_eq!(more(&found, args(Some("ca.pem"), None)), [], "we come by another way");
+        assert_eq!(more(&found, sample_args(Some("ca.pem"), None)), [], "we come by another way");
     }
 
     #[test]
-    fn what_is_missing_is_said() {
-        let text = yaml(&found(Ceph::Hyperconverged { osds: 9 }), &args(None, None), &Ready::default());
-        for words in
-            ["lacks VM.Migrate on /vms", "HA manages 12", "9 OSDs", "# prometheus", "# hand:", "pve2"]
-        {
+    fn the_configuration_mentions_what_is_missing() {
+        let text = render_config_yaml(
+            &sample_discovery(DiscoveredCeph::Hyperconverged { osds: 9 }),
+            &sample_args(None, None),
+            &ExistingSetup::default(),
+        );
+        for words in ["lacks VM.Migrate on /vms", "HA manages 12", "9 OSDs", "# prometheus", "# hand:", "pve2"] {
             assert!(text.contains(words), "{words} is not in\n{text}");
         }
     }

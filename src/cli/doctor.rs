@@ -1,24 +1,25 @@
-//! `doctor`: is everything still there that pitlane needs? What is missing, what may be taken away, and what could be added,
-//! also since the last version. It only asks; `config check --send` also sends a notice to each channel.
+//! `pitlane doctor`: checks that everything pitlane needs is in place. It reports what is missing, which privileges can
+//! be removed, and what could be added, including after an upgrade. It only reads, whereas `config check --send` also
+//! sends a notice to each channel.
 
 mod privileges;
 
 use std::path::Path;
 
-use pitlane_config::{Config, shipped};
-use pitlane_model::shown::Status;
+use pitlane_config::{ClusterConfig, shipped};
 use pitlane_model::time::Time;
-use pitlane_model::words::list;
+use pitlane_model::views::ServiceStatus;
+use pitlane_model::words::format_list;
 use serde::Serialize;
 
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
-use super::{Global, Local, Say, local, unit};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::{GlobalArgs, LocalBackend, Printer, local, systemd_unit};
 use crate::ConfigCommand;
 
-/// Each a sentence with its remedy.
+/// The doctor's findings by category. Each is one sentence, with its remedy if it needs one.
 #[derive(Debug, Default, Serialize)]
-struct Findings {
+struct DoctorFindings {
     works: Vec<String>,
     missing: Vec<String>,
     /// Pinned certificates whose renewal is not imminent.
@@ -27,37 +28,39 @@ struct Findings {
     could_be_added: Vec<String>,
 }
 
-pub async fn run(global: &Global, here: &dyn Local, say: Say) -> Ended {
-    let Ok(service) = pitlane_config::serve(&global.config) else {
-        if let Some(text) = super::check::not_set_up(global) {
-            say.hint(&text);
+pub async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
+    let Ok(service) = pitlane_config::load_service_config(&global.config) else {
+        if let Some(text) = super::check::missing_setup_hint(global) {
+            printer.print_hint(&text);
         }
-        return local::configuration(&ConfigCommand::Check { send: false }, global, say);
+        return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
     };
-    let config = service.cluster(global.cluster.as_deref()).map_err(|text| Stop::new(Exit::Usage, text))?;
-    let mut findings = Findings::default();
-    let (running, ()) = tokio::join!(running(global), outside(config, here, &mut findings));
+    let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
+    let mut findings = DoctorFindings::default();
+    let (running, ()) =
+        tokio::join!(check_running_service(global), check_external_systems(config, backend, &mut findings));
     findings.missing.splice(0..0, running);
-    findings.could_be_added.extend(pitlane_config::hints(config));
+    findings.could_be_added.extend(pitlane_config::cluster_hints(config));
     if let Some(dir) = &config.file.policies {
-        findings.could_be_added.extend(policies(dir));
+        findings.could_be_added.extend(compare_with_shipped_policies(dir));
     }
-    say.print(&findings, || findings.text());
-    Ok(if findings.missing.is_empty() { Exit::Done } else { Exit::Failed })
+    printer.print_result(&findings, || findings.render_text());
+    Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
 }
 
-/// Is there a service, and is it the one that this program and this configuration make?
-async fn running(global: &Global) -> Vec<String> {
-    let status = match Client::new(global) {
-        Ok(client) => client.get::<Status>("/api/v1/status").await,
-        Err(stop) => Err(stop),
+/// Returns the problems of the running service: it is unreachable or failing, or does not match the installed version
+/// or configuration.
+async fn check_running_service(global: &GlobalArgs) -> Vec<String> {
+    let status = match ServiceClient::new(global) {
+        Ok(client) => client.get_json::<ServiceStatus>("/api/v1/status").await,
+        Err(error) => Err(error),
     };
     let status = match status {
         Ok(status) => status,
-        Err(stop) if stop.exit == Exit::Unseen => {
-            return vec![format!("no service answers ({stop}); start it: {}", unit::how_to_start())];
+        Err(error) if error.exit == CliExit::Unseen => {
+            return vec![format!("no service answers ({error}); start it: {}", systemd_unit::start_instructions())];
         }
-        Err(stop) => return vec![format!("the service cannot be asked: {stop}")],
+        Err(error) => return vec![format!("the service cannot be asked: {error}")],
     };
     let mut missing = Vec::new();
     let ours = env!("CARGO_PKG_VERSION");
@@ -79,67 +82,64 @@ async fn running(global: &Global) -> Vec<String> {
         if !config.needs_restart.is_empty() {
             missing.push(format!(
                 "{} will count after a restart: systemctl restart pitlane",
-                list(&config.needs_restart)
+                format_list(&config.needs_restart)
             ));
         }
     }
     missing
 }
 
-/// Everybody whom the configuration names.
-async fn outside(config: &Config, here: &dyn Local, findings: &mut Findings) {
+/// Checks every external system that the configuration names.
+async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBackend, findings: &mut DoctorFindings) {
     let (rights, ceph, helpers, sensors, tickets, answers, granted, pins, unrouted) = tokio::join!(
-        here.test_rights(config),
-        here.test_ceph_rights(config),
-        here.test_helpers(config),
-        here.test_sensors(config),
-        here.test_tickets(config),
-        here.test_answers(config),
-        here.test_privileges(config),
-        here.test_pins(config),
-        here.test_alert_route(config),
+        backend.test_token_rights(config),
+        backend.test_ceph_rights(config),
+        backend.test_helpers(config),
+        backend.test_sensors(config),
+        backend.test_tickets(config),
+        backend.test_reachability(config),
+        backend.test_privileges(config),
+        backend.test_certificate_pins(config),
+        backend.test_alert_route(config),
     );
-    let Findings { works, missing, expiring, too_much, could_be_added } = findings;
+    let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
     match rights {
         Some(Ok(mut found)) => {
-            let lacking = granted.map(|granted| privileges::lacking(config, &granted));
-            if found.lacks.is_empty() && lacking.as_ref().is_some_and(|all| !all.iter().any(|one| one.needed))
-            {
+            let lacking = granted.map(|granted| privileges::find_lacking_privileges(config, &granted));
+            if found.lacks.is_empty() && lacking.as_ref().is_some_and(|all| !all.iter().any(|one| one.needed)) {
                 works.push("Proxmox answers, and the token may do all that is needed".to_owned());
             }
-            missing.extend(found.lacks_lines());
+            missing.extend(found.describe_missing());
             for privilege in lacking.into_iter().flatten() {
                 if privilege.needed { &mut *missing } else { &mut *could_be_added }.push(privilege.text);
             }
             if privileges::requires_backups(config) {
-                found.keep_backup_privileges();
+                found.allow_backup_privileges();
             }
-            too_much.extend(found.too_much_lines());
+            too_much.extend(found.describe_excessive());
         }
         Some(Err(why)) => missing.push(format!("proxmox: what the token may do cannot be seen: {why}")),
         None => {}
     }
     match ceph {
         Some(Ok(found)) => {
-            if found.lines().is_empty() {
+            if found.describe_problems().is_empty() {
                 works.push("Ceph answers, and the key may do all that is needed".to_owned());
             }
-            missing.extend(found.lines());
-            missing
-                .extend(found.remedy().map(|command| format!("to mend Ceph's key, on a member: {command}")));
+            missing.extend(found.describe_problems());
+            missing.extend(found.grant_command().map(|command| format!("to mend Ceph's key, on a member: {command}")));
         }
         Some(Err(why)) => missing.push(format!("ceph: what the key may do cannot be seen: {why}")),
         None => {}
     }
-    let helped: Vec<_> =
-        helpers.iter().filter(|(_, helper)| helper.is_ok()).map(|(node, _)| node.clone()).collect();
+    let helped: Vec<_> = helpers.iter().filter(|(_, helper)| helper.is_ok()).map(|(node, _)| node.clone()).collect();
     if !helped.is_empty() {
-        works.push(format!("the helper answers on {}", list(helped)));
+        works.push(format!("the helper answers on {}", format_list(helped)));
     }
     for (node, helper) in helpers {
         match helper {
             Err(why) => missing.push(format!("the helper on {node}: {why}")),
-            Ok(version) if version.is_old() => could_be_added.push(format!(
+            Ok(version) if version.is_outdated() => could_be_added.push(format!(
                 "the helper on {node} has version {}, and this pitlane brings {}; install it",
                 version.installed, version.brought
             )),
@@ -156,25 +156,24 @@ async fn outside(config: &Config, here: &dyn Local, findings: &mut Findings) {
         missing.push(format!(
             "alertmanager: alerts about the members fire ({}), and none is routed to the receiver in alertmanager.receiver; \
              correct that name, or add the route of docs/prometheus/alertmanager.yaml",
-            list(unrouted.iter().take(5))
+            format_list(unrouted.iter().take(5))
         ));
     }
     for (server, pin) in pins {
-        if pin.ends_access_soon(Time::now()) { &mut *missing } else { &mut *expiring }
-            .push(pin.describe(&server));
+        if pin.is_access_ending(Time::now()) { &mut *missing } else { &mut *expiring }.push(pin.describe(&server));
     }
     missing.extend(tickets.into_iter().flat_map(|found| found.lacks).map(|line| format!("tickets: {line}")));
     match sensors {
         Some(Ok(found)) => {
-            could_be_added.extend(found.lines().into_iter().map(|line| format!("prometheus: {line}")))
+            could_be_added.extend(found.describe_gaps().into_iter().map(|line| format!("prometheus: {line}")))
         }
         Some(Err(why)) => missing.push(format!("prometheus: {why}")),
         None => {}
     }
 }
 
-/// A directory that was taken over from an earlier version lacks what came later.
-fn policies(dir: &Path) -> Vec<String> {
+/// Compares the policies in `dir` with the shipped ones, since a directory from an earlier version lacks later changes.
+fn compare_with_shipped_policies(dir: &Path) -> Vec<String> {
     let (mut absent, mut other) = (Vec::new(), Vec::new());
     for (path, text) in shipped::POLICIES {
         let name = path.trim_start_matches("policies/");
@@ -187,21 +186,19 @@ fn policies(dir: &Path) -> Vec<String> {
     let mut lines = Vec::new();
     let shown = dir.display();
     if !absent.is_empty() {
-        lines.push(format!("{shown} lacks policies that come with this version: {}", list(&absent)));
+        lines.push(format!("{shown} lacks policies that come with this version: {}", format_list(&absent)));
     }
     if !other.is_empty() {
-        lines.push(format!("{shown} has policies that differ from this version's: {}", list(&other)));
+        lines.push(format!("{shown} has policies that differ from this version's: {}", format_list(&other)));
     }
     if !lines.is_empty() {
-        lines.push(format!(
-            "to compare policies: pitlane files /tmp/pitlane && diff -r /tmp/pitlane/policies {shown}"
-        ));
+        lines.push(format!("to compare policies: pitlane files /tmp/pitlane && diff -r /tmp/pitlane/policies {shown}"));
     }
     lines
 }
 
-impl Findings {
-    fn text(&self) -> String {
+impl DoctorFindings {
+    fn render_text(&self) -> String {
         let parts = [
             ("Works", &self.works),
             ("Missing", &self.missing),

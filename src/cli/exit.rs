@@ -1,9 +1,9 @@
-//! How a command ends: a number that scripts can rely on, and words for people.
+//! How a command ends: an exit code that scripts can rely on, and a message for people.
 
 use std::process::ExitCode;
 
 /// Printed at the end of `--help`.
-pub const HELP: &str = "Begin with:
+pub const HELP_FOOTER: &str = "Begin with:
   pitlane demo                   a whole maintenance, on a simulated cluster
   pitlane init root@MEMBER       a verdict for each node of your own cluster
   pitlane status                 what the service sees and does
@@ -18,18 +18,18 @@ Exit codes:
   130  ended by ctrl-c while it waited; what was asked stays asked";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
+pub enum CliExit {
     Done,
     Failed,
     Usage,
     Refused,
     Unseen,
     Waiting,
-    /// By ctrl-c, as shells count it.
+    /// Interrupted by Ctrl-C; exits with 130, as shells do.
     Interrupted,
 }
 
-impl Exit {
+impl CliExit {
     pub fn code(self) -> u8 {
         match self {
             Self::Done => 0,
@@ -43,25 +43,25 @@ impl Exit {
     }
 }
 
-impl From<Exit> for ExitCode {
-    fn from(exit: Exit) -> Self {
+impl From<CliExit> for ExitCode {
+    fn from(exit: CliExit) -> Self {
         Self::from(exit.code())
     }
 }
 
-/// A command's unhappy end.
+/// A failed command: its exit status and message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
-pub struct Stop {
-    pub exit: Exit,
+pub struct CliError {
+    pub exit: CliExit,
     pub text: String,
 }
 
-impl Stop {
-    pub fn new(exit: Exit, text: impl Into<String>) -> Self {
+impl CliError {
+    pub fn new(exit: CliExit, text: impl Into<String>) -> Self {
         Self { exit, text: text.into() }
     }
 }
 
-/// What every command ends with.
-pub type Ended = Result<Exit, Stop>;
+/// The result of every command.
+pub type CliResult = Result<CliExit, CliError>;

@@ -1,53 +1,54 @@
-//! `explain`: a recorded turn is decided again, here, by the same pure code. The file is a bug report.
+//! `pitlane explain`: repeats the decision of a recorded turn locally, with the same pure code. The recording serves as
+//! a bug report.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use pitlane_decide::{decide, judge};
+use pitlane_decide::{decide, judge_node};
 use pitlane_model::ids::NodeName;
 use pitlane_model::plan::Plan;
-use pitlane_model::shown::{Judged, Recorded};
-use pitlane_model::state::Decision;
-use pitlane_model::step::{Action, Step, Switch};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::step::{OnOff, Step, StepAction};
+use pitlane_model::views::{RecordedTurn, VerdictWithPlan};
 use serde_json::json;
 
-use super::Say;
-use super::exit::{Ended, Exit, Stop};
+use super::Printer;
+use super::exit::{CliError, CliExit, CliResult};
 use super::{input, text, verdict};
 
-pub fn run(file: &Path, node: Option<&str>, say: Say) -> Ended {
+pub fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";
-    let recorded: Recorded = input::json(file, want)?;
+    let recorded: RecordedTurn = input::read_json(file, want)?;
     let decision = decide(&recorded.state, &recorded.observed, &recorded.rules);
     let nodes: BTreeSet<NodeName> = match node {
-        Some(node) => [super::node(node)?].into(),
+        Some(node) => [super::parse_node_name(node)?].into(),
         None => recorded.state.cases.iter().map(|case| case.node.clone()).collect(),
     };
     let mut judged = Vec::new();
     for node in &nodes {
-        match judge(node, &recorded.state, &recorded.observed, &recorded.rules) {
+        match judge_node(node, &recorded.state, &recorded.observed, &recorded.rules) {
             Ok(one) => judged.push(one),
-            Err(why) => return Err(Stop::new(Exit::Unseen, format!("{node} cannot be judged: {why}"))),
+            Err(why) => return Err(CliError::new(CliExit::Unseen, format!("{node} cannot be judged: {why}"))),
         }
     }
     for node in nodes.iter().filter(|node| !recorded.observed.pve.nodes.contains_key(*node)) {
-        // Else "unknown" would look like a fault of the cluster instead of one of the recording.
-        say.hint(&format!(
+        // Without this hint, "unknown" would look like a problem of the cluster instead of a gap in the recording.
+        printer.print_hint(&format!(
             "The recording holds no look at {node} itself, so the checks that need one cannot see; ask for a verdict of \
              it, or record while a case of it is open."
         ));
     }
     let value = json!({"decision": decision, "judged": judged});
-    say.print(&value, || words(&recorded, &decision, &judged));
-    Ok(Exit::Done)
+    printer.print_result(&value, || render_decision(&recorded, &decision, &judged));
+    Ok(CliExit::Done)
 }
 
-fn words(recorded: &Recorded, decision: &Decision, judged: &[Judged]) -> String {
-    let mut out = format!("Decided as of {}.\n", text::clock(recorded.observed.at));
+fn render_decision(recorded: &RecordedTurn, decision: &TurnDecision, judged: &[VerdictWithPlan]) -> String {
+    let mut out = format!("Decided as of {}.\n", text::format_time_for_people(recorded.observed.at));
     for one in judged {
-        out.push_str(&verdict::whole(&one.verdict));
+        out.push_str(&verdict::format_full_verdict(&one.verdict));
         if one.plan.as_ref().is_some_and(|plan: &Plan| !plan.moves.is_empty() || !plan.ha.is_empty()) {
-            out.push_str(&text::plan(one));
+            out.push_str(&text::format_plan(one));
         }
     }
     for case in &decision.cases {
@@ -57,34 +58,34 @@ fn words(recorded: &Recorded, decision: &Decision, judged: &[Judged]) -> String 
     if !decision.notes.is_empty() {
         out.push_str("Journal:\n");
     }
-    for note in &decision.notes {
-        out.push_str(&format!("  {}\n", note.what));
+    for entry in &decision.notes {
+        out.push_str(&format!("  {}\n", entry.what));
     }
     out.push_str(if decision.steps.is_empty() { "No steps.\n" } else { "Steps:\n" });
     for step in &decision.steps {
-        out.push_str(&format!("  {}\n", step_text(step)));
+        out.push_str(&format!("  {}\n", describe_step(step)));
     }
-    for alert in &decision.show.unplaced {
+    for alert in &decision.display.unplaced {
         out.push_str(&format!("{alert}.\n"));
     }
     out
 }
 
-fn step_text(step: &Step) -> String {
-    let switch = |to: &Switch| match to {
-        Switch::On => "on",
-        Switch::Off => "off",
+fn describe_step(step: &Step) -> String {
+    let switch = |to: &OnOff| match to {
+        OnOff::On => "on",
+        OnOff::Off => "off",
     };
     match &step.action {
-        Action::Maintenance { node, to } => format!("HA maintenance of {node} {}", switch(to)),
-        Action::Noout { host, to } => format!("noout on {host} {}", switch(to)),
-        Action::FailMgr { mgr } => format!("Ceph's manager {mgr} hands over"),
-        Action::Migrate { guest, name, from, to, how, .. } => {
+        StepAction::Maintenance { node, to } => format!("HA maintenance of {node} {}", switch(to)),
+        StepAction::Noout { host, to } => format!("noout on {host} {}", switch(to)),
+        StepAction::FailMgr { mgr } => format!("Ceph's manager {mgr} hands over"),
+        StepAction::Migrate { guest, name, from, to, how, .. } => {
             format!("guest {guest} ({name}) from {from} to {to}, {how}")
         }
-        Action::CancelTask { guest, on, .. } => format!("cancel the move of guest {guest} on {on}"),
-        Action::Start { guest, on, .. } => format!("start guest {guest} on {on}"),
-        Action::Shutdown { guest, on, .. } => format!("shut guest {guest} down on {on}"),
+        StepAction::CancelTask { guest, on, .. } => format!("cancel the move of guest {guest} on {on}"),
+        StepAction::Start { guest, on, .. } => format!("start guest {guest} on {on}"),
+        StepAction::Shutdown { guest, on, .. } => format!("shut guest {guest} down on {on}"),
         other => format!("{} (case {})", other.name().replace('_', " "), step.case),
     }
 }

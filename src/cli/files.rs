@@ -1,18 +1,18 @@
-//! `pitlane files`: what the program carries, listed, or written into a directory.
+//! `pitlane files`: lists the files that are bundled with the program, or writes them to a directory.
 
-mod carried;
+mod bundled;
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use carried::Carried;
-pub use carried::HELPER;
+use bundled::BundledFile;
+pub use bundled::HELPER_SCRIPT;
 use clap::Args;
 use serde::Serialize;
 
-use super::exit::{Ended, Exit};
-use super::{Say, whole_file};
+use super::exit::{CliExit, CliResult};
+use super::{Printer, atomic_file};
 
 #[derive(Clone, Debug, Args)]
 pub struct FilesArgs {
@@ -23,69 +23,69 @@ pub struct FilesArgs {
     pub force: bool,
 }
 
-/// What became of each file.
+/// The files, grouped by the result of writing them.
 #[derive(Debug, Default, Serialize)]
-struct Outcome {
+struct FilesReport {
     written: Vec<PathBuf>,
-    /// These had the same text already.
+    /// Files that already had the same contents.
     unchanged: Vec<PathBuf>,
-    /// These have another text, and were left as they are.
+    /// Files that exist with different contents and were left unchanged.
     differ: Vec<PathBuf>,
-    failed: Vec<Failure>,
+    failed: Vec<FileWriteFailure>,
 }
 
 #[derive(Debug, Serialize)]
-struct Failure {
+struct FileWriteFailure {
     path: PathBuf,
     why: String,
 }
 
-pub fn run(args: &FilesArgs, say: Say) -> Ended {
-    let all = carried::all();
+pub fn run_files_command(args: &FilesArgs, printer: Printer) -> CliResult {
+    let all = bundled::bundled_files();
     let Some(dir) = &args.dir else {
-        say.print(&all, || list(&all));
-        return Ok(Exit::Done);
+        printer.print_result(&all, || render_file_list(&all));
+        return Ok(CliExit::Done);
     };
-    let mut outcome = Outcome::default();
+    let mut outcome = FilesReport::default();
     for file in &all {
         let path = dir.join(&file.path);
-        match put(file, &path, args.force) {
-            Ok(Put::Written) => outcome.written.push(path),
-            Ok(Put::Unchanged) => outcome.unchanged.push(path),
-            Ok(Put::Differs) => outcome.differ.push(path),
-            Err(error) => outcome.failed.push(Failure { why: explained(&error), path }),
+        match write_bundled_file(file, &path, args.force) {
+            Ok(FileWriteOutcome::Written) => outcome.written.push(path),
+            Ok(FileWriteOutcome::Unchanged) => outcome.unchanged.push(path),
+            Ok(FileWriteOutcome::Differs) => outcome.differ.push(path),
+            Err(error) => outcome.failed.push(FileWriteFailure { why: describe_write_error(&error), path }),
         }
     }
-    say.print(&outcome, || told(&outcome, dir));
+    printer.print_result(&outcome, || render_files_report(&outcome, dir));
     Ok(match (&outcome.failed[..], &outcome.differ[..]) {
-        ([], []) => Exit::Done,
-        ([], _) => Exit::Refused,
-        _ => Exit::Failed,
+        ([], []) => CliExit::Done,
+        ([], _) => CliExit::Refused,
+        _ => CliExit::Failed,
     })
 }
 
-enum Put {
+enum FileWriteOutcome {
     Written,
     Unchanged,
     Differs,
 }
 
-fn put(file: &Carried, path: &Path, force: bool) -> io::Result<Put> {
+fn write_bundled_file(file: &BundledFile, path: &Path, force: bool) -> io::Result<FileWriteOutcome> {
     match fs::read(path) {
-        Ok(there) if there == file.text.as_bytes() => return Ok(Put::Unchanged),
-        Ok(_) if !force => return Ok(Put::Differs),
+        Ok(there) if there == file.text.as_bytes() => return Ok(FileWriteOutcome::Unchanged),
+        Ok(_) if !force => return Ok(FileWriteOutcome::Differs),
         Ok(_) => {}
-        // A link that leads nowhere is there, too.
+        // A dangling symlink counts as an existing file, and is replaced only with `force`.
         Err(error) if error.kind() == ErrorKind::NotFound && (force || path.symlink_metadata().is_err()) => {}
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Put::Differs),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(FileWriteOutcome::Differs),
         Err(error) => return Err(error),
     }
     let mode = if file.program { 0o755 } else { 0o644 };
-    whole_file::write(path, &file.text, mode, None).map(|()| Put::Written)
+    atomic_file::write_atomically(path, &file.text, mode, None).map(|()| FileWriteOutcome::Written)
 }
 
-/// Why it failed, and what to do.
-fn explained(error: &io::Error) -> String {
+/// Describes the error, with a remedy.
+fn describe_write_error(error: &io::Error) -> String {
     let remedy = match error.kind() {
         ErrorKind::PermissionDenied => "name a directory that you may write to, or run this as its owner",
         ErrorKind::IsADirectory => "a directory has the name of this file; move it away",
@@ -99,14 +99,14 @@ fn explained(error: &io::Error) -> String {
     format!("{error}; {remedy}")
 }
 
-fn list(all: &[Carried]) -> String {
+fn render_file_list(all: &[BundledFile]) -> String {
     let width = all.iter().map(|file| file.path.len()).max().unwrap_or_default();
     let mut out: String = all.iter().map(|file| format!("{:width$}  {}\n", file.path, file.about)).collect();
     out.push_str("`pitlane files DIR` writes them there.\n");
     out
 }
 
-fn told(outcome: &Outcome, dir: &Path) -> String {
+fn render_files_report(outcome: &FilesReport, dir: &Path) -> String {
     let mut out = String::new();
     for failure in &outcome.failed {
         out.push_str(&format!("{}: not written: {}\n", failure.path.display(), failure.why));

@@ -1,202 +1,226 @@
-//! `--wait`: the story as it is written, until the goal is reached.
+//! `--wait`: prints a case's journal entries as they appear, until the goal is reached.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use pitlane_model::case::{Case, Ending, Phase};
+use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::owed::Whereabouts;
-use pitlane_model::plain::one_line;
-use pitlane_model::shown::CaseView;
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::sanitize::one_line;
 use pitlane_model::time::Period;
+use pitlane_model::views::CaseView;
 use pitlane_model::wait::Wait;
 use serde_json::json;
 
-use super::Say;
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
-use super::progress::Bar;
-use super::text::clock;
+use super::Printer;
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::progress::ProgressDisplay;
+use super::text::format_time_for_people;
 
-const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// The service may be restarted while we wait; what was asked is not lost.
-pub const BLIND_MAX: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long the service may be unreachable before waiting fails. It may be restarting, which loses no request.
+pub const UNREACHABLE_MAX: Duration = Duration::from_secs(120);
 
-/// What is waited for.
+/// The state of the case that ends the wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Goal {
-    /// The node is empty and the technician's.
+pub enum WaitGoal {
+    /// The node is empty and handed over to the technician.
     Drained,
-    /// Nothing is owed any more.
+    /// The case is closed, so nothing is owed.
     Closed,
 }
 
-/// Shows the case until the goal, its end, the time is over, or ctrl-c. The case itself goes on in any event.
-pub async fn follow(client: &Client, id: CaseId, goal: Goal, until: &Until, say: Say) -> Ended {
+/// Prints the case's progress until the goal, a failure, the timeout or Ctrl-C. The case itself continues regardless.
+pub async fn follow_case(
+    client: &ServiceClient,
+    id: CaseId,
+    goal: WaitGoal,
+    until: &WaitDeadline,
+    printer: Printer,
+) -> CliResult {
     let last = Mutex::default();
     tokio::select! {
-        ended = watch(client, id, goal, until, say, &last) => ended,
-        Ok(()) = tokio::signal::ctrl_c() => Err(Stop::new(Exit::Interrupted, left(id, goal, &last))),
+        ended = poll_case_until_goal(client, id, goal, until, printer, &last) => ended,
+        Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, describe_last_seen_case(id, goal, &last))),
     }
 }
 
-/// The same, without a word at ctrl-c: for a drain that ends with this process.
-pub async fn shown(client: &Client, id: CaseId, goal: Goal, until: &Until, say: Say) -> Ended {
-    watch(client, id, goal, until, say, &Mutex::default()).await
+/// Like `follow_case`, but without handling Ctrl-C. For a standalone drain, which does not continue after this process
+/// ends.
+pub async fn follow_standalone_case(
+    client: &ServiceClient,
+    id: CaseId,
+    goal: WaitGoal,
+    until: &WaitDeadline,
+    printer: Printer,
+) -> CliResult {
+    poll_case_until_goal(client, id, goal, until, printer, &Mutex::default()).await
 }
 
-/// The case as it was seen last.
-type Last = Mutex<Option<Case>>;
+/// The case as it was last read.
+type LastSeenCase = Mutex<Option<Case>>;
 
-async fn watch(client: &Client, id: CaseId, goal: Goal, until: &Until, say: Say, last: &Last) -> Ended {
+async fn poll_case_until_goal(
+    client: &ServiceClient,
+    id: CaseId,
+    goal: WaitGoal,
+    until: &WaitDeadline,
+    printer: Printer,
+    last: &LastSeenCase,
+) -> CliResult {
     let mut seen_at = Instant::now();
     let mut after = 0;
-    let mut told: Option<String> = None;
-    let bar = Bar::new(say);
+    let mut reported: Option<String> = None;
+    let bar = ProgressDisplay::new(printer);
     loop {
         let path = format!("/api/v1/cases/{id}?after={after}");
-        match until.during(client.get::<CaseView>(&path)).await {
+        match until.run_within(client.get_json::<CaseView>(&path)).await {
             Ok(view) => {
                 seen_at = Instant::now();
                 for line in &view.story {
                     after = line.seq;
-                    bar.line(
-                        &format!("{}  {}", clock(line.at), line.text),
+                    bar.print_event(
+                        &format!("{}  {}", format_time_for_people(line.at), line.text),
                         || json!({"event": "story", "line": line}),
                     );
                 }
-                bar.show(&view);
-                if let Some(end) = ended(&view.case, goal) {
+                bar.show_case(&view);
+                if let Some(end) = wait_result(&view.case, goal) {
                     return end;
                 }
                 let needed = view.case.wait.as_ref().filter(|wait| wait.needs_a_person());
                 let subject = needed.map(Wait::headline);
-                if let Some(wait) = needed.filter(|_| subject != told) {
+                if let Some(wait) = needed.filter(|_| subject != reported) {
                     let read = view.story.last().is_some_and(|line| line.text.contains(&wait.to_string()));
-                    bar.hint(&if read { help(&view.case, wait) } else { needs(&view.case, wait) });
+                    bar.print_hint(&if read {
+                        describe_remedy(&view.case, wait)
+                    } else {
+                        describe_wait_and_remedy(&view.case, wait)
+                    });
                 }
-                told = subject;
+                reported = subject;
                 *last.lock().unwrap_or_else(PoisonError::into_inner) = Some(view.case);
             }
-            Err(stop) if until.over() && stop.exit == Exit::Unseen => {}
-            Err(stop) if stop.exit == Exit::Unseen && seen_at.elapsed() < BLIND_MAX => {}
-            Err(stop) => return Err(stop),
+            Err(error) if until.has_passed() && error.exit == CliExit::Unseen => {}
+            Err(error) if error.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => {}
+            Err(error) => return Err(error),
         }
-        if until.over() {
-            let text = format!("after {} {}", until.timeout, left(id, goal, last));
-            return Err(Stop::new(Exit::Waiting, text));
+        if until.has_passed() {
+            let text = format!("after {} {}", until.timeout, describe_last_seen_case(id, goal, last));
+            return Err(CliError::new(CliExit::Waiting, text));
         }
-        tokio::time::sleep(LOOK_EVERY.min(until.left())).await;
+        tokio::time::sleep(POLL_INTERVAL.min(until.time_left())).await;
     }
 }
 
-/// How the case stands, and what can be typed when nobody watches it.
-pub fn left_alone(case: &Case, goal: Goal) -> String {
-    let mut out = format!("{}It goes on by itself. Look: pitlane show {}", stands(case), case.id);
-    if goal == Goal::Drained {
+/// Describes the case's state and the commands to use next, for when the user stops following it.
+pub fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
+    let mut out = format!("{}It goes on by itself. Look: pitlane show {}", describe_case_state(case), case.id);
+    if goal == WaitGoal::Drained {
         out.push_str(&format!("; call it off: pitlane undrain {}", case.id));
     }
     out
 }
 
-/// The same of the case as it was seen last.
-fn left(id: CaseId, goal: Goal, last: &Last) -> String {
+/// Like `describe_unattended_case`, for the case as it was last read, if it ever was.
+fn describe_last_seen_case(id: CaseId, goal: WaitGoal, last: &LastSeenCase) -> String {
     match last.lock().unwrap_or_else(PoisonError::into_inner).as_ref() {
-        Some(case) => left_alone(case, goal),
-        None => format!(
-            "case {id} could not be seen. What was asked for stays asked for. Look: pitlane show {id}"
-        ),
+        Some(case) => describe_unattended_case(case, goal),
+        None => format!("case {id} could not be seen. What was asked for stays asked for. Look: pitlane show {id}"),
     }
 }
 
-/// When the waiting is over, counted from the beginning of the command: a slow look or an answer that does not come
-/// are part of it.
+/// The deadline of a wait, counted from the start of the command so that slow requests count against it.
 #[derive(Clone, Copy, Debug)]
-pub struct Until {
+pub struct WaitDeadline {
     pub timeout: Period,
     deadline: Option<Instant>,
 }
 
-impl Until {
-    pub fn after(timeout: Period) -> Self {
+impl WaitDeadline {
+    pub fn from_timeout(timeout: Period) -> Self {
         Self { timeout, deadline: Instant::now().checked_add(timeout.0) }
     }
 
-    pub fn over(&self) -> bool {
+    pub fn has_passed(&self) -> bool {
         self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    pub fn left(&self) -> Duration {
+    pub fn time_left(&self) -> Duration {
         self.deadline.map_or(Duration::MAX, |deadline| deadline.saturating_duration_since(Instant::now()))
     }
 
-    /// Asks, but no longer than there is time.
-    pub async fn during<T>(&self, asking: impl Future<Output = Result<T, Stop>>) -> Result<T, Stop> {
-        match tokio::time::timeout(self.left(), asking).await {
+    /// Awaits the future, but fails if the deadline passes first.
+    pub async fn run_within<T>(&self, asking: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
+        match tokio::time::timeout(self.time_left(), asking).await {
             Ok(answer) => answer,
-            Err(_) => Err(Stop::new(Exit::Unseen, format!("no answer within {}", self.timeout))),
+            Err(_) => Err(CliError::new(CliExit::Unseen, format!("no answer within {}", self.timeout))),
         }
     }
 }
 
-/// Whether and how the waiting ends.
-fn ended(case: &Case, goal: Goal) -> Option<Ended> {
-    let failed = |text: String| Some(Err(Stop::new(Exit::Failed, text)));
+/// The command's result if the wait is over, or `None` to keep waiting.
+fn wait_result(case: &Case, goal: WaitGoal) -> Option<CliResult> {
+    let failed = |text: String| Some(Err(CliError::new(CliExit::Failed, text)));
     match (&case.phase, goal) {
-        (Phase::HandedOver { .. } | Phase::Proving { .. }, Goal::Drained) => Some(Ok(Exit::Done)),
+        (Phase::HandedOver { .. } | Phase::Proving { .. }, WaitGoal::Drained) => Some(Ok(CliExit::Done)),
         (Phase::Stranded { .. }, _) => failed(format!("{} died with guests aboard", case.node)),
-        (Phase::GivingBack { why: Ending::Returned, .. }, Goal::Drained) => Some(Ok(Exit::Done)),
-        (Phase::GivingBack { why, .. }, Goal::Drained) => failed(format!("not drained: {why}")),
-        (Phase::Closed { ending: Ending::Returned | Ending::Served, .. }, _) => Some(Ok(Exit::Done)),
-        (Phase::Closed { ending, .. }, Goal::Drained) => failed(format!("not drained: {ending}")),
-        (Phase::Closed { .. }, Goal::Closed) => Some(Ok(Exit::Done)),
-        // Nothing that a person approves would change it: to wait on would be to wait for ever.
-        (_, Goal::Drained) if case.wait == Some(Wait::ObserveOnly) => {
+        (Phase::GivingBack { why: CaseEnding::Returned, .. }, WaitGoal::Drained) => Some(Ok(CliExit::Done)),
+        (Phase::GivingBack { why, .. }, WaitGoal::Drained) => failed(format!("not drained: {why}")),
+        (Phase::Closed { ending: CaseEnding::Returned | CaseEnding::RepairedInPlace, .. }, _) => {
+            Some(Ok(CliExit::Done))
+        }
+        (Phase::Closed { ending, .. }, WaitGoal::Drained) => failed(format!("not drained: {ending}")),
+        (Phase::Closed { .. }, WaitGoal::Closed) => Some(Ok(CliExit::Done)),
+        // In observe mode the drain never starts, even after an approval, so stop waiting.
+        (_, WaitGoal::Drained) if case.wait == Some(Wait::ObserveOnly) => {
             let remedy = Wait::ObserveOnly.remedy_for(case.id);
             let text = format!("case {} is open and waits: {}; {remedy}", case.id, Wait::ObserveOnly);
-            Some(Err(Stop::new(Exit::Waiting, text)))
+            Some(Err(CliError::new(CliExit::Waiting, text)))
         }
         _ => None,
     }
 }
 
-/// What the case waits for, and what somebody has to do for it to go on.
-fn needs(case: &Case, wait: &Wait) -> String {
+/// Describes what the case waits for, and what somebody must do about it.
+fn describe_wait_and_remedy(case: &Case, wait: &Wait) -> String {
     match wait {
-        Wait::Approval { .. } => help(case, wait),
-        other => format!("Waits: {}.\n{}", one_line(&other.to_string()), help(case, wait)),
+        Wait::Approval { .. } => describe_remedy(case, wait),
+        other => format!("Waits: {}.\n{}", one_line(&other.to_string()), describe_remedy(case, wait)),
     }
 }
 
-fn help(case: &Case, wait: &Wait) -> String {
+fn describe_remedy(case: &Case, wait: &Wait) -> String {
     match wait {
         Wait::Approval { hash } => format!(
             "Waits for a person: look with `pitlane plan {}`, agree with `pitlane approve {} --plan {}`.",
             case.node,
             case.id,
-            hash.short()
+            hash.short_form()
         ),
         other => format!("What helps: {}.", other.remedy_for(case.id)),
     }
 }
 
-/// Phase, wait and remedy; and every guest whose moves fail, as the wait names one of them at most.
-fn stands(case: &Case) -> String {
+/// Describes the case's phase, wait and remedy, and lists every guest whose migration fails, since the wait names at
+/// most one.
+fn describe_case_state(case: &Case) -> String {
     let mut out = format!("case {} of {} is {}.\n", case.id, case.node, case.phase.name());
     match &case.wait {
-        Some(wait) if wait.needs_a_person() => out.push_str(&format!("{}\n", needs(case, wait))),
+        Some(wait) if wait.needs_a_person() => out.push_str(&format!("{}\n", describe_wait_and_remedy(case, wait))),
         Some(wait) => out.push_str(&format!("Waits: {}.\n", one_line(&wait.to_string()))),
         None => {}
     }
     let draining = matches!(case.phase, Phase::Draining { .. });
     for (guest, tries) in &case.owed.tries {
-        let told = matches!(&case.wait, Some(Wait::MoveFails { guest: named, .. }) if named == guest);
+        let reported = matches!(&case.wait, Some(Wait::MoveFails { guest: named, .. }) if named == guest);
         let there = case.owed.guests.get(guest).is_some_and(|debt| match debt.at {
-            Whereabouts::Aboard | Whereabouts::Leaving { .. } => draining,
-            Whereabouts::Away { .. } | Whereabouts::Returning { .. } => !draining,
+            GuestLocation::OnNode | GuestLocation::Leaving { .. } => draining,
+            GuestLocation::Away { .. } | GuestLocation::Returning { .. } => !draining,
             _ => false,
         });
-        if there && !told && tries.phase == case.phase.since() && !tries.why.is_empty() {
+        if there && !reported && tries.phase == case.phase.since() && !tries.why.is_empty() {
             let why = one_line(&tries.why);
             out.push_str(&format!(
                 "Guest {guest} did not move: {why}. To try it at once: pitlane retry {} {guest}\n",

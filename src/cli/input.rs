@@ -1,46 +1,49 @@
-//! Files that a command is given, `-` for what is piped in.
+//! Reads the files named on the command line; `-` means standard input.
 
 use std::path::Path;
 
-use pitlane_config::{Unreadable, piped, text_within};
+use pitlane_config::{ReadTextError, read_piped_text, read_text_limited};
 
-use super::exit::{Exit, Stop};
+use super::exit::{CliError, CliExit};
 
-/// An answer of the service is at most so large, and so is what is recorded of it.
+/// The size limit for input files. It equals the limit for a response of the service, so every recorded response fits.
 const FILE_MAX: u64 = 64 << 20;
 
-/// How a file is called in messages.
-pub fn name(file: &Path) -> String {
+/// The name of a file as it appears in messages.
+pub fn display_name(file: &Path) -> String {
     if file == Path::new("-") { "standard input".to_owned() } else { file.display().to_string() }
 }
 
-/// The whole of a file.
+/// Reads a whole file.
 ///
 /// # Errors
-/// It cannot be read, is larger than 64 MiB, or is no text.
-pub fn text(file: &Path) -> Result<String, Stop> {
-    let read =
-        if file == Path::new("-") { piped(std::io::stdin(), FILE_MAX) } else { text_within(file, FILE_MAX) };
+/// The file cannot be read, is larger than 64 MiB, or is not text.
+pub fn read_text(file: &Path) -> Result<String, CliError> {
+    let read = if file == Path::new("-") {
+        read_piped_text(std::io::stdin(), FILE_MAX)
+    } else {
+        read_text_limited(file, FILE_MAX)
+    };
     read.map_err(|why| {
         let text = match why {
-            Unreadable::File(file, why) => format!("{file} cannot be read: {why}"),
+            ReadTextError::File(file, why) => format!("{file} cannot be read: {why}"),
             why => why.to_string(),
         };
-        Stop::new(Exit::Usage, text)
+        CliError::new(CliExit::Usage, text)
     })
 }
 
-/// A JSON file as what it should be; `want` says what that is, for whoever gave another.
+/// Deserializes a JSON file. `want` describes the expected content in the error message.
 ///
 /// # Errors
-/// As [`text`]; or it is not what is wanted, with its line and column.
-pub fn json<T: serde::de::DeserializeOwned>(file: &Path, want: &str) -> Result<T, Stop> {
-    let text = text(file)?;
+/// As [`read_text`]; or the content does not match `T`, reported with line and column.
+pub fn read_json<T: serde::de::DeserializeOwned>(file: &Path, want: &str) -> Result<T, CliError> {
+    let text = read_text(file)?;
     if text.trim().is_empty() {
-        return Err(Stop::new(Exit::Usage, format!("{} is empty; {want}", name(file))));
+        return Err(CliError::new(CliExit::Usage, format!("{} is empty; {want}", display_name(file))));
     }
     serde_json::from_str(&text).map_err(|e| {
-        let place = format!("{}:{}:{}", name(file), e.line(), e.column().max(1));
-        Stop::new(Exit::Usage, format!("{place}: {e}; {want}"))
+        let place = format!("{}:{}:{}", display_name(file), e.line(), e.column().max(1));
+        CliError::new(CliExit::Usage, format!("{place}: {e}; {want}"))
     })
 }

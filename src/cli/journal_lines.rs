@@ -1,34 +1,34 @@
-//! `pitlane audit export`: the journal as lines, page by page, so that one of years needs no more memory than a short one.
+//! `pitlane audit export`: prints the journal one page at a time, so that memory use does not grow with its length.
 
 use std::io::{ErrorKind, Write as _};
 
-use pitlane_config::Whereabouts;
+use pitlane_config::StoreLocation;
 use pitlane_model::ids::CaseId;
 
-use super::Local;
-use super::exit::{Ended, Exit, Stop};
+use super::LocalBackend;
+use super::exit::{CliError, CliExit, CliResult};
 
-const PAGE: usize = 5_000;
+const PAGE_SIZE: usize = 5_000;
 
-pub async fn print(local: &dyn Local, state: &Whereabouts, case: Option<CaseId>) -> Ended {
+pub async fn print_journal(local: &dyn LocalBackend, state: &StoreLocation, case: Option<CaseId>) -> CliResult {
     let mut after = 0;
     loop {
-        let page = local.journal_lines(state, case, after, PAGE).await;
-        let page = page.map_err(|trouble| Stop::new(Exit::Failed, trouble.text()))?;
-        let Some((last, _)) = page.last() else { return Ok(Exit::Done) };
+        let page = local.journal_lines(state, case, after, PAGE_SIZE).await;
+        let page = page.map_err(|error| CliError::new(CliExit::Failed, error.message()))?;
+        let Some((last, _)) = page.last() else { return Ok(CliExit::Done) };
         after = *last;
-        match write(&page) {
+        match write_page(&page) {
             Ok(()) => {}
-            // A reader that has read enough closes the pipe; that is its choice.
-            Err(why) if why.kind() == ErrorKind::BrokenPipe => return Ok(Exit::Done),
+            // A closed pipe is not an error: the reader (such as `head`) has read enough.
+            Err(why) if why.kind() == ErrorKind::BrokenPipe => return Ok(CliExit::Done),
             Err(why) => {
-                return Err(Stop::new(Exit::Failed, format!("the journal is not written whole: {why}")));
+                return Err(CliError::new(CliExit::Failed, format!("the journal is not written whole: {why}")));
             }
         }
     }
 }
 
-fn write(page: &[(u64, String)]) -> std::io::Result<()> {
+fn write_page(page: &[(u64, String)]) -> std::io::Result<()> {
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     for (_, line) in page {
         writeln!(out, "{line}")?;

@@ -1,29 +1,29 @@
-//! The command line: a face. It asks the service and shows answers; what it decides itself (`explain`, `policy test`)
-//! touches nothing.
+//! The command-line front end. It queries the service and prints the results; the commands that compute something
+//! themselves (`explain`, `policy test`) change nothing.
 //!
-//! Answers go to standard output, everything else to standard error. With `--json` every answer is JSON.
+//! Results go to standard output, everything else to standard error. With `--json` every result is JSON.
 
 mod args;
-mod ask;
+mod atomic_file;
+mod calendar_status;
 mod calendar_test;
 mod calls;
+mod case_ref;
 mod check;
 mod client;
 mod complete;
+mod connection_check;
 mod customers;
-mod date;
 mod discover;
 mod doctor;
 mod exit;
 mod explain;
 mod files;
 mod follow;
-mod hours;
 mod init;
 mod input;
 mod journal_lines;
 mod local;
-mod meant;
 mod news;
 mod owed;
 mod planner;
@@ -31,15 +31,15 @@ mod policy_test;
 mod progress;
 mod recovery;
 mod recovery_source;
+mod request;
 mod resolve;
 mod round;
+mod schedule;
 mod screen;
+mod systemd_unit;
 mod text;
-mod tryout;
-mod unit;
 mod vendor;
 mod verdict;
-mod whole_file;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
@@ -47,165 +47,173 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 pub use args::{
-    AuditCommand, Cli, Command, ConfigCommand, DemoArgs, DiscoverArgs, DrainArgs, Global, PolicyCommand,
-    StoreCommand, normal,
+    AuditCommand, CliArgs, CliCommand, ConfigCommand, DemoArgs, DiscoverArgs, DrainArgs, GlobalArgs, PolicyCommand,
+    StoreCommand, expand_drain_flag,
 };
 use async_trait::async_trait;
-use client::Client;
-pub use complete::answer_the_shell;
-pub use discover::{Ceph, Discovered};
-pub use exit::{Ended, Exit, Stop};
-pub use meant::Meant;
+pub use case_ref::CaseRef;
+use client::ServiceClient;
+pub use complete::handle_completion_request;
+pub use discover::{DiscoveredCeph, DiscoveredCluster};
+pub use exit::{CliError, CliExit, CliResult};
 pub use news::SiteCopy;
-use pitlane_config::{Config, Whereabouts};
+use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_model::certificate_pin::PinState;
-use pitlane_model::coverage::Coverage;
+use pitlane_model::coverage::SensorCoverage;
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
 use pitlane_model::notice::ChannelName;
-use pitlane_model::observed::{HelperVersion, Privileges};
-use pitlane_model::plain::{deceives, printable};
+use pitlane_model::observed::{HelperVersion, TokenPrivileges};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::report::{PostMortem, Report, Reports};
-use pitlane_model::request::Ask;
+use pitlane_model::report::{CaseReport, CaseReportList, PostMortem};
+use pitlane_model::request::RequestKind;
 use pitlane_model::rights::{CephRights, TokenRights};
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, Recorded, Status, Unreadable};
+use pitlane_model::sanitize::{is_deceptive_char, sanitize_for_terminal};
+use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
-use pitlane_ports::Archive;
+use pitlane_model::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, RecordedTurn, ServiceStatus, UnreadableDeliveries,
+    VerdictWithPlan,
+};
+use pitlane_ports::ArchivePort;
 pub use round::RoundCommand;
 use serde::Serialize;
 use serde_json::json;
 
-/// Cases that `cases` lists and `owed --offline` looks through.
+/// The most cases that `cases` lists and `owed --offline` examines.
 const CASES_MAX: usize = 1_000;
-/// Unreadable deliveries that `alerts --unreadable` shows.
+/// The most deliveries that `alerts --unreadable` shows.
 const UNREADABLE_MAX: usize = 20;
 
-/// What the command line needs of the state on this machine; `main` knows the store.
+/// The operations that the command line runs in its own process, without the service. The service module implements
+/// them, so that the command line does not depend on adapters.
 #[async_trait]
-pub trait Local: Send + Sync {
-    /// For reading, beside a running service or without one.
-    async fn archive(&self, state: &Whereabouts) -> Result<Arc<dyn Archive>, Trouble>;
+pub trait LocalBackend: Send + Sync {
+    /// Opens the store for reading; the service may keep running.
+    async fn open_archive(&self, state: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError>;
 
-    /// Walks the journal's chain; the words say how far it is whole.
-    async fn verify(&self, state: &Whereabouts) -> Result<String, Trouble>;
+    /// Verifies the journal's hash chain, and returns a summary for the operator.
+    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError>;
 
-    /// Entries of the journal after a number, as lines of JSON with their hashes.
+    /// Exports the journal entries numbered above `after` as JSON lines with their hashes.
     async fn journal_lines(
         &self,
-        state: &Whereabouts,
+        state: &StoreLocation,
         case: Option<CaseId>,
         after: u64,
         limit: usize,
-    ) -> Result<Vec<(u64, String)>, Trouble>;
+    ) -> Result<Vec<(u64, String)>, PortError>;
 
-    /// Copies the store, looks at it, or puts a copy back; in words, and as data.
-    async fn store(&self, state: &Whereabouts, command: &StoreCommand) -> Result<Output, Stop>;
+    /// Runs a `pitlane store` subcommand, and returns its result as text and as JSON.
+    async fn run_store_command(&self, state: &StoreLocation, command: &StoreCommand)
+    -> Result<CommandOutput, CliError>;
 
-    /// Looks at a cluster that no configuration names yet, through one member.
-    async fn discover(&self, at: &DiscoverArgs) -> Result<Discovered, Stop>;
+    /// Queries a cluster that is not configured yet, through one of its members.
+    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError>;
 
-    /// Sends a test notice to every channel, and says what became of each.
-    async fn test_channels(&self, config: &Config) -> Vec<(ChannelName, Result<(), Trouble>)>;
+    /// Sends a test notice to every channel, and returns each result.
+    async fn test_channels(&self, config: &ClusterConfig) -> Vec<(ChannelName, Result<(), PortError>)>;
 
-    /// What the token may do at the configured cluster. `None`: there is no cluster in the configuration.
-    async fn test_rights(&self, config: &Config) -> Option<Result<TokenRights, Trouble>>;
+    /// Checks the API token's privileges. Returns `None` if no cluster is configured.
+    async fn test_token_rights(&self, config: &ClusterConfig) -> Option<Result<TokenRights, PortError>>;
 
-    /// What the key may do at Ceph, tried without changing anything. `None`: pitlane asks no Ceph in this cluster.
-    async fn test_ceph_rights(&self, config: &Config) -> Option<Result<CephRights, Trouble>>;
+    /// Checks the Ceph key's permissions without changing anything. Returns `None` if pitlane does not use Ceph in this
+    /// cluster.
+    async fn test_ceph_rights(&self, config: &ClusterConfig) -> Option<Result<CephRights, PortError>>;
 
-    /// The helper's version on each configured member. Empty: no helper is configured.
-    async fn test_helpers(&self, config: &Config) -> Vec<(NodeName, Result<HelperVersion, Trouble>)>;
+    /// Fetches the helper's version on each configured member. Empty if no helper is configured.
+    async fn test_helpers(&self, config: &ClusterConfig) -> Vec<(NodeName, Result<HelperVersion, PortError>)>;
 
-    /// Whether every BMC and Alertmanager answers, by the section of the configuration that names them.
-    async fn test_answers(&self, config: &Config) -> BTreeMap<String, Result<(), Trouble>>;
+    /// Checks that every BMC, Alertmanager and the customer list respond. The results are keyed by configuration
+    /// section.
+    async fn test_reachability(&self, config: &ClusterConfig) -> BTreeMap<String, Result<(), PortError>>;
 
-    /// The token's privileges on each path. `None`: no cluster answers.
-    async fn test_privileges(&self, config: &Config) -> Option<Privileges>;
+    /// Fetches the token's privileges on each path. Returns `None` if the cluster does not respond.
+    async fn test_privileges(&self, config: &ClusterConfig) -> Option<TokenPrivileges>;
 
-    /// What each server with a pinned certificate shows, by the member's name or the key of the configuration.
-    async fn test_pins(&self, config: &Config) -> BTreeMap<String, PinState>;
+    /// Checks the certificate of each server that has a pin. The results are keyed by member name or configuration key.
+    async fn test_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
 
-    /// Alerts about the members that fire while the configured receiver gets none.
-    async fn test_alert_route(&self, config: &Config) -> BTreeSet<String>;
+    /// If the configured receiver gets no alerts, returns the names of the firing alerts about members.
+    async fn test_alert_route(&self, config: &ClusterConfig) -> BTreeSet<String>;
 
-    /// Whether every Alertmanager answers and has the receiver. `None`: none is configured.
-    async fn test_alertmanager(&self, config: &Config) -> Option<Result<(), Trouble>>;
+    /// Checks that every Alertmanager responds and has the receiver. Returns `None` if none is configured.
+    async fn test_alertmanager(&self, config: &ClusterConfig) -> Option<Result<(), PortError>>;
 
-    /// Which nodes the policies' sensors see. `None`: no Prometheus is configured.
-    async fn test_sensors(&self, config: &Config) -> Option<Result<Coverage, Trouble>>;
+    /// Checks which nodes the policies' sensor queries cover. Returns `None` if Prometheus is not configured.
+    async fn test_sensors(&self, config: &ClusterConfig) -> Option<Result<SensorCoverage, PortError>>;
 
-    /// Looks at the configured cluster once, in this process, and judges one node or all of them. `state`: where a service
-    /// on this machine would keep its cases.
-    async fn judge(
+    /// Observes the cluster once, in this process, and computes the verdict for one node or all. `state` is where a
+    /// service on this machine keeps its cases.
+    async fn compute_verdicts(
         &self,
-        config: &Config,
-        state: Option<&Whereabouts>,
+        config: &ClusterConfig,
+        state: Option<&StoreLocation>,
         only: Option<&NodeName>,
-    ) -> Result<Vec<Judged>, Stop>;
+    ) -> Result<Vec<VerdictWithPlan>, CliError>;
 
-    /// Cards and plans from the store, without the service. `config`: where it can be used.
-    async fn recovery(
+    /// Computes recovery cards and plans from the store, without the service. Pass `config` if it is usable.
+    async fn offline_recovery_view(
         &self,
-        state: &Whereabouts,
-        config: Option<&Config>,
+        state: &StoreLocation,
+        config: Option<&ClusterConfig>,
         query: &RecoveryQuery,
-    ) -> Result<RecoveryView, Stop>;
+    ) -> Result<RecoveryView, CliError>;
 
-    /// The files of a status page in this directory.
-    fn site_copy(&self, dir: &std::path::Path) -> Box<dyn SiteCopy>;
+    /// Opens the static copy of a status page in `dir`.
+    fn open_status_page_copy(&self, dir: &std::path::Path) -> Box<dyn SiteCopy>;
 
-    /// Everything that this program can say to other systems.
-    fn calls(&self) -> Vec<pitlane_model::reach::Call>;
+    /// Lists every call that this program can make to other systems.
+    fn list_calls(&self) -> Vec<pitlane_model::call_catalog::ExternalCall>;
 
-    /// Looks around in the team's ticket system, and creates nothing. `None`: the built-in board alone.
-    async fn test_tickets(&self, config: &Config) -> Option<TicketsTold>;
+    /// Checks the setup of the team's ticket system without creating anything. Returns `None` if only the built-in
+    /// board is used.
+    async fn test_tickets(&self, config: &ClusterConfig) -> Option<TicketCheckResult>;
 }
 
-/// What a command brought, for people and for programs.
+/// A command's result, as text and as JSON.
 #[derive(Clone, Debug)]
-pub struct Output {
-    pub words: String,
+pub struct CommandOutput {
+    pub text: String,
     pub json: serde_json::Value,
 }
 
-/// What a look around in a ticket system brought.
+/// The result of checking a ticket system's setup.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct TicketsTold {
+pub struct TicketCheckResult {
     pub saw: Vec<String>,
     /// What is missing or wrong, and what to do.
     pub lacks: Vec<String>,
 }
 
-/// How answers are given.
+/// Prints a command's output as text or as JSON.
 #[derive(Clone, Copy, Debug)]
-pub struct Say {
+pub struct Printer {
     json: bool,
 }
 
-impl Say {
-    /// The answer, once. A closed pipe is the reader's choice.
-    fn print(self, value: &impl Serialize, text: impl FnOnce() -> String) {
+impl Printer {
+    /// Prints the command's result: `value` in JSON mode, otherwise `text`. A closed pipe is ignored.
+    fn print_result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         let out = if self.json {
             let json = serde_json::to_string_pretty(value).map(|json| json + "\n").unwrap_or_default();
-            self.printable(&json)
+            self.escape_for_terminal(&json)
         } else {
-            screen::paint(&self.printable(&text()))
+            screen::colorize_verdicts(&self.escape_for_terminal(&text()))
         };
         let _ = std::io::stdout().write_all(out.as_bytes());
     }
 
-    /// What alerts and people wrote does not write to the terminal. JSON escapes the rest of it: such characters stand
-    /// in its texts alone.
-    fn printable(self, out: &str) -> String {
+    /// Escapes characters by which untrusted text could control the terminal. In JSON they occur only inside strings,
+    /// so `\u` escapes keep it valid.
+    fn escape_for_terminal(self, out: &str) -> String {
         if !self.json {
-            return printable(out);
+            return sanitize_for_terminal(out);
         }
         let mut safe = String::with_capacity(out.len());
         for c in out.chars() {
             match c {
                 '\n' => safe.push(c),
-                c if deceives(c) => {
+                c if is_deceptive_char(c) => {
                     safe.extend(c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")))
                 }
                 c => safe.push(c),
@@ -214,256 +222,273 @@ impl Say {
         safe
     }
 
-    fn schema(self, schema: &serde_json::Value) {
-        Say { json: true }.print(schema, String::new);
+    fn print_schema(self, schema: &serde_json::Value) {
+        Printer { json: true }.print_result(schema, String::new);
     }
 
-    /// Something that happened on the way: a line, or one line of JSON.
-    fn event(self, text: &str, value: impl FnOnce() -> serde_json::Value) {
+    /// Prints a progress event as one line of text or JSON.
+    fn print_event(self, text: &str, value: impl FnOnce() -> serde_json::Value) {
         let line = if self.json { value().to_string() } else { text.to_owned() };
-        let _ = writeln!(std::io::stdout(), "{}", self.printable(&line));
+        let _ = writeln!(std::io::stdout(), "{}", self.escape_for_terminal(&line));
     }
 
-    /// For people only.
-    fn hint(self, text: &str) {
-        let _ = writeln!(std::io::stderr(), "{}", printable(text));
+    /// Prints a message for people to standard error, also in JSON mode.
+    fn print_hint(self, text: &str) {
+        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(text));
     }
 }
 
-/// Runs every command but those that `main` runs itself (`run`, `demo`, `drain --standalone`), and says how it ended.
-pub async fn run(global: &Global, command: &Command, local: &dyn Local) -> Exit {
-    let say = Say { json: global.json };
-    match dispatch(global, command, local, say).await {
+/// Runs a command and returns its exit status. `run`, `demo` and `drain --standalone` are handled by the caller
+/// instead.
+pub async fn run_command(global: &GlobalArgs, command: &CliCommand, local: &dyn LocalBackend) -> CliExit {
+    let printer = Printer { json: global.json };
+    match dispatch_command(global, command, local, printer).await {
         Ok(exit) => exit,
-        Err(stop) => told(global, &stop),
+        Err(error) => report_error(global, &error),
     }
 }
 
-/// Tells why a command ended unhappily.
-pub fn told(global: &Global, stop: &Stop) -> Exit {
+/// Prints the error, and returns its exit status.
+pub fn report_error(global: &GlobalArgs, error: &CliError) -> CliExit {
     if global.json {
-        Say { json: true }.print(&json!({"error": stop.text, "exit": stop.exit.code()}), String::new);
+        Printer { json: true }.print_result(&json!({"error": error.text, "exit": error.exit.code()}), String::new);
     }
-    let _ = writeln!(std::io::stderr(), "{}", printable(&format!("pitlane: {stop}")));
-    stop.exit
+    let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&format!("pitlane: {error}")));
+    error.exit
 }
 
-async fn dispatch(global: &Global, command: &Command, local: &dyn Local, say: Say) -> Ended {
-    let client = || Client::new(global);
+async fn dispatch_command(
+    global: &GlobalArgs,
+    command: &CliCommand,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
+    let client = || ServiceClient::new(global);
     match command {
-        Command::Check { node, all, standalone } => {
-            let question = check::Question { node: node.as_deref(), all: *all, standalone: *standalone };
-            check::run(global, &question, local, say).await
+        CliCommand::Check { node, all, standalone } => {
+            let question = check::CheckOptions { node: node.as_deref(), all: *all, standalone: *standalone };
+            check::run_check(global, &question, local, printer).await
         }
-        Command::Doctor => doctor::run(global, local, say).await,
-        Command::Init(args) => init::run(global, args, local, say).await,
-        Command::Plan { node } | Command::Drain(DrainArgs { node, dry_run: true, .. }) => {
-            let judged: Judged =
-                client()?.get(&format!("/api/v1/nodes/{}/verdict", self::node(node)?)).await?;
-            let judged =
-                if matches!(command, Command::Plan { .. }) { &judged } else { judged.of_manual_drain() };
-            say.print(judged, || text::plan(judged) + &text::obstacles_to_plan(judged));
-            Ok(if judged.plan.is_some() { Exit::Done } else { ask::exit_of(&judged.verdict) })
+        CliCommand::Doctor => doctor::run_doctor(global, local, printer).await,
+        CliCommand::Init(args) => init::run_init(global, args, local, printer).await,
+        CliCommand::Plan { node } | CliCommand::Drain(DrainArgs { node, dry_run: true, .. }) => {
+            let judged: VerdictWithPlan =
+                client()?.get_json(&format!("/api/v1/nodes/{}/verdict", self::parse_node_name(node)?)).await?;
+            let judged = if matches!(command, CliCommand::Plan { .. }) { &judged } else { judged.for_manual_drain() };
+            printer.print_result(judged, || text::format_plan(judged) + &text::format_plan_blockers(judged));
+            Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
         }
-        Command::Drain(args) => match args.date.at {
-            Some(at) => date::schedule(&client()?, args, at, say).await,
-            None => ask::drain(&client()?, args, say).await,
+        CliCommand::Drain(args) => match args.date.at {
+            Some(at) => schedule::schedule_drain(&client()?, args, at, printer).await,
+            None => request::request_drain(&client()?, args, printer).await,
         },
-        Command::Proceed(args) => date::proceed(&client()?, args, say).await,
-        Command::Recovery(args) => recovery::run(global, args, local, say).await,
-        Command::Vendor(args) => vendor::run(&client()?, args, say).await,
-        Command::Round(command) => round::run(client, command, say).await,
-        Command::Customers(command) => customers::run(&client()?, command, say).await,
-        Command::Status => {
-            let status: Status = client()?.get("/api/v1/status").await?;
-            say.print(&status, || text::status(&status));
-            Ok(if status.ready { Exit::Done } else { Exit::Unseen })
+        CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
+        CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, local, printer).await,
+        CliCommand::Vendor(args) => vendor::run_vendor_command(&client()?, args, printer).await,
+        CliCommand::Round(command) => round::run_round_command(client, command, printer).await,
+        CliCommand::Customers(command) => customers::run_customers_command(&client()?, command, printer).await,
+        CliCommand::Status => {
+            let status: ServiceStatus = client()?.get_json("/api/v1/status").await?;
+            printer.print_result(&status, || text::format_status(&status));
+            Ok(if status.ready { CliExit::Done } else { CliExit::Unseen })
         }
-        Command::Clusters => {
-            let all: Vec<ClusterLine> = Client::of_the_fleet(global)?.get("/api/v1/clusters").await?;
-            say.print(&all, || text::clusters(&all));
-            Ok(if all.iter().all(|line| line.well) { Exit::Done } else { Exit::Unseen })
+        CliCommand::Clusters => {
+            let all: Vec<ClusterSummary> = ServiceClient::for_fleet(global)?.get_json("/api/v1/clusters").await?;
+            printer.print_result(&all, || text::format_cluster_list(&all));
+            Ok(if all.iter().all(|line| line.well) { CliExit::Done } else { CliExit::Unseen })
         }
-        Command::Alerts { unreadable: true } => {
-            let all: Unreadable =
-                client()?.get(&format!("/api/v1/alerts/unreadable?limit={UNREADABLE_MAX}")).await?;
-            say.print(&all, || text::unreadable(&all));
-            Ok(Exit::Done)
+        CliCommand::Alerts { unreadable: true } => {
+            let all: UnreadableDeliveries =
+                client()?.get_json(&format!("/api/v1/alerts/unreadable?limit={UNREADABLE_MAX}")).await?;
+            printer.print_result(&all, || text::format_unreadable_deliveries(&all));
+            Ok(CliExit::Done)
         }
-        Command::Alerts { unreadable: false } => {
-            let status: Status = client()?.get("/api/v1/status").await?;
+        CliCommand::Alerts { unreadable: false } => {
+            let status: ServiceStatus = client()?.get_json("/api/v1/status").await?;
             let alerts = json!({
                 "faults": status.faults, "unplaced": status.unplaced, "unreadable": status.unreadable,
                 "unseen": status.alerts_unseen,
             });
-            say.print(&alerts, || text::all_alerts(&status));
-            Ok(if status.ready && status.alerts_unseen.is_empty() { Exit::Done } else { Exit::Unseen })
+            printer.print_result(&alerts, || text::format_alerts_report(&status));
+            Ok(if status.ready && status.alerts_unseen.is_empty() { CliExit::Done } else { CliExit::Unseen })
         }
-        Command::Reload => {
-            let config: InForce =
-                Client::of_the_fleet(global)?.post("/api/v1/reload", &json!({}), "reload").await?;
-            say.print(&config, || text::reloaded(&config, Time::now()));
-            Ok(if config.refused.is_none() { Exit::Done } else { Exit::Usage })
+        CliCommand::Reload => {
+            let config: ActiveConfig =
+                ServiceClient::for_fleet(global)?.post_json("/api/v1/reload", &json!({}), "reload").await?;
+            printer.print_result(&config, || text::format_reload_result(&config, Time::now()));
+            Ok(if config.refused.is_none() { CliExit::Done } else { CliExit::Usage })
         }
-        Command::Cases => {
-            let cases: Vec<CaseLine> = client()?.get(&format!("/api/v1/cases?limit={CASES_MAX}")).await?;
-            say.print(&cases, || text::cases(&cases));
-            Ok(Exit::Done)
+        CliCommand::Cases => {
+            let cases: Vec<CaseListEntry> = client()?.get_json(&format!("/api/v1/cases?limit={CASES_MAX}")).await?;
+            printer.print_result(&cases, || text::format_case_list(&cases));
+            Ok(CliExit::Done)
         }
-        Command::Show { case } => {
+        CliCommand::Show { case } => {
             let client = client()?;
-            let view: CaseView = client.get(&format!("/api/v1/cases/{}", case.any(&client).await?)).await?;
-            say.print(&view, || text::case(&view));
-            Ok(Exit::Done)
+            let view: CaseView =
+                client.get_json(&format!("/api/v1/cases/{}", case.resolve_latest_case(&client).await?)).await?;
+            printer.print_result(&view, || text::format_case(&view));
+            Ok(CliExit::Done)
         }
-        Command::Report { case: Some(case), post_mortem, .. } => {
+        CliCommand::Report { case: Some(case), post_mortem, .. } => {
             let client = client()?;
-            let report: Report =
-                client.get(&format!("/api/v1/cases/{}/report", case.any(&client).await?)).await?;
-            say.print(&report, || match post_mortem {
+            let report: CaseReport =
+                client.get_json(&format!("/api/v1/cases/{}/report", case.resolve_latest_case(&client).await?)).await?;
+            printer.print_result(&report, || match post_mortem {
                 true => PostMortem(&report).to_string(),
                 false => report.to_string(),
             });
-            Ok(Exit::Done)
+            Ok(CliExit::Done)
         }
-        Command::Report { since, .. } => {
-            // Required where no case is named.
+        CliCommand::Report { since, .. } => {
+            // clap requires `--since` if no case is given.
             let since = since.map(|since| format!("?since={since}")).unwrap_or_default();
-            let reports: Reports = client()?.get(&format!("/api/v1/reports{since}")).await?;
-            say.print(&reports, || reports.to_string());
-            Ok(Exit::Done)
+            let reports: CaseReportList = client()?.get_json(&format!("/api/v1/reports{since}")).await?;
+            printer.print_result(&reports, || reports.to_string());
+            Ok(CliExit::Done)
         }
-        Command::Approve { case, plan } => {
+        CliCommand::Approve { case, plan } => {
             let client = client()?;
-            ask::approve(&client, case.open(&client).await?, plan, say).await
+            request::approve_plan(&client, case.resolve_open_case(&client).await?, plan, printer).await
         }
-        Command::Undrain { case, reason, wait } => ask::undrain(&client()?, case, reason, wait, say).await,
-        Command::Abort { case, reason, wait } => {
-            let what = |case| Ask::Abort { case, reason: reason.clone() };
-            ask::about(&client()?, case, what, Some(wait), say).await
+        CliCommand::Undrain { case, reason, wait } => {
+            request::run_undrain(&client()?, case, reason, wait, printer).await
         }
-        Command::Done { case, note, hands_off, wait } => {
-            let what = |case| Ask::Done { case, note: note.clone(), hands_off: *hands_off };
-            ask::about(&client()?, case, what, Some(wait), say).await
+        CliCommand::Abort { case, reason, wait } => {
+            let what = |case| RequestKind::Abort { case, reason: reason.clone() };
+            request::request_for_case(&client()?, case, what, Some(wait), printer).await
         }
-        Command::Note { case, text, call } => {
-            let what = |case| Ask::Note { case, text: text.clone(), call: *call };
-            ask::about(&client()?, case, what, None, say).await
+        CliCommand::Done { case, note, hands_off, wait } => {
+            let what = |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off };
+            request::request_for_case(&client()?, case, what, Some(wait), printer).await
         }
-        Command::Retire { case, reason } => {
-            let what = |case| Ask::Retire { case, reason: reason.clone() };
-            ask::about(&client()?, case, what, None, say).await
+        CliCommand::Note { case, text, call } => {
+            let what = |case| RequestKind::Note { case, text: text.clone(), call: *call };
+            request::request_for_case(&client()?, case, what, None, printer).await
         }
-        Command::Accept { case, part, reason } => {
-            let what = |case| Ask::Accept { case, part: part.clone(), reason: reason.clone() };
-            ask::about(&client()?, case, what, None, say).await
+        CliCommand::Retire { case, reason } => {
+            let what = |case| RequestKind::Retire { case, reason: reason.clone() };
+            request::request_for_case(&client()?, case, what, None, printer).await
         }
-        Command::Heal { case } => ask::about(&client()?, case, |case| Ask::Heal { case }, None, say).await,
-        Command::Retry { case, guest } => {
-            let what = |case| Ask::Retry { case, guest: guest.map(GuestId) };
-            ask::about(&client()?, case, what, None, say).await
+        CliCommand::Accept { case, part, reason } => {
+            let what = |case| RequestKind::Accept { case, part: part.clone(), reason: reason.clone() };
+            request::request_for_case(&client()?, case, what, None, printer).await
         }
-        Command::Pause { reason } => {
-            ask::ask(&client()?, &Ask::Pause { reason: reason.clone() }, None, say).await?;
-            Ok(Exit::Done)
+        CliCommand::Heal { case } => {
+            request::request_for_case(&client()?, case, |case| RequestKind::Heal { case }, None, printer).await
         }
-        Command::Resume => {
-            ask::ask(&client()?, &Ask::Resume, None, say).await?;
-            Ok(Exit::Done)
+        CliCommand::Retry { case, guest } => {
+            let what = |case| RequestKind::Retry { case, guest: guest.map(GuestId) };
+            request::request_for_case(&client()?, case, what, None, printer).await
         }
-        Command::News(command) => news::run(global, command, local, say).await,
-        Command::Owed { offline } => owed::run(global, *offline, local, say).await,
-        Command::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
-            resolve::run(file, &against(global, members.as_deref()).await?, say)
+        CliCommand::Pause { reason } => {
+            request::request_and_await_reply(&client()?, &RequestKind::Pause { reason: reason.clone() }, None, printer)
+                .await?;
+            Ok(CliExit::Done)
         }
-        Command::Resolve { file, members } => {
-            resolve::run(file, &against(global, members.as_deref()).await?, say)
+        CliCommand::Resume => {
+            request::request_and_await_reply(&client()?, &RequestKind::Resume, None, printer).await?;
+            Ok(CliExit::Done)
         }
-        Command::Policy(command) => local::policies(command, &cluster_file(global)?, say),
-        Command::Config(ConfigCommand::Discover(args)) => {
-            let found = local.discover(args).await?;
-            discover::print(&found, args, say);
-            Ok(Exit::Done)
+        CliCommand::News(command) => news::run_news_command(global, command, local, printer).await,
+        CliCommand::Owed { offline } => owed::run_owed(global, *offline, local, printer).await,
+        CliCommand::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
+            resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
         }
-        Command::Config(ConfigCommand::Check { send: true }) => tryout::send(global, local, say).await,
-        Command::Config(command) => local::configuration(command, global, say),
-        Command::Explain { observed, node } => explain::run(observed, node.as_deref(), say),
-        Command::Planner { instance, output, canary } => {
-            planner::run(instance, output.as_deref(), *canary, say)
+        CliCommand::Resolve { file, members } => {
+            resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
         }
-        Command::Audit(AuditCommand::Verify) => {
-            let words =
-                local.verify(&state_dir(global)?).await.map_err(|t| Stop::new(Exit::Failed, t.text()))?;
-            say.print(&json!({"verified": words}), || format!("{words}\n"));
-            Ok(Exit::Done)
+        CliCommand::Policy(command) => local::run_policy_command(command, &cluster_config_file(global)?, printer),
+        CliCommand::Config(ConfigCommand::Discover(args)) => {
+            let found = local.discover_cluster(args).await?;
+            discover::print_discovered_config(&found, args, printer);
+            Ok(CliExit::Done)
         }
-        Command::Audit(AuditCommand::Export { case }) => {
-            journal_lines::print(local, &state_dir(global)?, case.map(CaseId)).await
+        CliCommand::Config(ConfigCommand::Check { send: true }) => {
+            connection_check::check_connections(global, local, printer).await
         }
-        Command::Calls => {
-            calls::run(&local.calls(), say);
-            Ok(Exit::Done)
+        CliCommand::Config(command) => local::run_config_command(command, global, printer),
+        CliCommand::Explain { observed, node } => explain::run_explain(observed, node.as_deref(), printer),
+        CliCommand::Planner { instance, output, canary } => {
+            planner::run_planner(instance, output.as_deref(), *canary, printer)
         }
-        Command::Store(command) => {
+        CliCommand::Audit(AuditCommand::Verify) => {
+            let words = local
+                .verify_journal(&store_location(global)?)
+                .await
+                .map_err(|t| CliError::new(CliExit::Failed, t.message()))?;
+            printer.print_result(&json!({"verified": words}), || format!("{words}\n"));
+            Ok(CliExit::Done)
+        }
+        CliCommand::Audit(AuditCommand::Export { case }) => {
+            journal_lines::print_journal(local, &store_location(global)?, case.map(CaseId)).await
+        }
+        CliCommand::Calls => {
+            calls::print_calls(&local.list_calls(), printer);
+            Ok(CliExit::Done)
+        }
+        CliCommand::Store(command) => {
             let state = match command {
-                // A file by itself needs no configuration.
-                StoreCommand::Verify { file: Some(_) } => Whereabouts::Dir(PathBuf::new()),
-                _ => state_dir(global)?,
+                // Verifying a standalone file needs no configuration.
+                StoreCommand::Verify { file: Some(_) } => StoreLocation::Dir(PathBuf::new()),
+                _ => store_location(global)?,
             };
-            let told = local.store(&state, command).await?;
-            say.print(&told.json, || told.words.clone());
-            Ok(Exit::Done)
+            let told = local.run_store_command(&state, command).await?;
+            printer.print_result(&told.json, || told.text.clone());
+            Ok(CliExit::Done)
         }
-        Command::Completions { shell } => complete::script(*shell),
-        Command::Man { dir } => local::man(dir),
-        Command::Files(args) => files::run(args, say),
-        Command::Run | Command::Demo(_) => {
-            Err(Stop::new(Exit::Usage, "this command is not asked of a service"))
+        CliCommand::Completions { shell } => complete::print_completion_script(*shell),
+        CliCommand::Man { dir } => local::write_man_pages(dir),
+        CliCommand::Files(args) => files::run_files_command(args, printer),
+        CliCommand::Run | CliCommand::Demo(_) => {
+            Err(CliError::new(CliExit::Usage, "this command is not asked of a service"))
         }
     }
 }
 
-/// Whom alerts may mean: by hand, or as the running service sees the cluster.
-async fn against(global: &Global, members: Option<&str>) -> Result<resolve::Against, Stop> {
+/// The members and rules to match alerts against: from `--members` and the local configuration, or else from the
+/// running service.
+async fn load_resolve_context(global: &GlobalArgs, members: Option<&str>) -> Result<resolve::ResolveContext, CliError> {
     if let Some(members) = members {
-        let rules = local::rules(&cluster_file(global)?)?;
-        return Ok(resolve::Against { members: resolve::members(members)?, ceph: None, rules });
+        let rules = local::load_policy_rules(&cluster_config_file(global)?)?;
+        return Ok(resolve::ResolveContext { members: resolve::parse_members(members)?, ceph: None, rules });
     }
-    let recorded: Recorded = Client::new(global)?.get("/api/v1/observed").await?;
-    let Some(members) = recorded.observed.pve.first.any_age() else {
-        return Err(Stop::new(Exit::Unseen, "the service cannot see the cluster; write --members pve1,pve2"));
+    let recorded: RecordedTurn = ServiceClient::new(global)?.get_json("/api/v1/observed").await?;
+    let Some(members) = recorded.observed.pve.first.last_value() else {
+        return Err(CliError::new(CliExit::Unseen, "the service cannot see the cluster; write --members pve1,pve2"));
     };
-    Ok(resolve::Against {
+    Ok(resolve::ResolveContext {
         members: members.clone(),
-        ceph: recorded.observed.ceph.any_age().cloned(),
+        ceph: recorded.observed.ceph.last_value().cloned(),
         rules: recorded.rules,
     })
 }
 
-/// Where the configuration keeps the state, without reading anything that it names but what a database needs.
-fn state_dir(global: &Global) -> Result<Whereabouts, Stop> {
-    pitlane_config::whereabouts(&global.config, global.cluster.as_deref())
-        .map_err(|text| Stop::new(Exit::Usage, text))
+/// Where the configuration keeps the state. Reads no other referenced file than those needed to reach a database.
+fn store_location(global: &GlobalArgs) -> Result<StoreLocation, CliError> {
+    pitlane_config::find_store_location(&global.config, global.cluster.as_deref())
+        .map_err(|text| CliError::new(CliExit::Usage, text))
 }
 
-/// Where the policies of the cluster that is meant are named.
-fn cluster_file(global: &Global) -> Result<PathBuf, Stop> {
-    pitlane_config::cluster_file(&global.config, global.cluster.as_deref())
-        .map_err(|text| Stop::new(Exit::Usage, text))
+/// The configuration file of the selected cluster, which names its policies.
+fn cluster_config_file(global: &GlobalArgs) -> Result<PathBuf, CliError> {
+    pitlane_config::find_cluster_file(&global.config, global.cluster.as_deref())
+        .map_err(|text| CliError::new(CliExit::Usage, text))
 }
 
-/// A node's name, as Proxmox spells it.
-fn node(text: &str) -> Result<NodeName, Stop> {
+/// Checks that `text` is a valid Proxmox node name.
+fn parse_node_name(text: &str) -> Result<NodeName, CliError> {
     let fine = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(NodeName::from(text));
     }
-    // A domain is not cut off: it may be that of another cluster, which has a node of that name, too.
+    // Reject a name with a domain instead of shortening it: it may belong to another cluster with a node of the same
+    // name.
     let named = |name: &&str| name.contains(|c: char| c.is_ascii_alphabetic()) && name.chars().all(fine);
     let example = text.split('.').next().filter(named);
     let example = example.unwrap_or("pve1");
-    Err(Stop::new(
-        Exit::Usage,
+    Err(CliError::new(
+        CliExit::Usage,
         format!("{text:?} is no node's name; write it as Proxmox shows it, such as {example}"),
     ))
 }

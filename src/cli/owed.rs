@@ -1,53 +1,54 @@
-//! `owed`: from the service; from its database when the service is dead, which is when this is needed most.
+//! `pitlane owed`: asks the service, or reads its database if the service is down, which is when this command is needed
+//! most.
 
-use pitlane_config::Whereabouts;
+use pitlane_config::StoreLocation;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::OwedView;
+use pitlane_model::seen::PortError;
+use pitlane_model::views::OwedView;
 use serde::Serialize;
 
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
-use super::{CASES_MAX, Global, Local, Say, state_dir, text};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::{CASES_MAX, GlobalArgs, LocalBackend, Printer, store_location, text};
 
-pub async fn run(global: &Global, offline: bool, local: &dyn Local, say: Say) -> Ended {
+pub async fn run_owed(global: &GlobalArgs, offline: bool, local: &dyn LocalBackend, printer: Printer) -> CliResult {
     if offline && global.cluster.is_none() {
-        let fleet =
-            pitlane_config::fleet_whereabouts(&global.config).map_err(|text| Stop::new(Exit::Usage, text))?;
+        let fleet = pitlane_config::find_fleet_store_locations(&global.config)
+            .map_err(|text| CliError::new(CliExit::Usage, text))?;
         if !fleet.is_empty() {
-            return of_fleet(fleet, local, say).await;
+            return print_fleet_owed(fleet, local, printer).await;
         }
     }
-    let answer = if offline { None } else { from_service(global, say).await? };
+    let answer = if offline { None } else { fetch_owed_from_service(global, printer).await? };
     let all = match answer {
         Some(all) => all,
-        None => from_database(&state_dir(global)?, local).await?,
+        None => read_owed_from_database(&store_location(global)?, local).await?,
     };
-    say.print(&all, || text::owed(&all));
-    Ok(Exit::Done)
+    printer.print_result(&all, || text::format_owed(&all));
+    Ok(CliExit::Done)
 }
 
-/// `None`: it does not answer, and its database can be tried.
-async fn from_service(global: &Global, say: Say) -> Result<Option<Vec<OwedView>>, Stop> {
-    let answer = match Client::new(global) {
-        Ok(client) => client.get("/api/v1/owed").await,
-        // No token at hand at three in the morning must not hide what the database knows.
+/// Returns `None` if the service cannot be asked and its database can be tried instead.
+async fn fetch_owed_from_service(global: &GlobalArgs, printer: Printer) -> Result<Option<Vec<OwedView>>, CliError> {
+    let answer = match ServiceClient::new(global) {
+        Ok(client) => client.get_json("/api/v1/owed").await,
+        // A missing token must not prevent the fallback to the database.
         Err(stop) => Err(stop),
     };
     match answer {
-        Err(stop) if matches!(stop.exit, Exit::Unseen | Exit::Usage) && state_dir(global).is_ok() => {
-            say.hint(&format!("{stop}. Reading its database instead."));
+        Err(stop) if matches!(stop.exit, CliExit::Unseen | CliExit::Usage) && store_location(global).is_ok() => {
+            printer.print_hint(&format!("{stop}. Reading its database instead."));
             Ok(None)
         }
         answer => answer.map(Some),
     }
 }
 
-async fn from_database(state: &Whereabouts, local: &dyn Local) -> Result<Vec<OwedView>, Stop> {
-    let unseen = |trouble: Trouble| Stop::new(Exit::Unseen, trouble.to_string());
-    let archive = local.archive(state).await.map_err(unseen)?;
-    let cases = archive.cases(CASES_MAX).await.map_err(unseen)?;
-    Ok(cases.iter().filter_map(OwedView::of).collect())
+async fn read_owed_from_database(state: &StoreLocation, local: &dyn LocalBackend) -> Result<Vec<OwedView>, CliError> {
+    let unknown_error = |error: PortError| CliError::new(CliExit::Unseen, error.to_string());
+    let archive = local.open_archive(state).await.map_err(unknown_error)?;
+    let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
+    Ok(cases.iter().filter_map(OwedView::from_case).collect())
 }
 
 #[derive(Serialize)]
@@ -57,23 +58,28 @@ struct OwedToCluster {
     view: OwedView,
 }
 
-/// A database that cannot be read hides no other, and is never reported as "nothing is owed".
-async fn of_fleet(fleet: Vec<(ClusterName, Whereabouts)>, local: &dyn Local, say: Say) -> Ended {
+/// Prints what is owed in every cluster. An unreadable database does not hide the others, and is never reported as
+/// "nothing is owed".
+async fn print_fleet_owed(
+    fleet: Vec<(ClusterName, StoreLocation)>,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
     let (mut all, mut lines, mut unread) = (Vec::new(), String::new(), Vec::new());
     for (cluster, state) in fleet {
-        match from_database(&state, local).await {
+        match read_owed_from_database(&state, local).await {
             Ok(views) if views.is_empty() => {}
             Ok(views) => {
-                lines.push_str(&format!("# cluster {cluster}\n{}", text::owed(&views)));
+                lines.push_str(&format!("# cluster {cluster}\n{}", text::format_owed(&views)));
                 all.extend(views.into_iter().map(|view| OwedToCluster { cluster: cluster.clone(), view }));
             }
             Err(stop) => unread.push(format!("cluster {cluster}: {stop}")),
         }
     }
     if !all.is_empty() {
-        say.print(&all, || lines);
+        printer.print_result(&all, || lines);
     } else if unread.is_empty() {
-        say.print(&all, || text::owed(&[]));
+        printer.print_result(&all, || text::format_owed(&[]));
     }
-    if unread.is_empty() { Ok(Exit::Done) } else { Err(Stop::new(Exit::Unseen, unread.join("\n"))) }
+    if unread.is_empty() { Ok(CliExit::Done) } else { Err(CliError::new(CliExit::Unseen, unread.join("\n"))) }
 }

@@ -1,40 +1,42 @@
-//! `planner`: an instance in, a plan out, offline. The same pure code that plans a real drain; nothing is touched.
+//! `pitlane planner`: reads a problem instance and writes a plan, offline. It runs the same pure code that plans a real
+//! drain, and changes nothing.
 
 use std::io::Write as _;
 use std::path::Path;
 
-use pitlane_config::planning::{instance, plan_file};
-use pitlane_planner::{Planned, Wishes, plan};
+use pitlane_config::planning::{parse_instance, plan_to_json};
+use pitlane_planner::{PlannerOptions, PlannerResult, plan_moves};
 
-use super::Say;
-use super::exit::{Ended, Exit, Stop};
+use super::Printer;
+use super::exit::{CliError, CliExit, CliResult};
 use super::input;
 
-pub fn run(file: &Path, output: Option<&Path>, canary: bool, say: Say) -> Ended {
-    let name = input::name(file);
-    let usage = |text: String| Stop::new(Exit::Usage, text);
-    let text = input::text(file)?;
-    let inst = instance(&text, &name).map_err(|mistakes| usage(mistakes.to_string()))?;
+pub fn run_planner(file: &Path, output: Option<&Path>, canary: bool, printer: Printer) -> CliResult {
+    let name = input::display_name(file);
+    let usage = |text: String| CliError::new(CliExit::Usage, text);
+    let text = input::read_text(file)?;
+    let inst = parse_instance(&text, &name).map_err(|mistakes| usage(mistakes.to_string()))?;
     drop(text);
-    let planned = plan(&inst, &Wishes { canary, ..Wishes::default() }).map_err(|refused| {
+    let planned = plan_moves(&inst, &PlannerOptions { canary, ..PlannerOptions::default() }).map_err(|refused| {
         let text = format!("{name}: {refused}. This is a mistake of the planner; please report the file");
-        Stop::new(Exit::Failed, text)
+        CliError::new(CliExit::Failed, text)
     })?;
-    let mut json = serde_json::to_string(&plan_file(&inst, &planned))
-        .map_err(|e| Stop::new(Exit::Failed, format!("the plan cannot be written: {e}")))?;
+    let mut json = serde_json::to_string(&plan_to_json(&inst, &planned))
+        .map_err(|e| CliError::new(CliExit::Failed, format!("the plan cannot be written: {e}")))?;
     json.push('\n');
-    write(output, &json).map_err(|e| Stop::new(Exit::Failed, format!("the plan cannot be written: {e}")))?;
+    write_plan(output, &json)
+        .map_err(|e| CliError::new(CliExit::Failed, format!("the plan cannot be written: {e}")))?;
     if canary && planned.canary.is_none() {
-        say.hint("There is no canary: no guest that moves live is outside of HA.");
+        printer.print_hint("There is no canary: no guest that moves live is outside of HA.");
     }
-    say.hint(&summary(&planned));
-    Ok(Exit::Done)
+    printer.print_hint(&summarize_plan(&planned));
+    Ok(CliExit::Done)
 }
 
-fn write(output: Option<&Path>, json: &str) -> std::io::Result<()> {
+fn write_plan(output: Option<&Path>, json: &str) -> std::io::Result<()> {
     match output {
         Some(path) if path != Path::new("-") => std::fs::write(path, json),
-        // A closed pipe is the reader's choice.
+        // A closed pipe is not an error: the reader has read enough.
         _ => match std::io::stdout().write_all(json.as_bytes()) {
             Err(e) if e.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
             written => written,
@@ -42,7 +44,7 @@ fn write(output: Option<&Path>, json: &str) -> std::io::Result<()> {
     }
 }
 
-fn summary(planned: &Planned) -> String {
+fn summarize_plan(planned: &PlannerResult) -> String {
     let f = &planned.forecast;
     let behind = match planned.left.len() {
         0 => "nobody left behind".to_owned(),

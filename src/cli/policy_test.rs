@@ -1,157 +1,173 @@
-//! `policy test`: recorded alerts in, the decision out, by the very code that decides in service.
+//! `pitlane policy test`: feeds the alerts of a test file to the same decision code that the service runs, and checks
+//! the result.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use pitlane_config::calendars::TESTS_ENDING;
-use pitlane_config::mistakes::{Mistake, Mistakes, Place};
+use pitlane_config::calendars::CALENDAR_TESTS_SUFFIX;
+use pitlane_config::mistakes::{Mistake, Mistakes, SourcePosition};
 use pitlane_config::policy;
-use pitlane_config::policy_test::{Expected, ExpectedWindow, PolicyCase, PolicyTests, parse};
+use pitlane_config::policy_test::{
+    ExpectedDecision, ExpectedWindow, PolicyTestCase, PolicyTestFile, parse_policy_tests,
+};
 use pitlane_config::shipped;
-use pitlane_config::wall::Wall;
-use pitlane_decide::{Cluster, believed, decide, hour, place_alert};
-use pitlane_model::alert::Episode;
-use pitlane_model::calendar::{Calendar, Zone};
+use pitlane_config::wall_time::WallTime;
+use pitlane_decide::{ResolverCluster, check_calendar, decide, fault_confirmation, map_alert_to_fault};
+use pitlane_model::alert::AlertEpisode;
+use pitlane_model::calendar::{Calendar, NamedTimeZone};
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::note::Noted;
-use pitlane_model::observed::{NodeRow, Observed, Opinion, PveView};
-use pitlane_model::rules::{Response, Rules};
+use pitlane_model::observed::{ClusterSnapshot, NodeStatus, Observed, PveView};
+use pitlane_model::rules::{FaultResponse, Rules};
 use pitlane_model::seen::Seen;
-use pitlane_model::state::State;
-use pitlane_model::time::{Time, after};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{Time, time_after};
 use pitlane_model::wait::Wait;
 use serde::Serialize;
 
 use super::calendar_test;
 
-/// One test's outcome.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Outcome {
+pub struct PolicyTestOutcome {
     pub file: String,
     pub test: String,
-    /// What differs from what was expected; empty: nothing.
+    /// The differences from the expectation; empty if the test passed.
     pub wrong: Vec<String>,
 }
 
-/// What the policies made of the alerts.
+/// What the policies actually decided for the alerts of a test.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Made {
+struct ActualResult {
     node: Option<String>,
     class: Option<String>,
     component: Option<String>,
     policy: Option<String>,
     action: Option<String>,
     confirmed: bool,
-    /// `None`: there is no case that could begin.
+    /// `None` if the alerts opened no case.
     window: Option<ExpectedWindow>,
     opens: Option<Time>,
     why: String,
 }
 
-/// Runs test files, each against the policies of its own directory. No paths: the shipped ones. `notes`: what may have been meant
-/// otherwise.
+/// Runs test files, each against the policies in its own directory; without paths, runs the shipped tests. Warnings
+/// about likely slips are added to `notes`.
 ///
 /// # Errors
-/// Files that cannot be read, or that are wrong.
-pub fn run(paths: &[PathBuf], notes: &mut Vec<Mistake>) -> Result<Vec<Outcome>, Mistakes> {
+/// A file cannot be read or contains mistakes.
+pub fn run_policy_tests(paths: &[PathBuf], notes: &mut Vec<Mistake>) -> Result<Vec<PolicyTestOutcome>, Mistakes> {
     let mut mistakes = Mistakes::default();
     let mut outcomes = Vec::new();
     if paths.is_empty() {
-        let (policies, calendars) = policy::load_all(None, &mut mistakes);
-        let mut rules = policy::rules_of(policies);
+        let (policies, calendars) = policy::load_policies_and_calendars(None, &mut mistakes);
+        let mut rules = policy::minimal_rules(policies);
         for (name, text) in shipped::POLICY_TESTS {
-            outcomes.extend(file(name, text, &mut rules, Whole::Yes, &mut mistakes));
+            outcomes.extend(run_test_file(name, text, &mut rules, AllPoliciesValid::Yes, &mut mistakes));
         }
         for (name, text) in shipped::CALENDAR_TESTS {
-            outcomes.extend(calendar_test::file(name, text, &calendars, true, &mut mistakes));
+            outcomes.extend(calendar_test::run_calendar_tests(name, text, &calendars, true, &mut mistakes));
         }
     }
-    let mut read: BTreeMap<PathBuf, Beside> = BTreeMap::new();
-    for path in paths.iter().flat_map(|path| tests_in(path)) {
+    let mut read: BTreeMap<PathBuf, DirectoryRules> = BTreeMap::new();
+    for path in paths.iter().flat_map(|path| list_test_files(path)) {
         let name = path.display().to_string();
-        let folder = folder_of(&path);
+        let folder = parent_dir(&path);
         if !read.contains_key(folder) {
-            read.insert(folder.to_owned(), Beside::read(folder, &mut mistakes));
+            read.insert(folder.to_owned(), DirectoryRules::read(folder, &mut mistakes));
         }
-        let Some(beside) = read.get_mut(folder) else { continue };
-        mistakes.turn_to(&name);
-        let Some(text) = read_test(&path, &mut mistakes) else { continue };
-        outcomes.extend(if name.ends_with(TESTS_ENDING) {
-            calendar_test::file(&name, &text, &beside.calendars, beside.whole == Whole::Yes, &mut mistakes)
+        let Some(directory) = read.get_mut(folder) else { continue };
+        mistakes.switch_to_file(&name);
+        let Some(text) = read_test_file(&path, &mut mistakes) else { continue };
+        outcomes.extend(if name.ends_with(CALENDAR_TESTS_SUFFIX) {
+            calendar_test::run_calendar_tests(
+                &name,
+                &text,
+                &directory.calendars,
+                directory.all_valid == AllPoliciesValid::Yes,
+                &mut mistakes,
+            )
         } else {
-            file(&name, &text, &mut beside.rules, beside.whole, &mut mistakes)
+            run_test_file(&name, &text, &mut directory.rules, directory.all_valid, &mut mistakes)
         });
     }
     notes.extend(mistakes.take_notes());
-    mistakes.or(Some(outcomes))
+    mistakes.into_result(Some(outcomes))
 }
 
-/// What lies beside a test, read once for all tests of the folder.
-struct Beside {
+/// The policies and calendars of a test directory, loaded once for all its tests.
+struct DirectoryRules {
     rules: Rules,
     calendars: Vec<Calendar>,
-    whole: Whole,
+    all_valid: AllPoliciesValid,
 }
 
-impl Beside {
+impl DirectoryRules {
     fn read(folder: &Path, mistakes: &mut Mistakes) -> Self {
-        let before = mistakes.list().len();
-        let (policies, calendars) = policy::load_all(Some(folder), mistakes);
-        let whole = if mistakes.list().len() > before { Whole::No } else { Whole::Yes };
-        Self { rules: policy::rules_of(policies), calendars, whole }
+        let before = mistakes.as_slice().len();
+        let (policies, calendars) = policy::load_policies_and_calendars(Some(folder), mistakes);
+        let all_valid = if mistakes.as_slice().len() > before { AllPoliciesValid::No } else { AllPoliciesValid::Yes };
+        Self { rules: policy::minimal_rules(policies), calendars, all_valid }
     }
 }
 
-/// The path itself, or every test file in it.
-fn tests_in(path: &Path) -> Vec<PathBuf> {
-    policy::tests_in(path).unwrap_or_else(|_| vec![path.to_owned()])
+/// Returns the test files in a directory, or the path itself if it cannot be listed.
+fn list_test_files(path: &Path) -> Vec<PathBuf> {
+    policy::find_test_files(path).unwrap_or_else(|_| vec![path.to_owned()])
 }
 
-fn read_test(path: &Path, mistakes: &mut Mistakes) -> Option<String> {
+fn read_test_file(path: &Path, mistakes: &mut Mistakes) -> Option<String> {
     if !path.is_file() {
         let text = "there is no such file; name a NAME.test.yaml or a directory of them";
-        mistakes.add(Place::START, text);
+        mistakes.add_mistake(SourcePosition::START, text);
         return None;
     }
-    pitlane_config::text_or_mistake(path, Place::START, mistakes)
+    pitlane_config::read_text_or_report(path, SourcePosition::START, mistakes)
 }
 
-/// Were all policies of the directory right? One that is wrong has been told, and is not missing.
+/// Whether all policies of the directory are valid. An invalid one has already been reported, so it must not be
+/// reported as missing too.
 #[derive(Clone, Copy, PartialEq)]
-enum Whole {
+enum AllPoliciesValid {
     Yes,
     No,
 }
 
-fn file(name: &str, text: &str, rules: &mut Rules, whole: Whole, mistakes: &mut Mistakes) -> Vec<Outcome> {
-    mistakes.turn_to(name);
-    let Some(tests) = parse(text, mistakes) else { return Vec::new() };
-    if rules.policy(&tests.policy).is_none() {
-        if whole == Whole::Yes {
-            mistakes.add(Place::START, format!("there is no policy {} beside this test", tests.policy));
+fn run_test_file(
+    name: &str,
+    text: &str,
+    rules: &mut Rules,
+    all_valid: AllPoliciesValid,
+    mistakes: &mut Mistakes,
+) -> Vec<PolicyTestOutcome> {
+    mistakes.switch_to_file(name);
+    let Some(tests) = parse_policy_tests(text, mistakes) else { return Vec::new() };
+    if rules.find_policy(&tests.policy).is_none() {
+        if all_valid == AllPoliciesValid::Yes {
+            mistakes
+                .add_mistake(SourcePosition::START, format!("there is no policy {} beside this test", tests.policy));
         }
         return Vec::new();
     }
-    // The mode only matters after belief.
-    rules.mapping = tests.mapping.rules(None, &[]);
-    let outcome = |test: &PolicyCase| Outcome {
+    // The mode needs no override: it only matters after a fault is confirmed.
+    rules.mapping = tests.mapping.to_mapping(None, &[]);
+    let outcome = |test: &PolicyTestCase| PolicyTestOutcome {
         file: name.to_owned(),
         test: test.name.clone(),
-        wrong: wrong(test, &tests, rules).unwrap_or_else(|why| vec![why]),
+        wrong: find_test_failures(test, &tests, rules).unwrap_or_else(|why| vec![why]),
     };
     tests.tests.iter().map(outcome).collect()
 }
 
 /// # Errors
-/// A time of the test that no clock shows, or that is shown twice.
-fn wrong(test: &PolicyCase, tests: &PolicyTests, rules: &Rules) -> Result<Vec<String>, String> {
-    let calendar = rules.policy(&tests.policy).and_then(|policy| policy.respond.when.as_ref());
-    let begins = begins(test.begins, calendar)?;
-    let made = made(test, begins, tests, rules);
-    let mut wrong = differences(&test.expect, &made, tests);
+/// A local time in the test is skipped or repeated by a daylight saving change.
+fn find_test_failures(test: &PolicyTestCase, tests: &PolicyTestFile, rules: &Rules) -> Result<Vec<String>, String> {
+    let calendar = rules.find_policy(&tests.policy).and_then(|policy| policy.respond.when.as_ref());
+    let begins = test_start_time(test.begins, calendar)?;
+    let actual = evaluate_test(test, begins, tests, rules);
+    let mut wrong = compare_with_expected(&test.expect, &actual, tests);
     match calendar {
         Some(calendar) => {
-            calendar_test::differs("opens", test.expect.opens, made.opens, calendar, &mut wrong)?;
+            calendar_test::check_expected_time("opens", test.expect.opens, actual.opens, calendar, &mut wrong)?;
         }
         None if test.expect.opens.is_some() => {
             wrong.push(format!("opens: the policy {} names no calendar, so it never waits", tests.policy));
@@ -161,82 +177,79 @@ fn wrong(test: &PolicyCase, tests: &PolicyTests, rules: &Rules) -> Result<Vec<St
     Ok(wrong)
 }
 
-/// The instant from which a test counts: the new year of 2026, unless it says another.
-fn begins(told: Option<Wall>, calendar: Option<&Calendar>) -> Result<Time, String> {
-    let usual = after(Time::UNIX_EPOCH, std::time::Duration::from_secs(1_767_225_600));
-    let Some(told) = told else { return Ok(usual) };
+/// The time at which a test starts: 2026-01-01 00:00 UTC unless the test sets `begins`.
+fn test_start_time(local_start: Option<WallTime>, calendar: Option<&Calendar>) -> Result<Time, String> {
+    let usual = time_after(Time::UNIX_EPOCH, std::time::Duration::from_secs(1_767_225_600));
+    let Some(local_start) = local_start else { return Ok(usual) };
     let zone = match calendar {
         Some(calendar) => calendar.zone.clone(),
-        None => "UTC".parse::<Zone>()?,
+        None => "UTC".parse::<NamedTimeZone>()?,
     };
-    told.in_zone(&zone)
+    local_start.to_instant(&zone)
 }
 
-fn made(test: &PolicyCase, begins: Time, tests: &PolicyTests, rules: &Rules) -> Made {
-    let now = after(begins, test.at.0);
-    let members = members(tests);
-    let mut observed = Observed::nothing(now);
-    observed.episodes = episodes(test, begins, now).into();
+fn evaluate_test(test: &PolicyTestCase, begins: Time, tests: &PolicyTestFile, rules: &Rules) -> ActualResult {
+    let now = time_after(begins, test.at.0);
+    let members = healthy_cluster(tests);
+    let mut observed = Observed::empty_at(now);
+    observed.episodes = episodes_at(test, begins, now).into();
     observed.pve = PveView {
         first: Seen::known(members.clone(), now),
         second: Seen::known(members.clone(), now),
         ..PveView::default()
     };
-    let decision = decide(&State::default(), &observed, rules);
-    let mut made = Made::default();
+    let decision = decide(&StoredState::default(), &observed, rules);
+    let mut actual = ActualResult::default();
     for alert in &test.alerts {
-        match place_alert(&alert.labels.clone().into(), Cluster { members: &members, ceph: None }, rules) {
+        match map_alert_to_fault(&alert.labels.clone().into(), ResolverCluster { members: &members, ceph: None }, rules)
+        {
             Ok((key, policy)) => {
-                made.node = Some(key.node.to_string());
-                made.class = Some(key.class);
-                made.component = Some(key.component);
-                made.policy = Some(policy.name.to_string());
-                made.action = Some(policy.respond.action.to_string());
+                actual.node = Some(key.node.to_string());
+                actual.class = Some(key.class);
+                actual.component = Some(key.component);
+                actual.policy = Some(policy.name.to_string());
+                actual.action = Some(policy.respond.action.to_string());
                 match policy.respond.action {
-                    Response::Record => made.why = "recorded, never drained".to_owned(),
-                    Response::Page => made.why = "a person is called, never drained".to_owned(),
-                    Response::InPlace | Response::Drain => {}
+                    FaultResponse::Record => actual.why = "recorded, never drained".to_owned(),
+                    FaultResponse::Page => actual.why = "a person is called, never drained".to_owned(),
+                    FaultResponse::InPlace | FaultResponse::Drain => {}
                 }
             }
-            Err(why) if made.node.is_none() => made.why = why.to_string(),
+            Err(why) if actual.node.is_none() => actual.why = why.to_string(),
             Err(_) => {}
         }
     }
-    // What opens no case is believed all the same, before it is told.
-    for fault in &decision.show.faults {
-        let policy = rules.policy(&fault.policy).filter(|policy| !policy.respond.action.opens_a_case());
-        made.confirmed |= policy.is_some_and(|policy| believed(fault, policy, now).is_some());
+    // A fault whose policy opens no case must still be confirmed before it is reported.
+    for fault in &decision.display.faults {
+        let policy = rules.find_policy(&fault.policy).filter(|policy| !policy.respond.action.needs_case());
+        actual.confirmed |= policy.is_some_and(|policy| fault_confirmation(fault, policy, now).is_some());
     }
     for case in &decision.cases {
-        made.window = Some(match hour(case, &State::default(), &observed, rules) {
+        actual.window = Some(match check_calendar(case, &StoredState::default(), &observed, rules) {
             Ok(()) => ExpectedWindow::Open,
             Err(wait) => {
                 if let Wait::OutsideWindow { shut } = wait {
-                    made.opens = shut.opens.map(|moment| moment.at);
+                    actual.opens = shut.opens.map(|moment| moment.at);
                 }
                 ExpectedWindow::Closed
             }
         });
-        made.why = case.wait.as_ref().map(ToString::to_string).unwrap_or_default();
+        actual.why = case.wait.as_ref().map(ToString::to_string).unwrap_or_default();
     }
-    for note in &decision.notes {
-        if matches!(note.what, Noted::Steady { .. } | Noted::Flapping { .. }) {
-            made.confirmed = true;
-            made.why = note.what.to_string();
+    for entry in &decision.notes {
+        if matches!(entry.what, Noted::Steady { .. } | Noted::Flapping { .. }) {
+            actual.confirmed = true;
+            actual.why = entry.what.to_string();
         }
     }
-    made
+    actual
 }
 
-/// Every member, online and quorate.
-fn members(tests: &PolicyTests) -> Opinion {
-    let row = |_| NodeRow {
-        online: true,
-        address: None,
-        capacity: None,
-        storages: std::collections::BTreeMap::new(),
-    };
-    Opinion {
+/// A cluster with quorum in which all members of the test file are online.
+fn healthy_cluster(tests: &PolicyTestFile) -> ClusterSnapshot {
+    let row =
+        |_| NodeStatus { online: true, address: None, capacity: None, storages: std::collections::BTreeMap::new() };
+    ClusterSnapshot {
         member: tests.members[0].clone(),
         cluster: None,
         quorate: true,
@@ -245,13 +258,13 @@ fn members(tests: &PolicyTests) -> Opinion {
     }
 }
 
-/// What would be stored at that moment: what has begun, with its end if that has come.
-fn episodes(test: &PolicyCase, begins: Time, now: Time) -> Vec<Episode> {
-    let start = |at: std::time::Duration| after(begins, at);
+/// The episodes that would be stored at `now`: those that have begun, with their end if it has passed.
+fn episodes_at(test: &PolicyTestCase, begins: Time, now: Time) -> Vec<AlertEpisode> {
+    let start = |at: std::time::Duration| time_after(begins, at);
     let mut all = Vec::new();
     for (i, alert) in test.alerts.iter().enumerate() {
         for firing in alert.fires.iter().filter(|firing| start(firing.from.0) <= now) {
-            all.push(Episode {
+            all.push(AlertEpisode {
                 fingerprint: Fingerprint(format!("{i:016x}")),
                 labels: alert.labels.clone().into(),
                 starts_at: start(firing.from.0),
@@ -263,39 +276,39 @@ fn episodes(test: &PolicyCase, begins: Time, now: Time) -> Vec<Episode> {
     all
 }
 
-fn differences(expect: &Expected, made: &Made, tests: &PolicyTests) -> Vec<String> {
+fn compare_with_expected(expect: &ExpectedDecision, actual: &ActualResult, tests: &PolicyTestFile) -> Vec<String> {
     let mut wrong = Vec::new();
     let mut same = |what: &str, expected: Option<&str>, found: Option<&str>| {
         if expected.is_some() && expected != found {
             let (expected, found) = (expected.unwrap_or("none"), found.unwrap_or("none"));
-            wrong.push(format!("{what}: expected {expected:?}, found {found:?} ({})", made.why));
+            wrong.push(format!("{what}: expected {expected:?}, found {found:?} ({})", actual.why));
         }
     };
     let yes = |flag: bool| if flag { "true" } else { "false" };
-    same("node", expect.node.as_ref().map(|n| n.as_str()), made.node.as_deref());
-    same("class", expect.class.as_deref(), made.class.as_deref());
-    same("action", expect.action.map(|action| action.to_string()).as_deref(), made.action.as_deref());
-    same("component", expect.component.as_deref(), made.component.as_deref());
-    same("confirmed", expect.confirmed.map(yes), Some(yes(made.confirmed)));
-    same("unplaced", expect.unplaced.map(yes), Some(yes(made.node.is_none())));
+    same("node", expect.node.as_ref().map(|n| n.as_str()), actual.node.as_deref());
+    same("class", expect.class.as_deref(), actual.class.as_deref());
+    same("action", expect.action.map(|action| action.to_string()).as_deref(), actual.action.as_deref());
+    same("component", expect.component.as_deref(), actual.component.as_deref());
+    same("confirmed", expect.confirmed.map(yes), Some(yes(actual.confirmed)));
+    same("unplaced", expect.unplaced.map(yes), Some(yes(actual.node.is_none())));
     let said = |window: ExpectedWindow| match window {
         ExpectedWindow::Open => "open",
         ExpectedWindow::Closed => "closed",
     };
-    same("window", expect.window.map(said), made.window.map(said));
+    same("window", expect.window.map(said), actual.window.map(said));
     if expect.unplaced != Some(true) {
-        same("policy", Some(tests.policy.as_str()), made.policy.as_deref());
+        same("policy", Some(tests.policy.as_str()), actual.policy.as_deref());
     }
     if let Some(why) = &expect.why
-        && !made.why.contains(why.as_str())
+        && !actual.why.contains(why.as_str())
     {
-        wrong.push(format!("why: expected {why:?} in {:?}", made.why));
+        wrong.push(format!("why: expected {why:?} in {:?}", actual.why));
     }
     wrong
 }
 
-/// The folder of a file; a bare name lies in the current one.
-fn folder_of(path: &Path) -> &Path {
+/// The directory of a file; `.` for a bare file name.
+fn parent_dir(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
@@ -305,7 +318,7 @@ mod tests {
 
     #[test]
     fn the_shipped_policies_pass_their_tests() {
-        let outcomes = run(&[], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        let outcomes = run_policy_tests(&[], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         assert!(outcomes.len() >= 9, "{outcomes:?}");
         for outcome in outcomes {
             assert!(outcome.wrong.is_empty(), "{outcome:#?}");
@@ -318,11 +331,11 @@ mod tests {
         let test = "policy: fan\nmembers: [pve1]\ntests:\n  - name: wrong\n    alerts:\n      - labels: {alarm_class: fan, \
                     severity: warning, node: pve1, name: FAN1}\n        fires: [{from: 0s}]\n    at: 10m\n    expect: \
                     {node: pve2, component: FAN2, confirmed: false, unplaced: true, why: tea}\n";
-        std::fs::write(dir.path().join("fan.yaml"), shipped::policy("fan").expect("it is shipped"))
+        std::fs::write(dir.path().join("fan.yaml"), shipped::shipped_policy_text("fan").expect("it is shipped"))
             .expect("writable");
         std::fs::write(dir.path().join("fan.test.yaml"), test).expect("writable");
         let outcomes =
-            run(&[dir.path().to_owned()], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+            run_policy_tests(&[dir.path().to_owned()], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         let wrong = &outcomes[0].wrong;
         assert_eq!(wrong.len(), 5, "{wrong:#?}");
         assert!(wrong[0].starts_with("node: expected \"pve2\", found \"pve1\""), "{wrong:#?}");
@@ -333,12 +346,13 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         std::fs::write(
             dir.path().join("a.yaml"),
-            shipped::policy("fan").expect("it is shipped").replace("policy: fan", "policy: a"),
+            shipped::shipped_policy_text("fan").expect("it is shipped").replace("policy: fan", "policy: a"),
         )
         .expect("writable");
         std::fs::write(dir.path().join("fan.test.yaml"), "policy: fan\nmembers: [pve1]\ntests:\n  - {name: a, alerts: [{labels: {a: b}, fires: [{from: 0s}]}], at: 1m, expect: {unplaced: true}}\n").expect("writable");
-        let said =
-            run(&[dir.path().join("fan.test.yaml")], &mut Vec::new()).expect_err("no policy fan").to_string();
+        let said = run_policy_tests(&[dir.path().join("fan.test.yaml")], &mut Vec::new())
+            .expect_err("no policy fan")
+            .to_string();
         assert!(said.contains("there is no policy fan beside this test"), "{said}");
     }
 
@@ -346,38 +360,39 @@ mod tests {
     fn the_policies_of_a_directory_are_read_once_for_all_its_tests() {
         let dir = tempfile::tempdir().expect("a directory");
         let put = |name: &str, text: &str| std::fs::write(dir.path().join(name), text).expect("writable");
-        let fan = shipped::policy("fan").expect("it is shipped");
+        let fan = shipped::shipped_policy_text("fan").expect("it is shipped");
         let step = fan.lines().find(|line| line.trim_start().starts_with("- ")).expect("it has a checklist");
-        // Each reading of the policy notes this line.
+        // This checklist line produces one note each time the policy is loaded.
         put("fan.yaml", &fan.replacen(step, "    - clean fan #3", 1));
         let test = "policy: fan\nmembers: [pve1]\ntests:\n  - {name: a, alerts: [{labels: {a: b}, fires: [{from: \
                     0s}]}], at: 1m, expect: {unplaced: true}}\n";
         ["a.test.yaml", "b.test.yaml", "c.test.yaml"].into_iter().for_each(|name| put(name, test));
         let mut notes = Vec::new();
         let outcomes =
-            run(&[dir.path().to_owned()], &mut notes).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+            run_policy_tests(&[dir.path().to_owned()], &mut notes).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         assert_eq!((outcomes.len(), notes.len()), (3, 1), "{notes:?}");
     }
 
     #[test]
-    fn a_policy_that_is_wrong_is_not_said_to_be_missing() {
+    fn an_invalid_policy_is_not_reported_as_missing() {
         let dir = tempfile::tempdir().expect("a directory");
-        let wrong = shipped::policy("fan").expect("it is shipped").replace("steady_for", "staedy_for");
+        let wrong = shipped::shipped_policy_text("fan").expect("it is shipped").replace("steady_for", "staedy_for");
         std::fs::write(dir.path().join("fan.yaml"), wrong).expect("writable");
         let test = "policy: fan\nmembers: [pve1]\ntests:\n  - {name: a, alerts: [{labels: {a: b}, fires: [{from: \
                     0s}]}], at: 1m, expect: {unplaced: true}}\n";
         std::fs::write(dir.path().join("fan.test.yaml"), test).expect("writable");
-        let said = run(&[dir.path().join("fan.test.yaml")], &mut Vec::new())
+        let said = run_policy_tests(&[dir.path().join("fan.test.yaml")], &mut Vec::new())
             .expect_err("the policy is wrong")
             .to_string();
         assert!(said.contains("did you mean steady_for") && !said.contains("beside this test"), "{said}");
     }
 
-    /// A directory with a fan that waits for staffed hours, one that is critical and does not, and this test of the first.
-    fn with_hours(test: &str) -> Vec<String> {
+    /// Runs `test` against a fan policy that waits for staffed hours, next to a critical one that does not. Returns the
+    /// failures.
+    fn run_with_staffed_hours(test: &str) -> Vec<String> {
         let dir = tempfile::tempdir().expect("a directory");
         let write = |name: &str, text: String| std::fs::write(dir.path().join(name), text).expect("writable");
-        let fan = shipped::policy("fan").expect("it is shipped");
+        let fan = shipped::shipped_policy_text("fan").expect("it is shipped");
         let warns = fan.replace("=~\"warning|critical\"", "=\"warning\"");
         write("fan.yaml", warns.replace("mode: approve", "mode: approve, when: staffed-hours"));
         let critical = fan.replace("=~\"warning|critical\"", "=\"critical\"");
@@ -386,25 +401,23 @@ mod tests {
         write(name.rsplit('/').next().expect("a name"), text.to_owned());
         write("fan.test.yaml", format!("policy: fan\nmembers: [pve1]\ntests:\n{test}"));
         let outcomes =
-            run(&[dir.path().to_owned()], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+            run_policy_tests(&[dir.path().to_owned()], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         outcomes.into_iter().flat_map(|outcome| outcome.wrong).collect()
     }
 
-    const WARNS: &str = "labels: {alarm_class: fan, severity: warning, node: pve1, name: FAN1}";
+    const WARNING_LABELS: &str = "labels: {alarm_class: fan, severity: warning, node: pve1, name: FAN1}";
 
     #[test]
-    fn a_test_says_when_it_begins_and_whether_work_may() {
+    fn a_test_can_set_its_start_and_check_the_work_window() {
         let at = |begins: &str, expect: &str| {
-            with_hours(&format!(
-                "  - {{name: a, begins: {begins}, alerts: [{{{WARNS}, fires: [{{from: 0s}}]}}], at: 10m, expect: {{{expect}}}}}\n"
+            run_with_staffed_hours(&format!(
+                "  - {{name: a, begins: {begins}, alerts: [{{{WARNING_LABELS}, fires: [{{from: 0s}}]}}], at: 10m, expect: {{{expect}}}}}\n"
             ))
         };
-        assert_eq!(
-            at("2026-01-12 06:49", "window: closed, opens: 2026-01-12 07:00, confirmed: true"),
-            [""; 0]
-        );
+        assert_eq!(at("2026-01-12 06:49", "window: closed, opens: 2026-01-12 07:00, confirmed: true"), [""; 0]);
         assert_eq!(at("2026-01-12 06:50", "window: open"), [""; 0]);
-        // Berlin's clocks, not the machine's: the Monday after they were put forward.
+        // The calendar's time zone (Berlin) applies, not the machine's. This is the Monday after the switch to summer
+        // time.
         assert_eq!(at("2026-03-27 14:55", "window: closed, opens: 2026-03-30 07:00+02:00"), [""; 0]);
         let wrong = at("2026-01-12 06:49", "window: open, opens: 2026-01-12 08:00");
         assert!(wrong[0].starts_with("window: expected \"open\", found \"closed\""), "{wrong:#?}");
@@ -417,17 +430,17 @@ mod tests {
     }
 
     #[test]
-    fn what_is_critical_waits_for_no_hour() {
-        let critical = WARNS.replace("warning", "critical");
+    fn a_critical_alert_ignores_the_work_window() {
+        let critical = WARNING_LABELS.replace("warning", "critical");
         let test = |at: &str, window: &str| -> Vec<String> {
-            let wrong = with_hours(&format!(
-                "  - {{name: a, begins: 2026-01-12 02:00, alerts: [{{{WARNS}, fires: [{{from: 0s}}]}}, {{{critical}, \
+            let wrong = run_with_staffed_hours(&format!(
+                "  - {{name: a, begins: 2026-01-12 02:00, alerts: [{{{WARNING_LABELS}, fires: [{{from: 0s}}]}}, {{{critical}, \
                  fires: [{{from: 20m}}]}}], at: {at}, expect: {{window: {window}, component: FAN1}}}}\n"
             ));
-            // The alert that was told last is the other policy's, by intent.
+            // Ignore the policy mismatch: the last alert matches the other policy on purpose.
             wrong.into_iter().filter(|line| !line.starts_with("policy: ")).collect()
         };
-        // Told a minute ago it is not believed yet.
+        // The critical alert is one minute old, so it is not confirmed yet.
         assert_eq!(test("21m", "closed"), [""; 0]);
         assert_eq!(test("30m", "open"), [""; 0]);
     }

@@ -1,50 +1,51 @@
-//! What is shown while a command waits: the story as it goes on, and below it how things stand.
+//! The progress display of a waiting command: new journal entries, with the current status below them.
 
 use std::io::IsTerminal;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use pitlane_model::case::PhaseName;
-use pitlane_model::plain::{one_line, printable};
-use pitlane_model::shown::CaseView;
+use pitlane_model::sanitize::{one_line, sanitize_for_terminal};
+use pitlane_model::views::CaseView;
 
-use super::Say;
+use super::Printer;
 
-/// What is waited for has a line of its own: beside the bar 80 columns would cut off the reason.
-const GUESTS: &str = "{prefix} [{bar:20}] {pos}/{len} guests\n{wide_msg}";
-const PLAIN: &str = "{prefix}\n{wide_msg}";
+/// The wait reason gets its own line; next to the bar it would be cut off at 80 columns.
+const BAR_TEMPLATE: &str = "{prefix} [{bar:20}] {pos}/{len} guests\n{wide_msg}";
+const PLAIN_TEMPLATE: &str = "{prefix}\n{wide_msg}";
 
-/// The last lines of a terminal: how far the guests are, and what is waited for. Plain lines elsewhere.
-pub struct Bar {
+/// Shows migration progress and the current wait in the last lines of a terminal. Without a terminal it prints plain
+/// lines.
+pub struct ProgressDisplay {
     bar: Option<ProgressBar>,
-    say: Say,
+    printer: Printer,
 }
 
-impl Bar {
-    pub fn new(say: Say) -> Self {
-        let shown = !say.json && std::io::stderr().is_terminal();
-        let bar = shown.then(|| ProgressBar::new(0).with_style(style(PLAIN)));
-        // On a terminal that cannot move its cursor a bar shows nothing, and swallows the lines above it.
-        Self { bar: bar.filter(|bar| !bar.is_hidden()), say }
+impl ProgressDisplay {
+    pub fn new(printer: Printer) -> Self {
+        let shown = !printer.json && std::io::stderr().is_terminal();
+        let bar = shown.then(|| ProgressBar::new(0).with_style(bar_style(PLAIN_TEMPLATE)));
+        // If the terminal cannot move its cursor, the bar is hidden and would swallow the lines printed through it.
+        Self { bar: bar.filter(|bar| !bar.is_hidden()), printer }
     }
 
-    pub fn line(&self, text: &str, json: impl FnOnce() -> serde_json::Value) {
+    pub fn print_event(&self, text: &str, json: impl FnOnce() -> serde_json::Value) {
         match &self.bar {
-            Some(bar) => bar.println(printable(text)),
-            None => self.say.event(text, json),
+            Some(bar) => bar.println(sanitize_for_terminal(text)),
+            None => self.printer.print_event(text, json),
         }
     }
 
-    pub fn hint(&self, text: &str) {
+    pub fn print_hint(&self, text: &str) {
         match &self.bar {
-            Some(bar) => bar.println(printable(text)),
-            None => self.say.hint(text),
+            Some(bar) => bar.println(sanitize_for_terminal(text)),
+            None => self.printer.print_hint(text),
         }
     }
 
-    pub fn show(&self, view: &CaseView) {
+    pub fn show_case(&self, view: &CaseView) {
         let Some(bar) = &self.bar else { return };
         let case = &view.case;
-        bar.set_message(printable(
+        bar.set_message(sanitize_for_terminal(
             &case.wait.as_ref().map_or_else(String::new, |wait| one_line(&wait.to_string())),
         ));
         match view.progress.filter(|progress| progress.all > 0) {
@@ -53,18 +54,18 @@ impl Bar {
                 bar.set_position(progress.done as u64);
                 let draining = case.phase.name() == PhaseName::Draining;
                 bar.set_prefix(if draining { "leaving" } else { "going home" });
-                bar.set_style(style(GUESTS));
+                bar.set_style(bar_style(BAR_TEMPLATE));
             }
-            // Nobody is on the way: a bar would be full or empty, and mean nothing.
+            // No guest is being moved, so a bar would mean nothing.
             None => {
                 bar.set_prefix(case.phase.name().to_string());
-                bar.set_style(style(PLAIN));
+                bar.set_style(bar_style(PLAIN_TEMPLATE));
             }
         }
     }
 }
 
-impl Drop for Bar {
+impl Drop for ProgressDisplay {
     fn drop(&mut self) {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
@@ -72,6 +73,6 @@ impl Drop for Bar {
     }
 }
 
-fn style(template: &str) -> ProgressStyle {
+fn bar_style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }

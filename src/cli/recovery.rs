@@ -1,25 +1,25 @@
-//! `pitlane recovery`: the cards before anything breaks, and the plan on the day.
+//! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
 
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::GuestId;
-use pitlane_model::plain::one_line;
-use pitlane_model::recovery::{Colour, RecoveryAsk, RecoveryQuery, RecoveryView};
-use pitlane_model::request::Ask;
-use pitlane_model::time::{Period, to_the_second};
-use pitlane_model::words::{guests, upper};
+use pitlane_model::recovery::{CardColour, RecoveryQuery, RecoveryRequest, RecoveryView};
+use pitlane_model::request::RequestKind;
+use pitlane_model::sanitize::one_line;
+use pitlane_model::time::{Period, format_timestamp};
+use pitlane_model::words::{capitalize_first, format_guest_ids};
 
-use super::ask::ask;
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
 use super::recovery_source::RecoverySource;
-use super::screen::{as_lines, table};
-use super::{Global, Local, Say, complete};
+use super::request::request_and_await_reply;
+use super::screen::{render_table, table_with_header};
+use super::{GlobalArgs, LocalBackend, Printer, complete};
 
 #[derive(Clone, Debug, Args)]
 pub struct RecoveryArgs {
     /// Only this node: its plan while its guests are down, and else its cards.
-    #[arg(add = ArgValueCandidates::new(complete::nodes))]
+    #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
     node: Option<String>,
     /// Read the store instead of asking the service.
     #[arg(long)]
@@ -32,7 +32,7 @@ pub struct RecoveryArgs {
 enum RecoveryCommand {
     /// The plan with its commands, also while the node is well: to be printed.
     Plan {
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
         /// Read the store instead of asking the service.
         #[arg(long)]
@@ -40,7 +40,7 @@ enum RecoveryCommand {
     },
     /// Take an outage on: open its case, and tell customers and the status page.
     Begin {
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
         /// This storage is lost, whatever Proxmox lists.
         #[arg(long, value_name = "NAME")]
@@ -48,7 +48,7 @@ enum RecoveryCommand {
     },
     /// You have seen that the machine is off.
     Off {
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
         /// As you read it on the machine.
         #[arg(long)]
@@ -70,7 +70,7 @@ enum RecoveryCommand {
     },
     /// End the plan and its way home. Also takes back a storage that you gave up.
     Close {
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
     },
     /// The commands for a trial restore: of this guest, or of the one that is longest untested.
@@ -93,71 +93,82 @@ enum RecoveryCommand {
     },
 }
 
-pub async fn run(global: &Global, args: &RecoveryArgs, local: &dyn Local, say: Say) -> Ended {
+pub async fn run_recovery_command(
+    global: &GlobalArgs,
+    args: &RecoveryArgs,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
     let offline = args.offline || matches!(args.command, Some(RecoveryCommand::Plan { offline: true, .. }));
     let source = &RecoverySource { global, local, offline };
     let Some(command) = args.command.clone() else {
-        return show(source, args.node.as_deref(), false, say).await;
+        return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
     };
     let request = match command {
-        RecoveryCommand::Plan { node, .. } => return show(source, Some(&node), true, say).await,
-        RecoveryCommand::Trial { guest } => return trial(source, guest, say).await,
+        RecoveryCommand::Plan { node, .. } => return show_plan_or_cards(source, Some(&node), true, printer).await,
+        RecoveryCommand::Trial { guest } => return show_restore_test(source, guest, printer).await,
         RecoveryCommand::Begin { node, storage } => {
-            RecoveryAsk::Begin { node: super::node(&node)?, storages: storage }
+            RecoveryRequest::Begin { node: super::parse_node_name(&node)?, storages: storage }
         }
-        RecoveryCommand::Off { node, serial } => RecoveryAsk::Off { node: super::node(&node)?, serial },
-        RecoveryCommand::Done { guest } => RecoveryAsk::Done { guest: GuestId(guest) },
-        RecoveryCommand::Failed { guest, reason } => RecoveryAsk::Failed { guest: GuestId(guest), reason },
-        RecoveryCommand::Skip { guest, reason } => RecoveryAsk::Skip { guest: GuestId(guest), reason },
-        RecoveryCommand::Close { node } => RecoveryAsk::Close { node: super::node(&node)? },
+        RecoveryCommand::Off { node, serial } => RecoveryRequest::Off { node: super::parse_node_name(&node)?, serial },
+        RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
+        RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
+        RecoveryCommand::Skip { guest, reason } => RecoveryRequest::Skip { guest: GuestId(guest), reason },
+        RecoveryCommand::Close { node } => RecoveryRequest::Close { node: super::parse_node_name(&node)? },
         RecoveryCommand::Tried { guest, from, to, took, .. } => {
-            RecoveryAsk::Tried { guest: GuestId(guest), from, to, took }
+            RecoveryRequest::Tried { guest: GuestId(guest), from, to, took }
         }
     };
     if offline {
-        return Err(Stop::new(Exit::Usage, "--offline only reads; this command needs the service"));
+        return Err(CliError::new(CliExit::Usage, "--offline only reads; this command needs the service"));
     }
-    ask(&Client::new(global)?, &Ask::Recovery(request.clone()), None, say).await?;
-    if let RecoveryAsk::Begin { node, .. } | RecoveryAsk::Off { node, .. } = request {
-        say.hint(&format!("Go on with: pitlane recovery {node}"));
+    request_and_await_reply(&ServiceClient::new(global)?, &RequestKind::Recovery(request.clone()), None, printer)
+        .await?;
+    if let RecoveryRequest::Begin { node, .. } | RecoveryRequest::Off { node, .. } = request {
+        printer.print_hint(&format!("Go on with: pitlane recovery {node}"));
     }
-    Ok(Exit::Done)
+    Ok(CliExit::Done)
 }
 
-async fn show(source: &RecoverySource<'_>, node: Option<&str>, always_plan: bool, say: Say) -> Ended {
-    let query = RecoveryQuery { node: node.map(super::node).transpose()?, trial: None };
-    let view = source.read(&query, say).await?;
+async fn show_plan_or_cards(
+    source: &RecoverySource<'_>,
+    node: Option<&str>,
+    always_plan: bool,
+    printer: Printer,
+) -> CliResult {
+    let query = RecoveryQuery { node: node.map(super::parse_node_name).transpose()?, trial: None };
+    let view = source.read_view(&query, printer).await?;
     match view.plan.as_ref().filter(|plan| always_plan || plan.offline || plan.since.is_some()) {
-        Some(plan) => say.print(&view, || plan.to_string()),
+        Some(plan) => printer.print_result(&view, || plan.to_string()),
         None if view.read_at.is_none() => {
-            return Err(Stop::new(
-                Exit::Unseen,
+            return Err(CliError::new(
+                CliExit::Unseen,
                 "the guests are not read yet; try again in a minute, or see `pitlane status`",
             ));
         }
         None => {
-            say.print(&view, || cards(&view));
-            say.hint(&format!(
+            printer.print_result(&view, || format_cards(&view));
+            printer.print_hint(&format!(
                 "The plan to print: pitlane recovery plan {}. Try a restore: pitlane recovery trial",
                 node.unwrap_or("NODE")
             ));
         }
     }
-    Ok(Exit::Done)
+    Ok(CliExit::Done)
 }
 
-async fn trial(source: &RecoverySource<'_>, guest: Option<u32>, say: Say) -> Ended {
+async fn show_restore_test(source: &RecoverySource<'_>, guest: Option<u32>, printer: Printer) -> CliResult {
     let query = RecoveryQuery { node: None, trial: guest.map(GuestId) };
-    let view = source.read(&query, say).await?;
+    let view = source.read_view(&query, printer).await?;
     let none = "no trial is possible: it needs a guest with a backup, and another node on which it can start; see `pitlane recovery`";
-    let trial = view.trial.ok_or_else(|| Stop::new(Exit::Refused, none))?;
-    say.print(&trial, || trial.to_string());
-    Ok(Exit::Done)
+    let trial = view.trial.ok_or_else(|| CliError::new(CliExit::Refused, none))?;
+    printer.print_result(&trial, || trial.to_string());
+    Ok(CliExit::Done)
 }
 
-/// What to do stands last, where a terminal still shows it.
-fn cards(view: &RecoveryView) -> String {
-    let mut rows = table(["CARD", "GUEST", "NAME", "NODE", "WAY BACK", "BACK IN", "LOST"]);
+/// Formats the recovery cards. The remedies come last, so that they do not scroll out of the terminal.
+fn format_cards(view: &RecoveryView) -> String {
+    let mut rows = table_with_header(["CARD", "GUEST", "NAME", "NODE", "WAY BACK", "BACK IN", "LOST"]);
     for card in &view.cards {
         let back_in = card.back_in.map_or("unknown".to_owned(), |span| span.to_string());
         rows.add_row([
@@ -170,25 +181,20 @@ fn cards(view: &RecoveryView) -> String {
             card.lost.clone(),
         ]);
     }
-    let counts = Colour::ALL.map(|colour| format!("{} {}", view.count(colour), colour.name())).join(", ");
-    let mut text = format!(
-        "{}\n{counts}; read {}.\n",
-        as_lines(rows),
-        view.read_at.map(to_the_second).unwrap_or_default()
-    );
-    for (colour, finding, ids) in view.findings() {
+    let counts = CardColour::ALL.map(|colour| format!("{} {}", view.count_cards(colour), colour.name())).join(", ");
+    let mut text =
+        format!("{}\n{counts}; read {}.\n", render_table(rows), view.read_at.map(format_timestamp).unwrap_or_default());
+    for (colour, finding, ids) in view.grouped_findings() {
         text += &format!(
             "{:<7} {}: {}.\n        {}.\n",
             colour.name(),
-            guests(&ids),
+            format_guest_ids(&ids),
             one_line(&finding.text),
-            upper(&finding.remedy)
+            capitalize_first(&finding.remedy)
         );
     }
     text.extend(
-        view.outages
-            .iter()
-            .map(|(node, headline)| format!("\n{headline}. The plan: pitlane recovery {node}\n")),
+        view.outages.iter().map(|(node, headline)| format!("\n{headline}. The plan: pitlane recovery {node}\n")),
     );
     text
 }

@@ -1,38 +1,38 @@
-//! `resolve` and `policy test --alert`: which node, class and part each alert of a file means, and why; or which two
-//! answers conflict, or that none names a member. The same code answers that places alerts in service.
+//! `resolve` and `policy test --alert`: explain which node, class and part each alert in a file maps to, or why it maps
+//! to no single member. They use the same mapping code as the service.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use pitlane_decide::{Cluster, ResolveStep, explain_alert, place_alert};
+use pitlane_decide::{ResolveStep, ResolverCluster, explain_resolution, map_alert_to_fault};
 use pitlane_model::address;
-use pitlane_model::fault::Misfit;
+use pitlane_model::fault::UnmappedReason;
 use pitlane_model::ids::NodeName;
 use pitlane_model::matcher::Labels;
-use pitlane_model::observed::{CephView, NodeRow, Opinion};
-use pitlane_model::rules::{Rules, no_reading};
+use pitlane_model::observed::{CephView, ClusterSnapshot, NodeStatus};
+use pitlane_model::rules::{Rules, is_datasource_error};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::Say;
-use super::exit::{Ended, Exit, Stop};
+use super::Printer;
+use super::exit::{CliError, CliExit, CliResult};
 use super::input;
 
-/// An answer for people; whoever has more asks for JSON.
-const TOLD_MAX: usize = 500;
+/// The most alerts in the text output; the JSON output has all.
+const LISTED_MAX: usize = 500;
 
-/// What the answers are held against.
-pub struct Against {
-    pub members: Opinion,
+/// The cluster and the rules that alerts are resolved against.
+pub struct ResolveContext {
+    pub members: ClusterSnapshot,
     pub ceph: Option<CephView>,
     pub rules: Rules,
 }
 
-/// One label set of the file, and what it means.
+/// One label set from the file, and what it resolves to.
 #[derive(Debug, Serialize)]
-struct Answer {
+struct AlertResolution {
     labels: Labels,
-    /// How often the file tells it.
+    /// How often the label set occurs in the file.
     times: usize,
     tried: Vec<ResolveStep>,
     node: Option<NodeName>,
@@ -40,40 +40,39 @@ struct Answer {
     action: Option<String>,
     class: Option<String>,
     component: Option<String>,
-    /// What named the node: `label hostname`.
+    /// Where the node's name came from, such as `label hostname`.
     node_by: Option<String>,
     /// The label that named the part.
     component_by: Option<String>,
-    /// Why it leads to no fault.
+    /// Why the alert leads to no fault.
     why: Option<String>,
-    /// A policy wants it and nobody can say whose it is, or it cannot be read.
+    /// The alert cannot be read, or a policy matches it but its node cannot be determined.
     lost: bool,
 }
 
-/// Answers for every alert of the file.
-pub fn run(file: &Path, against: &Against, say: Say) -> Ended {
-    let Found { alerts, unreadable } = alerts(&input::json(file, "it must be JSON")?);
+/// Resolves and prints every alert in the file.
+pub fn run_resolve(file: &Path, context: &ResolveContext, printer: Printer) -> CliResult {
+    let CollectedAlerts { alerts, unreadable } = collect_alerts(&input::read_json(file, "it must be JSON")?);
     if alerts.is_empty() && unreadable.is_empty() {
-        let text =
-            "holds no alert; it must be a webhook's body, a listing of Alertmanager's API, or a recording";
-        return Err(Stop::new(Exit::Usage, format!("{} {text}", input::name(file))));
+        let text = "holds no alert; it must be a webhook's body, a listing of Alertmanager's API, or a recording";
+        return Err(CliError::new(CliExit::Usage, format!("{} {text}", input::display_name(file))));
     }
-    let mut answers: Vec<Answer> =
-        alerts.into_iter().map(|(labels, times)| answer(labels, times, against)).collect();
+    let mut answers: Vec<AlertResolution> =
+        alerts.into_iter().map(|(labels, times)| resolve_alert(labels, times, context)).collect();
     let lost = answers.iter().filter(|answer| answer.lost).count();
     let misread = unreadable.len();
-    answers.extend(unreadable.into_iter().map(|(labels, why)| Answer {
+    answers.extend(unreadable.into_iter().map(|(labels, why)| AlertResolution {
         times: 1,
         why: Some(why),
         lost: true,
-        ..Answer::of(labels)
+        ..AlertResolution::from_labels(labels)
     }));
-    say.print(&answers, || text(&answers, lost, misread));
-    Ok(if lost + misread > 0 { Exit::Failed } else { Exit::Done })
+    printer.print_result(&answers, || format_resolutions(&answers, lost, misread));
+    Ok(if lost + misread > 0 { CliExit::Failed } else { CliExit::Done })
 }
 
-impl Answer {
-    fn of(labels: Labels) -> Self {
+impl AlertResolution {
+    fn from_labels(labels: Labels) -> Self {
         Self {
             labels,
             times: 0,
@@ -91,13 +90,13 @@ impl Answer {
     }
 }
 
-fn answer(labels: Labels, times: usize, against: &Against) -> Answer {
-    let cluster = Cluster { members: &against.members, ceph: against.ceph.as_ref() };
-    let (tried, node) = explain_alert(&labels, &against.rules, cluster);
-    let wanted = against.rules.policies.iter().any(|policy| policy.wants(&labels));
+fn resolve_alert(labels: Labels, times: usize, context: &ResolveContext) -> AlertResolution {
+    let cluster = ResolverCluster { members: &context.members, ceph: context.ceph.as_ref() };
+    let (tried, node) = explain_resolution(&labels, &context.rules, cluster);
+    let wanted = context.rules.policies.iter().any(|policy| policy.matches_alert(&labels));
     let lost = wanted && node.is_err();
-    let mut answer = Answer { times, tried, node: node.ok(), lost, ..Answer::of(labels) };
-    match place_alert(&answer.labels, cluster, &against.rules) {
+    let mut answer = AlertResolution { times, tried, node: node.ok(), lost, ..AlertResolution::from_labels(labels) };
+    match map_alert_to_fault(&answer.labels, cluster, &context.rules) {
         Ok((key, policy)) => {
             answer.node_by = answer.tried.iter().find_map(|tried| tried.by.clone());
             let part = policy.component_labels.iter().find(|label| answer.labels.get(label).is_some());
@@ -107,29 +106,29 @@ fn answer(labels: Labels, times: usize, against: &Against) -> Answer {
             answer.class = Some(key.class);
             answer.component = Some(key.component);
         }
-        Err(Misfit::NoPolicy) => answer.why = Some(unwanted(&answer.labels)),
+        Err(UnmappedReason::NoPolicy) => answer.why = Some(explain_unmatched(&answer.labels)),
         Err(why) => answer.why = Some(why.to_string()),
     }
     answer
 }
 
-/// Why no policy matches it, as far as its labels tell.
-fn unwanted(labels: &Labels) -> String {
-    let hint = if no_reading(labels) {
+/// Explains why no policy matches an alert, as far as its labels show.
+fn explain_unmatched(labels: &Labels) -> String {
+    let hint = if is_datasource_error(labels) {
         "; it says that Grafana could not read its data, not that a part fails"
     } else if labels.get("alarm_class").is_none_or(str::is_empty) {
         "; it has no label alarm_class. Add one to its alerting rule, for example `labels: {alarm_class: psu}`"
     } else {
         ""
     };
-    format!("{}{hint}", Misfit::NoPolicy)
+    format!("{}{hint}", UnmappedReason::NoPolicy)
 }
 
-fn text(answers: &[Answer], lost: usize, misread: usize) -> String {
+fn format_resolutions(answers: &[AlertResolution], lost: usize, misread: usize) -> String {
     let mut out = String::new();
-    for answer in answers.iter().take(TOLD_MAX) {
+    for answer in answers.iter().take(LISTED_MAX) {
         let name = answer.labels.get("alertname").unwrap_or("an alert without a name");
-        out.push_str(&format!("{name}, told {}:\n", times(answer.times)));
+        out.push_str(&format!("{name}, told {}:\n", format_occurrences(answer.times)));
         let labels: Vec<String> = answer
             .labels
             .iter()
@@ -144,23 +143,17 @@ fn text(answers: &[Answer], lost: usize, misread: usize) -> String {
             (None, Some(node)) => out.push_str(&format!(
                 "  means   {}{} of {node}; policy {}, action {}\n  by      {}\n",
                 answer.class.as_deref().unwrap_or_default(),
-                answer
-                    .component
-                    .as_deref()
-                    .filter(|c| !c.is_empty())
-                    .map_or(String::new(), |c| format!(" {c}")),
+                answer.component.as_deref().filter(|c| !c.is_empty()).map_or(String::new(), |c| format!(" {c}")),
                 answer.policy.as_deref().unwrap_or_default(),
                 answer.action.as_deref().unwrap_or_default(),
-                by(answer)
+                describe_source_labels(answer)
             )),
             (Some(why), Some(node)) => out.push_str(&format!("  means   {node}, and leads nowhere: {why}\n")),
-            (why, None) => {
-                out.push_str(&format!("  means   nobody: {}\n", why.as_deref().unwrap_or_default()))
-            }
+            (why, None) => out.push_str(&format!("  means   nobody: {}\n", why.as_deref().unwrap_or_default())),
         }
     }
-    if answers.len() > TOLD_MAX {
-        out.push_str(&format!("… and {} more; --json tells all.\n", answers.len() - TOLD_MAX));
+    if answers.len() > LISTED_MAX {
+        out.push_str(&format!("… and {} more; --json tells all.\n", answers.len() - LISTED_MAX));
     }
     out.push_str(&format!(
         "{} different alerts; {lost} that a policy wants and that name no single member.\n",
@@ -172,8 +165,8 @@ fn text(answers: &[Answer], lost: usize, misread: usize) -> String {
     out
 }
 
-/// Which labels it was read from.
-fn by(answer: &Answer) -> String {
+/// Names the labels from which the node and the part were read.
+fn describe_source_labels(answer: &AlertResolution) -> String {
     let node = answer.node_by.as_deref().unwrap_or_default();
     match &answer.component_by {
         Some(label) => format!("{node} for the node, label {label} for the part"),
@@ -181,32 +174,30 @@ fn by(answer: &Answer) -> String {
     }
 }
 
-fn times(n: usize) -> String {
+fn format_occurrences(n: usize) -> String {
     if n == 1 { "once".to_owned() } else { format!("{n} times") }
 }
 
-/// The alerts of a file.
 #[derive(Debug, Default)]
-struct Found {
-    /// Every label set, and how often it is there.
+struct CollectedAlerts {
+    /// Each label set with the number of its occurrences.
     alerts: BTreeMap<Labels, usize>,
-    /// Label sets with a value that is no text: the rest of them, and what is wrong.
+    /// Label sets with a value that is not a string: the remaining labels, and the error message.
     unreadable: Vec<(Labels, String)>,
 }
 
-/// Every label set in it, wherever it stands. A group's own labels are no alert's.
-fn alerts(json: &Value) -> Found {
-    let mut found = Found::default();
-    gather(json, &mut found);
+/// Collects the label sets at any depth of `json`. The labels of an alert group are skipped.
+fn collect_alerts(json: &Value) -> CollectedAlerts {
+    let mut found = CollectedAlerts::default();
+    collect_alerts_into(json, &mut found);
     found
 }
 
-fn gather(json: &Value, found: &mut Found) {
+fn collect_alerts_into(json: &Value, found: &mut CollectedAlerts) {
     match json {
-        Value::Array(all) => all.iter().for_each(|one| gather(one, found)),
+        Value::Array(all) => all.iter().for_each(|one| collect_alerts_into(one, found)),
         Value::Object(fields) => {
-            let found_labels =
-                fields.get("labels").filter(|_| !fields.contains_key("alerts")).and_then(labels);
+            let found_labels = fields.get("labels").filter(|_| !fields.contains_key("alerts")).and_then(parse_labels);
             if let Some((labels, wrong)) = found_labels {
                 match wrong {
                     None => *found.alerts.entry(labels).or_default() += 1,
@@ -214,17 +205,17 @@ fn gather(json: &Value, found: &mut Found) {
                 }
                 return;
             }
-            fields.values().for_each(|one| gather(one, found));
+            fields.values().for_each(|one| collect_alerts_into(one, found));
         }
         _ => {}
     }
 }
 
-/// The texts among them, and what is wrong with the first that is none. An empty label is an absent one.
-fn labels(json: &Value) -> Option<(Labels, Option<String>)> {
-    let values = json
-        .as_object()
-        .filter(|values| !values.values().any(|value| value.is_array() || value.is_object()))?;
+/// Returns the labels with string values, and an error message for the first other value. An empty label counts as
+/// absent.
+fn parse_labels(json: &Value) -> Option<(Labels, Option<String>)> {
+    let values =
+        json.as_object().filter(|values| !values.values().any(|value| value.is_array() || value.is_object()))?;
     let wrong = values.iter().find(|(_, value)| !value.is_string());
     let wrong = wrong.map(|(name, value)| match value {
         Value::Null => format!("label {name} is null, no text; leave it out"),
@@ -235,13 +226,13 @@ fn labels(json: &Value) -> Option<(Labels, Option<String>)> {
     (!all.is_empty() || wrong.is_some()).then_some((all, wrong))
 }
 
-/// Members by hand: `pve1,pve2=10.0.0.2`, or a file with one in each line.
+/// Parses `--members`: either `pve1,pve2=10.0.0.2`, or the name of a file with one member per line.
 ///
 /// # Errors
-/// Nobody is named, or not as Proxmox would.
-pub fn members(text: &str) -> Result<Opinion, Stop> {
+/// The list is empty, or a name is not a valid Proxmox node name.
+pub fn parse_members(text: &str) -> Result<ClusterSnapshot, CliError> {
     let file = Path::new(text);
-    let list = if file.is_file() { input::text(file)? } else { text.to_owned() };
+    let list = if file.is_file() { input::read_text(file)? } else { text.to_owned() };
     let mut nodes = BTreeMap::new();
     let lines = list.lines().map(|line| line.split('#').next().unwrap_or_default());
     for word in lines
@@ -249,17 +240,17 @@ pub fn members(text: &str) -> Result<Opinion, Stop> {
         .filter(|word| !word.is_empty())
     {
         let (name, address) = match word.split_once('=') {
-            Some((name, address)) => (name, Some(address::spelt(address).into_owned())),
+            Some((name, address)) => (name, Some(address::canonical_address(address).into_owned())),
             None => (word, None),
         };
-        let row = NodeRow { online: true, address, capacity: None, storages: BTreeMap::new() };
-        nodes.insert(super::node(name)?, row);
+        let row = NodeStatus { online: true, address, capacity: None, storages: BTreeMap::new() };
+        nodes.insert(super::parse_node_name(name)?, row);
     }
     let first: BTreeSet<&NodeName> = nodes.keys().collect();
     let Some(member) = first.first().map(|name| (*name).clone()) else {
-        return Err(Stop::new(Exit::Usage, "--members names nobody; write pve1,pve2 or a file's name"));
+        return Err(CliError::new(CliExit::Usage, "--members names nobody; write pve1,pve2 or a file's name"));
     };
-    Ok(Opinion { member, cluster: None, quorate: true, nodes, guests: BTreeMap::new() })
+    Ok(ClusterSnapshot { member, cluster: None, quorate: true, nodes, guests: BTreeMap::new() })
 }
 
 #[cfg(test)]
@@ -269,12 +260,12 @@ mod tests {
 
     use super::*;
 
-    fn against() -> Against {
+    fn test_context() -> ResolveContext {
         let mut mistakes = pitlane_config::Mistakes::default();
-        Against {
-            members: members("pve1,pve2=10.0.0.2 pve3").unwrap_or_else(|stop| panic!("{stop}")),
+        ResolveContext {
+            members: parse_members("pve1,pve2=10.0.0.2 pve3").unwrap_or_else(|stop| panic!("{stop}")),
             ceph: None,
-            rules: policy::rules_of(policy::load(None, &mut mistakes)),
+            rules: policy::minimal_rules(policy::load_policies(None, &mut mistakes)),
         }
     }
 
@@ -286,28 +277,25 @@ mod tests {
             (json!({"status": "firing", "groupLabels": {"node": "pve1"}, "alerts": [alert]}), 1),
             (json!([alert, alert]), 2),
             (json!([group]), 1),
-            (
-                json!({"deliveries": [{"body": {"alerts": [alert]}}], "timeline": [{"event": {"GET": [alert]}}]}),
-                2,
-            ),
+            (json!({"deliveries": [{"body": {"alerts": [alert]}}], "timeline": [{"event": {"GET": [alert]}}]}), 2),
         ] {
-            let found = alerts(&file);
+            let found = collect_alerts(&file);
             assert_eq!(found.alerts.into_iter().collect::<Vec<_>>(), [([("node", "pve1")].into(), times)]);
         }
     }
 
     #[test]
-    fn each_alert_says_whom_it_means_and_why() {
+    fn each_alert_is_resolved_with_an_explanation() {
         let of = |pairs: &[(&str, &str)]| {
             let labels: Labels = pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
-            answer(labels, 1, &against())
+            resolve_alert(labels, 1, &test_context())
         };
         let fan = [("alarm_class", "fan"), ("severity", "critical"), ("name", "FAN3")];
         let good = of(&[&fan[..], &[("node", "PVE2.example.org")]].concat());
         assert_eq!((good.node, good.policy.as_deref(), good.lost), (Some("pve2".into()), Some("fan"), false));
         assert_eq!(good.component.as_deref(), Some("FAN3"));
         let named = of(&[&fan[..], &[("hostname", "pve2"), ("sensor", "FAN3")]].concat());
-        let said = text(&[named], 0, 0);
+        let said = format_resolutions(&[named], 0, 0);
         assert!(said.contains("by      label hostname for the node, label name for the part"), "{said}");
         let bmc = of(&[&fan[..], &[("instance", "10.20.30.40:623")]].concat());
         assert!(bmc.lost && bmc.tried[0].text.contains("no member's address"), "{bmc:?}");
@@ -315,18 +303,18 @@ mod tests {
         assert!(two.lost && two.why.as_deref().is_some_and(|why| why.contains("says pve2")), "{two:?}");
         let other = of(&[("alertname", "DiskAlmostFull"), ("node", "pve1")]);
         assert_eq!((other.node.clone(), other.lost), (Some("pve1".into()), false));
-        assert!(text(&[bmc, two, other], 2, 0).contains("2 that a policy wants"));
+        assert!(format_resolutions(&[bmc, two, other], 2, 0).contains("2 that a policy wants"));
     }
 
     #[test]
-    fn an_alert_with_a_label_that_is_no_text_is_told_beside_the_good_ones() {
+    fn an_alert_with_a_non_string_label_is_reported_with_the_valid_ones() {
         let good = json!({"labels": {"node": "pve2", "name": "F1"}});
         for (name, expected) in [
             (json!(3), "label name is 3, no text; put it in quotes"),
             (json!(null), "label name is null, no text; leave it out"),
             (json!(true), "label name is true, no text; put it in quotes"),
         ] {
-            let found = alerts(&json!({"alerts": [{"labels": {"node": "pve1", "name": name}}, good]}));
+            let found = collect_alerts(&json!({"alerts": [{"labels": {"node": "pve1", "name": name}}, good]}));
             assert_eq!(found.alerts.len(), 1);
             assert_eq!(found.unreadable, [([("node", "pve1")].into(), expected.to_owned())]);
         }
@@ -334,7 +322,7 @@ mod tests {
 
     #[test]
     fn addresses_of_members_are_read_however_they_are_written() {
-        let of = |text: &str| members(text).unwrap_or_else(|stop| panic!("{stop}")).nodes;
+        let of = |text: &str| parse_members(text).unwrap_or_else(|stop| panic!("{stop}")).nodes;
         for text in ["pve1=[FD00::11]", "pve1=fd00:0::11/64", "pve1=fd00::11"] {
             assert_eq!(of(text)[&NodeName::from("pve1")].address.as_deref(), Some("fd00::11"), "{text}");
         }
@@ -347,8 +335,8 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_no_member() {
-        assert!(members(" , ").is_err());
-        assert!(members("pve1,no node!").is_err());
+    fn an_empty_or_invalid_member_list_is_refused() {
+        assert!(parse_members(" , ").is_err());
+        assert!(parse_members("pve1,no node!").is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! `pitlane round`: the same work on every node, one after the other.
+//! `pitlane round`: rolling updates, which do the same work on every node, one node at a time.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -6,21 +6,21 @@ use std::time::{Duration, Instant};
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::PlanHash;
-use pitlane_model::plain::one_line;
-use pitlane_model::request::Ask;
-use pitlane_model::round::{RoundAsk, RoundEnding, RoundFile, RoundReport, RoundView, check_name};
+use pitlane_model::request::RequestKind;
+use pitlane_model::round::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, check_round_name};
+use pitlane_model::sanitize::one_line;
 use pitlane_model::time::{Period, Time};
 use serde_json::json;
 
-use super::ask::ask;
-use super::client::Client;
-use super::exit::{Ended, Exit, Stop};
-use super::follow::{BLIND_MAX, Until};
-use super::{Say, complete, input, text};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::follow::{UNREACHABLE_MAX, WaitDeadline};
+use super::request::request_and_await_reply;
+use super::{Printer, complete, input, text};
 
-/// A plan looks at every guest of every node.
-const PLANNED_WITHIN: Period = Period::mins(5);
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Planning a round can be slow, because it examines every guest of every node.
+const PLANNING_TIMEOUT: Period = Period::mins(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum RoundCommand {
@@ -71,7 +71,7 @@ pub enum RoundCommand {
     /// Leave a node out. If it is drained, it gets its guests back as it is.
     Skip {
         round: String,
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
@@ -79,7 +79,7 @@ pub enum RoundCommand {
     /// Try a node again whose work failed, or that is done or skipped.
     Again {
         round: String,
-        #[arg(add = ArgValueCandidates::new(complete::nodes))]
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
         node: String,
     },
     /// How a round stands. Without a name: the newest, and a list of the earlier ones.
@@ -88,110 +88,123 @@ pub enum RoundCommand {
     Report { round: String },
 }
 
-pub async fn run(client: impl Fn() -> Result<Client, Stop>, command: &RoundCommand, say: Say) -> Ended {
+pub async fn run_round_command(
+    client: impl Fn() -> Result<ServiceClient, CliError>,
+    command: &RoundCommand,
+    printer: Printer,
+) -> CliResult {
     let request = match command.clone() {
         RoundCommand::Plan { file } => {
-            let file = read(&file)?;
+            let file = read_round_file(&file)?;
             let view: RoundView =
-                client()?.waiting(PLANNED_WITHIN.0).post("/api/v1/round-plan", &file, "plan").await?;
-            say.print(&view, || view.to_string());
-            return Ok(if view.is_refused() { Exit::Refused } else { Exit::Done });
+                client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
+            printer.print_result(&view, || view.to_string());
+            return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
         RoundCommand::Start { file, yes, wait, timeout } => {
-            let file = read(&file)?;
-            return start(&client()?, file, yes, wait.then_some(timeout), say).await;
+            let file = read_round_file(&file)?;
+            return start_round(&client()?, file, yes, wait.then_some(timeout), printer).await;
         }
-        RoundCommand::Show { round } => return show(&client()?, round.as_deref(), say).await,
+        RoundCommand::Show { round } => return show_round(&client()?, round.as_deref(), printer).await,
         RoundCommand::Report { round } => {
-            let report: RoundReport = client()?.get(&format!("{}/report", path(&round)?)).await?;
-            say.print(&report, || report.to_string());
-            return Ok(Exit::Done);
+            let report: RoundReport = client()?.get_json(&format!("{}/report", round_api_path(&round)?)).await?;
+            printer.print_result(&report, || report.to_string());
+            return Ok(CliExit::Done);
         }
-        RoundCommand::Approve { round, plan } => RoundAsk::Approve { round, hash: PlanHash(plan) },
-        RoundCommand::Pause { round, reason } => RoundAsk::Pause { round, reason },
-        RoundCommand::Resume { round, reason } => RoundAsk::Resume { round, reason },
-        RoundCommand::Stop { round, reason } => RoundAsk::Stop { round, reason },
-        RoundCommand::Skip { round, node, reason } => {
-            RoundAsk::Skip { round, node: node.as_str().into(), reason }
-        }
-        RoundCommand::Again { round, node } => RoundAsk::Again { round, node: node.as_str().into() },
+        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
+        RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
+        RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
+        RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
+        RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
+        RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
     };
-    ask(&client()?, &Ask::Round(request), None, say).await?;
-    Ok(Exit::Done)
+    request_and_await_reply(&client()?, &RequestKind::Round(request), None, printer).await?;
+    Ok(CliExit::Done)
 }
 
-async fn show(client: &Client, round: Option<&str>, say: Say) -> Ended {
+async fn show_round(client: &ServiceClient, round: Option<&str>, printer: Printer) -> CliResult {
     if let Some(round) = round {
-        let view: RoundView = client.get(&path(round)?).await?;
-        say.print(&view, || view.to_string());
-        return Ok(Exit::Done);
+        let view: RoundView = client.get_json(&round_api_path(round)?).await?;
+        printer.print_result(&view, || view.to_string());
+        return Ok(CliExit::Done);
     }
-    let all: Vec<RoundView> = client.get("/api/v1/rounds").await?;
-    say.print(&all, || match all.split_first() {
+    let all: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
+    printer.print_result(&all, || match all.split_first() {
         None => "There was no round yet. pitlane round start FILE begins one.\n".to_owned(),
-        Some((newest, earlier)) => earlier.iter().fold(newest.to_string(), |text, round| {
-            format!("{text}Earlier: {} ({})\n", round.line, round.id)
-        }),
+        Some((newest, earlier)) => earlier
+            .iter()
+            .fold(newest.to_string(), |text, round| format!("{text}Earlier: {} ({})\n", round.line, round.id)),
     });
-    Ok(Exit::Done)
+    Ok(CliExit::Done)
 }
 
-/// `wait`: for so long, until it is over; else until it has a plan.
-async fn start(client: &Client, file: RoundFile, yes: bool, wait: Option<Period>, say: Say) -> Ended {
-    let (path, until) = (path(&file.round)?, Until::after(wait.unwrap_or(PLANNED_WITHIN)));
+/// Starts a round and follows it: with `wait`, until it ends or that time has passed; otherwise until it has a plan.
+async fn start_round(
+    client: &ServiceClient,
+    file: RoundFile,
+    yes: bool,
+    wait: Option<Period>,
+    printer: Printer,
+) -> CliResult {
+    let (path, until) = (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait.unwrap_or(PLANNING_TIMEOUT)));
     let goes_on = format!("the round goes on; look: pitlane round show {}", file.round);
-    ask(client, &Ask::Round(RoundAsk::Start { file: Box::new(file), yes }), Some(&until), say).await?;
+    request_and_await_reply(
+        client,
+        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes }),
+        Some(&until),
+        printer,
+    )
+    .await?;
     tokio::select! {
-        ended = follow(client, &path, wait.is_some(), say) => ended,
-        () = tokio::time::sleep(until.left()) => Err(Stop::new(Exit::Waiting, goes_on)),
-        Ok(()) = tokio::signal::ctrl_c() => Err(Stop::new(Exit::Interrupted, goes_on)),
+        ended = follow_round(client, &path, wait.is_some(), printer) => ended,
+        () = tokio::time::sleep(until.time_left()) => Err(CliError::new(CliExit::Waiting, goes_on)),
+        Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, goes_on)),
     }
 }
 
-async fn follow(client: &Client, path: &str, to_the_end: bool, say: Say) -> Ended {
+async fn follow_round(client: &ServiceClient, path: &str, to_the_end: bool, printer: Printer) -> CliResult {
     let (mut last, mut seen_at) = (None, Instant::now());
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
-        let view: RoundView = match client.get(path).await {
-            Err(stop) if stop.exit == Exit::Unseen && seen_at.elapsed() < BLIND_MAX => continue,
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let view: RoundView = match client.get_json(path).await {
+            Err(stop) if stop.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => continue,
             other => other?,
         };
         seen_at = Instant::now();
         if view.plan.is_none() && view.end.is_none() && !view.needs_a_person {
             continue;
         }
-        if let Some(news) = news(&view, last.as_ref()) {
-            say.event(news.trim_end(), || json!({"event": "round", "round": view}));
+        if let Some(changes) = describe_round_changes(&view, last.as_ref()) {
+            printer.print_event(changes.trim_end(), || json!({"event": "round", "round": view}));
         }
         match view.end.as_ref().map(|end| end.how) {
-            Some(RoundEnding::Finished) => return Ok(Exit::Done),
-            Some(RoundEnding::Refused) => return Ok(Exit::Refused),
-            Some(RoundEnding::Stopped) => return Ok(Exit::Failed),
+            Some(RoundEnding::Finished) => return Ok(CliExit::Done),
+            Some(RoundEnding::Refused) => return Ok(CliExit::Refused),
+            Some(RoundEnding::Stopped) => return Ok(CliExit::Failed),
             None if to_the_end => last = Some(view),
-            None => return Ok(if view.plan.is_some() { Exit::Done } else { Exit::Unseen }),
+            None => return Ok(if view.plan.is_some() { CliExit::Done } else { CliExit::Unseen }),
         }
     }
 }
 
-/// All of it when it begins, ends or begins to wait; between, a line for each node that went on.
-fn news(view: &RoundView, last: Option<&RoundView>) -> Option<String> {
-    let same = |last: &&RoundView| {
-        view.end.is_none() && (view.waits_for.is_none() || view.waits_for == last.waits_for)
-    };
+/// Returns the whole view when the round begins, ends or starts to wait; otherwise one line for each node whose state
+/// changed.
+fn describe_round_changes(view: &RoundView, last: Option<&RoundView>) -> Option<String> {
+    let same = |last: &&RoundView| view.end.is_none() && (view.waits_for.is_none() || view.waits_for == last.waits_for);
     let Some(last) = last.filter(same) else { return Some(view.to_string()) };
     let changed = view.nodes.iter().zip(&last.nodes).filter(|(new, old)| new.state != old.state);
     let lines = changed.map(|(new, _)| {
-        format!("{}  {} {}: {}\n", text::clock(Time::now()), new.node, new.state, one_line(&new.text))
+        format!("{}  {} {}: {}\n", text::format_time_for_people(Time::now()), new.node, new.state, one_line(&new.text))
     });
     Some(lines.collect::<String>()).filter(|lines| !lines.is_empty())
 }
 
-fn read(file: &Path) -> Result<RoundFile, Stop> {
-    pitlane_config::round::parse(&input::name(file), &input::text(file)?)
-        .map_err(|mistakes| Stop::new(Exit::Usage, mistakes.to_string()))
+fn read_round_file(file: &Path) -> Result<RoundFile, CliError> {
+    pitlane_config::round::parse_round_file(&input::display_name(file), &input::read_text(file)?)
+        .map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))
 }
 
-fn path(round: &str) -> Result<String, Stop> {
-    check_name(round).map_err(|why| Stop::new(Exit::Usage, why))?;
+fn round_api_path(round: &str) -> Result<String, CliError> {
+    check_round_name(round).map_err(|why| CliError::new(CliExit::Usage, why))?;
     Ok(format!("/api/v1/rounds/{round}"))
 }

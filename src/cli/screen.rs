@@ -1,51 +1,52 @@
-//! What standard output is: a terminal, with its width and perhaps colours, or a pipe, which gets whole lines of plain text.
+//! Adapts output to standard output: a terminal gets wrapped lines and colours, a pipe gets unwrapped plain text.
 
 use comfy_table::{ContentArrangement, Table, presets};
 use console::{Style, Term};
 
-/// Columns of the terminal; `None`: nobody looks at it, and nothing is broken into lines.
-pub fn width() -> Option<u16> {
+/// The width in columns; `None` if standard output is not a terminal, in which case lines are not wrapped.
+pub fn terminal_width() -> Option<u16> {
     Term::stdout().size_checked().map(|(_, columns)| columns)
 }
 
-/// Columns without borders, so that other programs can read them, too.
-pub fn table<const N: usize>(header: [&str; N]) -> Table {
-    let mut table = columns();
+/// A table without borders, so that other programs can parse it too.
+pub fn table_with_header<const N: usize>(header: [&str; N]) -> Table {
+    let mut table = plain_table();
     table.set_header(header);
     table
 }
 
-/// The same without a header.
-pub fn columns() -> Table {
+/// A table without borders and without a header.
+pub fn plain_table() -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING);
-    match width() {
+    match terminal_width() {
         Some(width) => table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width),
         None => table.set_content_arrangement(ContentArrangement::Disabled),
     };
     table
 }
 
-/// The rows as lines, beginning at the left edge and without spaces at their ends.
-pub fn as_lines(mut table: Table) -> String {
+/// Renders a table with no indentation and no trailing spaces.
+pub fn render_table(mut table: Table) -> String {
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
     }
     table.lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 
-/// An answer's first words in colour, where there are colours. Takes what is printable already.
-pub fn paint(text: &str) -> String {
-    text.split_inclusive('\n').map(painted).collect()
+/// Colours the verdict word at the start of each line, if colours are enabled. `text` must already be free of control
+/// characters.
+pub fn colorize_verdicts(text: &str) -> String {
+    text.split_inclusive('\n').map(colorize_line).collect()
 }
 
-fn painted(line: &str) -> String {
+fn colorize_line(line: &str) -> String {
     let Some((word, rest)) = line.split_once(' ') else { return line.to_owned() };
-    let look = match word {
+    let style = match word {
         "YES," => Style::new().green().bold(),
         "NO," | "block" => Style::new().red().bold(),
         "unknown" | "warn" => Style::new().yellow(),
         _ => return line.to_owned(),
     };
-    format!("{} {rest}", look.apply_to(word))
+    format!("{} {rest}", style.apply_to(word))
 }

@@ -1,52 +1,58 @@
-//! Answers as people read them. Numbers with their units, times with their age, a no with its reason and remedy.
+//! Formats the service's responses for people: numbers with units, times with their age, and refusals with a reason and
+//! a remedy.
 
-use pitlane_model::plain::one_line;
 use pitlane_model::plan::Plan;
-use pitlane_model::shown::{CaseLine, CaseView, ClusterLine, InForce, Judged, OwedView, Status, Unreadable};
-use pitlane_model::time::{Period, Time, age, to_the_second};
-use pitlane_model::verdict::{Answer, CheckName, Verdict};
+use pitlane_model::sanitize::one_line;
+use pitlane_model::time::{Period, Time, age_at, format_timestamp};
+use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
+use pitlane_model::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries,
+    VerdictWithPlan,
+};
 
-use super::screen::{as_lines, table};
+use super::screen::{render_table, table_with_header};
 
-/// Characters of an unreadable line.
-const WIDTH: usize = 120;
-/// Lines of an unreadable body: enough to see who sent it.
+/// The most characters shown of each line of an unreadable delivery.
+const UNREAD_WIDTH_MAX: usize = 120;
+/// The most lines shown of an unreadable delivery; enough to identify the sender.
 const UNREAD_LINES_MAX: usize = 12;
 
-fn ago(now: Time, then: Time) -> String {
-    format!("{} ago", Period::secs(age(now, then).as_secs()))
+fn format_age(now: Time, then: Time) -> String {
+    format!("{} ago", Period::secs(age_at(now, then).as_secs()))
 }
 
-pub fn plan(judged: &Judged) -> String {
+pub fn format_plan(judged: &VerdictWithPlan) -> String {
     if let Some(disks) = &judged.in_place {
-        // What the case waits for comes first; what a drain would be follows, for whoever wants one.
+        // Show the in-place plan first, because the case waits for it. The plan for a full drain follows as an
+        // alternative.
         return format!(
             "The node's case serves disks in place.\n{}\nTo drain the whole node instead (pitlane drain {}):\n{}",
-            plan(disks),
+            format_plan(disks),
             judged.verdict.node,
-            drain(judged)
+            format_drain_plan(judged)
         );
     }
-    drain(judged)
+    format_drain_plan(judged)
 }
 
-/// A plan is shown also while the verdict is no. Read alone, it would pass for a yes.
-pub fn obstacles_to_plan(judged: &Judged) -> String {
-    let Judged { verdict, plan, .. } = judged.in_place.as_deref().unwrap_or(judged);
-    if plan.is_none() || verdict.clear() {
+/// Lists why the plan cannot begin. A plan is also shown when the verdict is no, and could be mistaken for a yes
+/// without this list.
+pub fn format_plan_blockers(judged: &VerdictWithPlan) -> String {
+    let VerdictWithPlan { verdict, plan, .. } = judged.in_place.as_deref().unwrap_or(judged);
+    if plan.is_none() || verdict.is_clear() {
         return String::new();
     }
-    let reasons: String = verdict.reasons().iter().map(|reason| format!("- {reason}\n")).collect();
+    let reasons: String = verdict.blocking_reasons().iter().map(|reason| format!("- {reason}\n")).collect();
     format!("It cannot begin now (pitlane check {} says what helps):\n{reasons}", verdict.node)
 }
 
-fn drain(judged: &Judged) -> String {
+fn format_drain_plan(judged: &VerdictWithPlan) -> String {
     let Some(plan) = &judged.plan else {
-        let why: Vec<String> = judged.verdict.reasons().iter().map(ToString::to_string).collect();
+        let why: Vec<String> = judged.verdict.blocking_reasons().iter().map(ToString::to_string).collect();
         return format!("There is no plan for {}: {}.\n", judged.verdict.node, why.join("; "));
     };
-    let mut out = format!("Plan {} for {}:\n", plan.hash().short(), plan.node);
-    out.push_str(&effects(plan));
+    let mut out = format!("Plan {} for {}:\n", plan.approval_hash().short_form(), plan.node);
+    out.push_str(&format_plan_effects(plan));
     if !plan.in_place.is_empty() {
         plan.warnings.iter().for_each(|warning| out.push_str(&format!("Warning: {warning}.\n")));
         return out;
@@ -54,10 +60,10 @@ fn drain(judged: &Judged) -> String {
     if let Some(forecast) = &plan.forecast {
         out.push_str(&format!("Expected: {forecast}.\n"));
     }
-    out.push_str(&hour(&judged.verdict));
-    let mut rows = table(["guest", "name", "goes to", "how"]);
+    out.push_str(&format_work_window(&judged.verdict));
+    let mut rows = table_with_header(["guest", "name", "goes to", "how"]);
     for step in &plan.moves {
-        rows.add_row([step.guest.to_string(), step.name.clone(), step.to.to_string(), plan.words(step)]);
+        rows.add_row([step.guest.to_string(), step.name.clone(), step.to.to_string(), plan.describe_move(step)]);
     }
     for (guest, nodes) in &plan.ha {
         let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
@@ -69,24 +75,24 @@ fn drain(judged: &Judged) -> String {
     for (guest, why) in &plan.stays {
         rows.add_row([guest.to_string(), String::new(), "nowhere".into(), format!("stays: {why}")]);
     }
-    out.push_str(&as_lines(rows));
+    out.push_str(&render_table(rows));
     for warning in &plan.warnings {
         out.push_str(&format!("Warning: {warning}.\n"));
     }
     out
 }
 
-/// What the calendar says of when it may begin.
-fn hour(verdict: &Verdict) -> String {
+/// Says when the calendar allows the work to begin; empty if no calendar applies.
+fn format_work_window(verdict: &Verdict) -> String {
     let window = verdict.checks.iter().find(|check| check.name == CheckName::Window);
-    let told = window.filter(|check| check.answer != Answer::NotApplicable).map(|check| {
+    let told = window.filter(|check| check.answer != CheckAnswer::NotApplicable).map(|check| {
         let why: Vec<String> = check.reasons.iter().map(ToString::to_string).collect();
         if why.is_empty() { check.reading.clone() } else { why.join("; ") }
     });
     told.map_or_else(String::new, |told| format!("When: {told}.\n"))
 }
 
-fn effects(plan: &Plan) -> String {
+fn format_plan_effects(plan: &Plan) -> String {
     let mut out = String::new();
     if plan.maintenance {
         out.push_str("- HA maintenance is asked for\n");
@@ -100,7 +106,7 @@ fn effects(plan: &Plan) -> String {
     out
 }
 
-pub fn status(status: &Status) -> String {
+pub fn format_status(status: &ServiceStatus) -> String {
     let now = status.now;
     let mut out = format!("pitlane {}, mode {}", status.version, status.mode);
     match status.turn_at {
@@ -113,7 +119,7 @@ pub fn status(status: &Status) -> String {
                 ". Instance {holder} looks after this cluster; what is asked here reaches it, and shown is what is stored"
             ));
         }
-        Some(at) => out.push_str(&format!(", last turn {}", ago(now, at))),
+        Some(at) => out.push_str(&format!(", last turn {}", format_age(now, at))),
         None => out.push_str(", no turn has ended yet"),
     }
     out.push_str(if status.turns { ".\n" } else { ". The loop does not turn: nothing here is fresh.\n" });
@@ -130,41 +136,36 @@ pub fn status(status: &Status) -> String {
         out.push_str(&format!("{node} is not asked: {why}.\n"));
     }
     out.extend(status.pin_warnings.iter().map(|line| format!("CERTIFICATE: {line}.\n")));
-    for line in status.token.iter().flat_map(|found| found.lines()) {
+    for line in status.token.iter().flat_map(|found| found.describe_problems()) {
         out.push_str(&format!("TOKEN: {line}.\n"));
     }
     if let Some(config) = &status.config {
-        out.push_str(&in_force(config, now));
+        out.push_str(&format_active_config(config, now));
     }
     if let Some(pause) = &status.paused {
-        let why =
-            if pause.reason.is_empty() { String::new() } else { format!(": {}", one_line(&pause.reason)) };
+        let why = if pause.reason.is_empty() { String::new() } else { format!(": {}", one_line(&pause.reason)) };
         out.push_str(&format!(
             "Paused by {} {}{why}. `pitlane resume` goes on.\n",
             pause.by,
-            ago(now, pause.at)
+            format_age(now, pause.at)
         ));
     }
     if status.kill_file {
         out.push_str("The kill file is there: nothing new is begun until it is removed.\n");
     }
-    // The cluster's silence was told above.
+    // Skip reasons that only repeat why the cluster cannot be seen; that was printed above.
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
-    status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&unseen(why)));
-    out.push_str(&alerts(status));
+    status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alerts(why)));
+    out.push_str(&format_alert_lines(status));
     out.extend(status.round.iter().map(|line| format!("Round {line}.\n")));
-    out.extend(
-        status.outages.iter().map(|(node, line)| format!("{line}. The plan: pitlane recovery {node}\n")),
-    );
-    out.extend(
-        (status.red_cards > 0).then(|| format!("Red cards: {}. See pitlane recovery\n", status.red_cards)),
-    );
-    out.push_str(&cases(&status.cases));
+    out.extend(status.outages.iter().map(|(node, line)| format!("{line}. The plan: pitlane recovery {node}\n")));
+    out.extend((status.red_cards > 0).then(|| format!("Red cards: {}. See pitlane recovery\n", status.red_cards)));
+    out.push_str(&format_case_list(&status.cases));
     out
 }
 
-/// What fails and what leads nowhere; or that nothing does, if everything was seen.
-pub fn all_alerts(status: &Status) -> String {
+/// Lists firing faults and unplaced alerts. Reports that all is well only if the data is fresh and complete.
+pub fn format_alerts_report(status: &ServiceStatus) -> String {
     if let Some(holder) = &status.led_by {
         return format!("Not judged here: instance {holder} looks after the cluster; ask it.\n");
     }
@@ -173,19 +174,19 @@ pub fn all_alerts(status: &Status) -> String {
         let why = status.failing.as_deref().unwrap_or("the loop does not turn");
         out.push_str(&format!("What is shown may be old: {why}; see `pitlane status`.\n"));
     }
-    status.alerts_unseen.iter().for_each(|why| out.push_str(&unseen(why)));
-    out.push_str(&alerts(status));
+    status.alerts_unseen.iter().for_each(|why| out.push_str(&format_incomplete_alerts(why)));
+    out.push_str(&format_alert_lines(status));
     if out.is_empty() { "Nothing fails, and every alert leads to a node.\n".to_owned() } else { out }
 }
 
-fn unseen(why: &str) -> String {
+fn format_incomplete_alerts(why: &str) -> String {
     format!("Not all alerts are known: {}.\n", one_line(why))
 }
 
-/// What fails, what leads nowhere, and how much nobody could read.
-fn alerts(status: &Status) -> String {
+/// Lists firing faults, alerts that map to no node, and the number of unreadable deliveries.
+fn format_alert_lines(status: &ServiceStatus) -> String {
     let mut out = String::new();
-    for fault in status.faults.iter().filter(|fault| fault.fires()) {
+    for fault in status.faults.iter().filter(|fault| fault.is_firing()) {
         out.push_str(&format!("Fails: {}.\n", fault.key));
     }
     for alert in &status.unplaced {
@@ -198,39 +199,35 @@ fn alerts(status: &Status) -> String {
         Some(0) => {}
         Some(n) => {
             let what = if n == 1 { "1 delivery".to_owned() } else { format!("{n} deliveries") };
-            out.push_str(&format!(
-                "{what} of alerts could not be read; see `pitlane alerts --unreadable`.\n"
-            ));
+            out.push_str(&format!("{what} of alerts could not be read; see `pitlane alerts --unreadable`.\n"));
         }
-        None => {
-            out.push_str("Whether deliveries could not be read is not known: the store does not answer.\n")
-        }
+        None => out.push_str("Whether deliveries could not be read is not known: the store does not answer.\n"),
     }
     out
 }
 
-pub fn unreadable(all: &Unreadable) -> String {
+pub fn format_unreadable_deliveries(all: &UnreadableDeliveries) -> String {
     let mut out = format!("{} kept, the newest first.\n", all.count);
     for one in &all.newest {
-        let (at, size) = (to_the_second(one.at), one.size);
+        let (at, size) = (format_timestamp(one.at), one.size);
         out.push_str(&format!("\n{at}  {size} bytes: {}\n", one.why));
         for line in one.beginning.lines().take(UNREAD_LINES_MAX) {
-            // What strangers sent must not steer a terminal.
-            let line: String = line.chars().filter(|c| !c.is_control()).take(WIDTH).collect();
+            // Strip control characters: untrusted input must not control the terminal.
+            let line: String = line.chars().filter(|c| !c.is_control()).take(UNREAD_WIDTH_MAX).collect();
             out.push_str(&format!("    {line}\n"));
         }
     }
     out
 }
 
-/// Which configuration counts, where that is not what lies on the disk.
-pub fn in_force(config: &InForce, now: Time) -> String {
+/// Describes how the active configuration differs from the files on disk.
+pub fn format_active_config(config: &ActiveConfig, now: Time) -> String {
     let mut out = String::new();
     if let Some(refused) = &config.refused {
         out.push_str(&format!(
             "The configuration was read again {} and is wrong; the one of {} ago counts:\n",
-            ago(now, refused.at),
-            Period::secs(age(now, config.since).as_secs())
+            format_age(now, refused.at),
+            Period::secs(age_at(now, config.since).as_secs())
         ));
         for mistake in &refused.mistakes {
             out.push_str(&format!("  {mistake}\n"));
@@ -245,47 +242,42 @@ pub fn in_force(config: &InForce, now: Time) -> String {
     out
 }
 
-pub fn reloaded(config: &InForce, now: Time) -> String {
+pub fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
     let good = config.refused.is_none();
     format!(
         "{}{}",
         if good { "The new configuration counts from the next turn on.\n" } else { "" },
-        in_force(config, now)
+        format_active_config(config, now)
     )
 }
 
-pub fn clusters(lines: &[ClusterLine]) -> String {
-    let mut rows = table(["cluster", "mode", "open cases", "state"]);
+pub fn format_cluster_list(lines: &[ClusterSummary]) -> String {
+    let mut rows = table_with_header(["cluster", "mode", "open cases", "state"]);
     for line in lines {
-        rows.add_row([
-            line.name.to_string(),
-            line.mode.to_string(),
-            line.cases.to_string(),
-            line.text.clone(),
-        ]);
+        rows.add_row([line.name.to_string(), line.mode.to_string(), line.cases.to_string(), line.text.clone()]);
     }
-    as_lines(rows)
+    render_table(rows)
 }
 
-pub fn cases(lines: &[CaseLine]) -> String {
+pub fn format_case_list(lines: &[CaseListEntry]) -> String {
     if lines.is_empty() {
         return "No cases.\n".to_owned();
     }
-    let mut rows = table(["case", "node", "phase", "since", "what"]);
+    let mut rows = table_with_header(["case", "node", "phase", "since", "what"]);
     for line in lines {
         rows.add_row([
             line.id.to_string(),
             line.node.to_string(),
             line.phase.to_string(),
             format!("{} ago", line.age),
-            what(line),
+            summarize_case(line),
         ]);
     }
-    as_lines(rows)
+    render_table(rows)
 }
 
-/// What it waits for or how it ended, and how long its drain takes or took.
-fn what(line: &CaseLine) -> String {
+/// What the case waits for or how it ended, with the duration of its drain and its time box.
+fn summarize_case(line: &CaseListEntry) -> String {
     let mut lines = vec![line.text.clone()];
     lines.extend(line.took.map(|took| format!("drain {took}")));
     lines.extend(line.time_box.map(|time_box| format!("time box {time_box}")));
@@ -293,29 +285,20 @@ fn what(line: &CaseLine) -> String {
     lines.join("; ")
 }
 
-pub fn case(view: &CaseView) -> String {
+pub fn format_case(view: &CaseView) -> String {
     let (case, now) = (&view.case, view.now);
-    let mut out = format!(
-        "Case {} of {}: {}, {}\n",
-        case.id,
-        case.node,
-        case.phase.name(),
-        ago(now, case.phase.since())
-    );
+    let mut out =
+        format!("Case {} of {}: {}, {}\n", case.id, case.node, case.phase.name(), format_age(now, case.phase.since()));
     if let Some(wait) = &case.wait {
-        out.push_str(&format!(
-            "Waits: {}.\n       {}\n",
-            one_line(&wait.to_string()),
-            wait.remedy_for(case.id)
-        ));
+        out.push_str(&format!("Waits: {}.\n       {}\n", one_line(&wait.to_string()), wait.remedy_for(case.id)));
     }
     if let Some(took) = &case.took {
         out.push_str(&format!("Drain: {took}.\n"));
     }
     if let Some(time_box) = &view.time_box {
-        let over = if time_box.over(now) {
+        let over = if time_box.is_exceeded(now) {
             " OVERRUN."
-        } else if time_box.late(now) {
+        } else if time_box.is_past_safe_abort(now) {
             " The latest safe abort is past."
         } else {
             ""
@@ -323,28 +306,28 @@ pub fn case(view: &CaseView) -> String {
         out.push_str(&format!("Time box: {time_box}.{over}\n"));
     }
     match &view.safe_to_pull {
-        Some(Ok(at)) => out.push_str(&format!("The disk may be taken out, judged {}.\n", ago(now, *at))),
+        Some(Ok(at)) => out.push_str(&format!("The disk may be taken out, judged {}.\n", format_age(now, *at))),
         Some(Err(why)) => out.push_str(&format!("Do not take the disk out: {why}.\n")),
         None => {}
     }
     match &view.safe_to_power_off {
-        Ok(at) => out.push_str(&format!("Safe to power off, judged {}.\n", ago(now, *at))),
-        Err(why) if case.holds_the_node() => out.push_str(&format!("Do not power it off: {why}.\n")),
+        Ok(at) => out.push_str(&format!("Safe to power off, judged {}.\n", format_age(now, *at))),
+        Err(why) if case.is_holding_node() => out.push_str(&format!("Do not power it off: {why}.\n")),
         Err(_) => {}
     }
     out.push('\n');
     for line in &view.story {
-        out.push_str(&format!("{}  {}\n", clock(line.at), line.text));
+        out.push_str(&format!("{}  {}\n", format_time_for_people(line.at), line.text));
     }
     out
 }
 
-/// `2026-01-01 12:00:00Z`: seconds are enough for people.
-pub fn clock(at: Time) -> String {
+/// Formats a time to the second: `2026-01-01 12:00:00Z`.
+pub fn format_time_for_people(at: Time) -> String {
     at.strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }
 
-pub fn owed(all: &[OwedView]) -> String {
+pub fn format_owed(all: &[OwedView]) -> String {
     if all.is_empty() {
         return "Nothing is owed: nothing is held, no guest is away.\n".to_owned();
     }

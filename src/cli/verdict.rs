@@ -1,43 +1,45 @@
-//! "May this node leave now?" for people: the answer first, then what stands in the way, each cause once. The rest is counted.
+//! Formats the verdict on "May this node leave now?": the answer first, then each blocking cause once, then a count of
+//! the other checks.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::Card;
-use pitlane_model::verdict::{Answer, Check, Verdict};
+use pitlane_model::recovery::RecoverabilityCard;
+use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::screen::{as_lines, columns, table};
+use super::screen::{plain_table, render_table, table_with_header};
 
-/// Causes of one kind, such as guests without a place: more than these are counted.
-const ALIKE_MAX: usize = 3;
+/// The most causes of one kind (such as guests without a target) that are listed; the rest are only counted.
+const SAME_KIND_MAX: usize = 3;
 
-/// On one screen. `how`: the options that this was asked with.
-pub fn short(verdict: &Verdict, how: &str) -> String {
-    let clear = verdict.clear();
-    let mut out = answer(verdict);
-    let mut rows = columns();
-    for answer in [Answer::Block, Answer::Unknown, Answer::Warn] {
-        // Before a no, warnings can wait.
-        if answer != Answer::Warn || clear {
-            for text in causes(verdict, answer) {
+/// Formats a verdict to fit on one screen. `how` holds the command-line options to repeat in the suggested `--all`
+/// command.
+pub fn format_verdict_summary(verdict: &Verdict, how: &str) -> String {
+    let clear = verdict.is_clear();
+    let mut out = format_headline(verdict);
+    let mut rows = plain_table();
+    for answer in [CheckAnswer::Block, CheckAnswer::Unknown, CheckAnswer::Warn] {
+        // Warnings are listed only if the verdict is yes.
+        if answer != CheckAnswer::Warn || clear {
+            for text in describe_causes(verdict, answer) {
                 rows.add_row([answer.to_string(), text]);
             }
         }
     }
     if !rows.is_empty() {
-        out.push_str(&format!("\n{}", as_lines(rows)));
+        out.push_str(&format!("\n{}", render_table(rows)));
     }
-    out.push_str(&format!("\n{}\n", rest(verdict, clear, how)));
+    out.push_str(&format!("\n{}\n", summarize_other_checks(verdict, clear, how)));
     out
 }
 
-/// Every check, and every guest's card.
-pub fn whole(verdict: &Verdict) -> String {
-    let mut rows = table(["check", "answer", "age", "reading", "what to do"]);
+/// Formats every check, and the recovery card of every guest.
+pub fn format_full_verdict(verdict: &Verdict) -> String {
+    let mut rows = table_with_header(["check", "answer", "age", "reading", "what to do"]);
     for check in &verdict.checks {
         let mut reading = vec![check.reading.clone()];
         reading.extend(check.reasons.iter().map(ToString::to_string));
-        // Of what could not be seen the reason is all there is to read.
+        // For an unknown result, the reading and the reason are the same text.
         reading.dedup();
         rows.add_row([
             check.name.to_string(),
@@ -47,12 +49,12 @@ pub fn whole(verdict: &Verdict) -> String {
             check.remedies().join("\n"),
         ]);
     }
-    format!("{}\n{}{}", answer(verdict), as_lines(rows), cards(&verdict.cards))
+    format!("{}\n{}{}", format_headline(verdict), render_table(rows), format_recovery_cards(&verdict.cards))
 }
 
-fn answer(verdict: &Verdict) -> String {
+fn format_headline(verdict: &Verdict) -> String {
     let node: &NodeName = &verdict.node;
-    match (verdict.clear(), of(verdict, Answer::Unknown).count()) {
+    match (verdict.is_clear(), checks_with_answer(verdict, CheckAnswer::Unknown).count()) {
         (true, _) => format!("YES, {node} may leave now.\n"),
         (false, 0) => format!("NO, {node} may not leave now.\n"),
         (false, n) => {
@@ -61,87 +63,87 @@ fn answer(verdict: &Verdict) -> String {
     }
 }
 
-fn of(verdict: &Verdict, answer: Answer) -> impl Iterator<Item = &Check> {
+fn checks_with_answer(verdict: &Verdict, answer: CheckAnswer) -> impl Iterator<Item = &VerdictCheck> {
     verdict.checks.iter().filter(move |check| check.answer == answer)
 }
 
-/// One cause, however many checks stumble over it.
-struct Cause {
-    /// Causes with the same one are one.
+/// One reason for a refusal or warning, merged across all checks that report it.
+struct MergedCause {
+    /// Reasons with the same key are merged.
     key: String,
     kind: String,
-    /// What cannot be seen for this cause; empty where that is not the matter.
+    /// The sources that cannot be observed for this reason; empty for other kinds of reason.
     sources: Vec<Source>,
     text: String,
-    helps: Vec<String>,
+    remedies: Vec<String>,
     checks: Vec<String>,
 }
 
-impl Cause {
-    fn of(wait: &Wait) -> Self {
+impl MergedCause {
+    fn from_wait(wait: &Wait) -> Self {
         let (key, sources, text) = match wait {
             Wait::CannotSee { source, why } => (why.to_string(), vec![*source], why.to_string()),
             other => (other.subject(), Vec::new(), other.to_string()),
         };
-        Self { key, kind: wait.name(), sources, text, helps: Vec::new(), checks: Vec::new() }
+        Self { key, kind: wait.name(), sources, text, remedies: Vec::new(), checks: Vec::new() }
     }
 
-    fn words(&self) -> String {
+    fn to_text(&self) -> String {
         let what = match self.sources.as_slice() {
             [] => String::new(),
-            sources => format!("cannot see {}: ", list(sources)),
+            sources => format!("cannot see {}: ", format_list(sources)),
         };
-        format!("{what}{} ({})\n→ {}", self.text, list(&self.checks), self.helps.join("; "))
+        format!("{what}{} ({})\n→ {}", self.text, format_list(&self.checks), self.remedies.join("; "))
     }
 }
 
-fn causes(verdict: &Verdict, answer: Answer) -> Vec<String> {
-    let mut all: Vec<Cause> = Vec::new();
-    for check in of(verdict, answer) {
+fn describe_causes(verdict: &Verdict, answer: CheckAnswer) -> Vec<String> {
+    let mut all: Vec<MergedCause> = Vec::new();
+    for check in checks_with_answer(verdict, answer) {
         for wait in &check.reasons {
-            let found = Cause::of(wait);
+            let found = MergedCause::from_wait(wait);
             let at = all.iter().position(|cause| cause.key == found.key).unwrap_or_else(|| {
                 all.push(found);
                 all.len() - 1
             });
             let cause = &mut all[at];
             if let Wait::CannotSee { source, .. } = wait {
-                add(&mut cause.sources, *source);
+                push_unique(&mut cause.sources, *source);
             }
-            add(&mut cause.helps, wait.remedy());
-            add(&mut cause.checks, check.name.to_string());
+            push_unique(&mut cause.remedies, wait.remedy());
+            push_unique(&mut cause.checks, check.name.to_string());
         }
     }
-    let mut told: Vec<String> = Vec::new();
+    let mut lines: Vec<String> = Vec::new();
     let mut more: Vec<(String, usize)> = Vec::new();
     for (n, cause) in all.iter().enumerate() {
         match all[..n].iter().filter(|before| before.kind == cause.kind).count() {
-            before if before < ALIKE_MAX => told.push(cause.words()),
+            before if before < SAME_KIND_MAX => lines.push(cause.to_text()),
             _ => match more.iter_mut().find(|(kind, _)| *kind == cause.kind) {
                 Some((_, n)) => *n += 1,
                 None => more.push((cause.kind.clone(), 1)),
             },
         }
     }
-    told.extend(more.into_iter().map(|(kind, n)| format!("{n} more of the kind {kind}")));
-    told
+    lines.extend(more.into_iter().map(|(kind, n)| format!("{n} more of the kind {kind}")));
+    lines
 }
 
-fn add<T: PartialEq>(all: &mut Vec<T>, one: T) {
+fn push_unique<T: PartialEq>(all: &mut Vec<T>, one: T) {
     if !all.contains(&one) {
         all.push(one);
     }
 }
 
-/// `The rest: 12 pass, 1 warn (mds), 3 n/a.`
-fn rest(verdict: &Verdict, clear: bool, how: &str) -> String {
+/// Counts the checks that were not listed: `The other checks: 12 pass, 1 warn (mds), 3 n/a.`
+fn summarize_other_checks(verdict: &Verdict, clear: bool, how: &str) -> String {
     let mut counted = Vec::new();
-    for answer in [Answer::Pass, Answer::Warn, Answer::NotApplicable] {
-        let names: Vec<String> = of(verdict, answer).map(|check| check.name.to_string()).collect();
+    for answer in [CheckAnswer::Pass, CheckAnswer::Warn, CheckAnswer::NotApplicable] {
+        let names: Vec<String> = checks_with_answer(verdict, answer).map(|check| check.name.to_string()).collect();
         match (answer, names.len()) {
             (_, 0) => {}
-            (Answer::Warn, _) if clear => {}
-            (Answer::Warn, n) => counted.push(format!("{n} {answer} ({})", list(&names))),
+            (CheckAnswer::Warn, _) if clear => {}
+            (CheckAnswer::Warn, n) => counted.push(format!("{n} {answer} ({})", format_list(&names))),
             (_, n) => counted.push(format!("{n} {answer}")),
         }
     }
@@ -149,59 +151,59 @@ fn rest(verdict: &Verdict, clear: bool, how: &str) -> String {
     format!("The other checks: {counted}. Each of them: pitlane check {} --all{how}", verdict.node)
 }
 
-/// What could be brought back of each guest, if it were lost now.
-fn cards(all: &[Card]) -> String {
+/// Shows how each guest could be restored if it were lost now.
+fn format_recovery_cards(all: &[RecoverabilityCard]) -> String {
     if all.is_empty() {
         return String::new();
     }
-    let mut rows = table(["guest", "name", "last good backup", "replication", "restore"]);
+    let mut rows = table_with_header(["guest", "name", "last good backup", "replication", "restore"]);
     for card in all {
         rows.add_row([
             card.guest.to_string(),
             card.name.clone(),
             card.backup.to_string(),
-            card.replication(),
+            card.describe_replication(),
             card.restore.to_string(),
         ]);
     }
-    format!("\nIf the node or its storage were lost now:\n{}", as_lines(rows))
+    format!("\nIf the node or its storage were lost now:\n{}", render_table(rows))
 }
 
 #[cfg(test)]
 mod tests {
     use pitlane_model::ids::GuestId;
-    use pitlane_model::seen::{Blind, Trouble};
+    use pitlane_model::seen::{PortError, UnseenReason};
     use pitlane_model::verdict::CheckName;
 
     use super::*;
 
-    fn check(name: CheckName, answer: Answer, reasons: Vec<Wait>) -> Check {
-        Check { name, answer, reading: String::new(), age: None, reasons }
+    fn test_check(name: CheckName, answer: CheckAnswer, reasons: Vec<Wait>) -> VerdictCheck {
+        VerdictCheck { name, answer, reading: String::new(), age: None, reasons }
     }
 
-    fn verdict(checks: Vec<Check>) -> Verdict {
+    fn test_verdict(checks: Vec<VerdictCheck>) -> Verdict {
         Verdict { node: "pve3".into(), at: pitlane_model::time::Time::UNIX_EPOCH, checks, cards: Vec::new() }
     }
 
     #[test]
-    fn a_cause_is_told_once_and_many_of_one_kind_are_counted() {
+    fn a_cause_is_listed_once_and_many_of_one_kind_are_counted() {
         let silent = |source| {
-            let why = Blind::Unknown(Trouble::Unreachable("no member answers".into()));
+            let why = UnseenReason::Unknown(PortError::Unreachable("no member answers".into()));
             vec![Wait::CannotSee { source, why }]
         };
         let restarts = (101..=105).map(|guest| Wait::ContainerRestarts { guest: GuestId(guest) }).collect();
-        let out = short(
-            &verdict(vec![
-                check(CheckName::Quorum, Answer::Unknown, silent(Source::Cluster)),
-                check(CheckName::Ha, Answer::Unknown, silent(Source::Ha)),
-                check(CheckName::Guests, Answer::Block, restarts),
-                check(CheckName::Mds, Answer::Pass, Vec::new()),
+        let out = format_verdict_summary(
+            &test_verdict(vec![
+                test_check(CheckName::Quorum, CheckAnswer::Unknown, silent(Source::Cluster)),
+                test_check(CheckName::Ha, CheckAnswer::Unknown, silent(Source::Ha)),
+                test_check(CheckName::Guests, CheckAnswer::Block, restarts),
+                test_check(CheckName::Mds, CheckAnswer::Pass, Vec::new()),
             ]),
             "",
         );
-        let told: Vec<&str> = out.lines().filter(|line| !line.is_empty() && !line.starts_with(' ')).collect();
+        let lines: Vec<&str> = out.lines().filter(|line| !line.is_empty() && !line.starts_with(' ')).collect();
         assert_eq!(
-            told,
+            lines,
             [
                 "NO, pve3 may not leave now: 2 of the checks cannot see, and unknown is no.",
                 "block    container 101 has to restart to move (guests)",
@@ -215,9 +217,10 @@ mod tests {
     }
 
     #[test]
-    fn warnings_are_told_with_a_yes() {
+    fn warnings_are_listed_when_the_verdict_is_yes() {
         let warns = vec![Wait::ContainerRestarts { guest: GuestId(101) }];
-        let out = short(&verdict(vec![check(CheckName::Guests, Answer::Warn, warns)]), "");
+        let out =
+            format_verdict_summary(&test_verdict(vec![test_check(CheckName::Guests, CheckAnswer::Warn, warns)]), "");
         assert!(out.starts_with("YES, pve3 may leave now.\n\nwarn  container 101"), "{out}");
     }
 }

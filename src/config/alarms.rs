@@ -1,9 +1,9 @@
-//! `prometheus` and `alertmanager`: where sensors and alarms are read, and what may be silenced.
+//! The sections `prometheus` and `alertmanager`: where sensors and alarms are read, and which alerts may be silenced.
 
 use std::collections::HashMap;
 
 use pitlane_model::labels::LabelName;
-use pitlane_model::rules::Mapping;
+use pitlane_model::rules::NodeMapping;
 use pitlane_model::silence::SilenceRules;
 use pitlane_model::time::Period;
 use schemars::JsonSchema;
@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::{AlertmanagerUrl, Sha256};
-use super::section::Section;
+use super::section::SectionChecker;
 
 /// Where sensors are read.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -92,7 +92,7 @@ pub struct AlertmanagerSettings {
 #[serde(deny_unknown_fields)]
 pub struct SilenceSettings {
     /// How long one lasts when nobody renews it, 10m to 4h: long enough to be renewed in time, and soon over by itself.
-    #[serde(default = "lease", rename = "for")]
+    #[serde(default = "default_silence_lease", rename = "for")]
     #[schemars(extend("formatMinimum" = "10m", "formatMaximum" = "4h"))]
     lease: Period,
     /// What the work itself raises, by its whole name: no patterns. Alerts of other names are never silenced.
@@ -103,12 +103,12 @@ pub struct SilenceSettings {
     label: Option<String>,
 }
 
-fn lease() -> Period {
+fn default_silence_lease() -> Period {
     Period::mins(30)
 }
 
 impl SilenceSettings {
-    pub fn rules(&self, cluster: String, mapping: &Mapping) -> SilenceRules {
+    pub fn to_rules(&self, cluster: String, mapping: &NodeMapping) -> SilenceRules {
         let label = self.label.as_ref().or(mapping.node_labels.first());
         SilenceRules {
             cluster,
@@ -120,31 +120,31 @@ impl SilenceSettings {
     }
 }
 
-/// What the two sections may not say.
-pub fn check(file: &mut Section) {
-    if let Some(mut prometheus) = file.within("prometheus") {
-        prometheus.encrypted("url", &["token_file", "password_file"]);
-        prometheus.both_or_none("user", "password_file");
-        prometheus.not_both("user", "token_file");
-        prometheus.own_certificate();
-        prometheus.not_both("ca_file", "fingerprint");
+/// Checks the rules that span several keys of `prometheus` and `alertmanager`.
+pub fn check_alarm_sections(file: &mut SectionChecker) {
+    if let Some(mut prometheus) = file.subsection("prometheus") {
+        prometheus.require_https_for_secrets("url", &["token_file", "password_file"]);
+        prometheus.require_both_or_none("user", "password_file");
+        prometheus.forbid_both("user", "token_file");
+        prometheus.check_client_certificate();
+        prometheus.forbid_both("ca_file", "fingerprint");
     }
-    let Some(mut alertmanager) = file.within("alertmanager") else { return };
-    alertmanager.encrypted("urls", &["token_file", "password_file"]);
-    alertmanager.both_or_none("user", "password_file");
-    alertmanager.own_certificate();
-    alertmanager.not_both("ca_file", "fingerprints");
-    alertmanager.not_both("user", "token_file");
-    let Some(mut silences) = alertmanager.within("silences") else { return };
-    for (i, name) in silences.list("alertnames").iter().enumerate() {
+    let Some(mut alertmanager) = file.subsection("alertmanager") else { return };
+    alertmanager.require_https_for_secrets("urls", &["token_file", "password_file"]);
+    alertmanager.require_both_or_none("user", "password_file");
+    alertmanager.check_client_certificate();
+    alertmanager.forbid_both("ca_file", "fingerprints");
+    alertmanager.forbid_both("user", "token_file");
+    let Some(mut silences) = alertmanager.subsection("silences") else { return };
+    for (i, name) in silences.get_list("alertnames").iter().enumerate() {
         if let Some(name) = name.as_str().filter(|name| !is_alert_name(name)) {
             let text = format!("{name:?} is no alert's name; write it as its rule has it, without patterns");
-            silences.wrong(&format!("alertnames.{i}"), text);
+            silences.report_mistake(&format!("alertnames.{i}"), text);
         }
     }
 }
 
-/// Names of rules are free text; what looks like a pattern was meant as one, and would match nothing.
+/// Alert names are free text, but a name that looks like a regular expression is rejected: it would match nothing.
 fn is_alert_name(name: &str) -> bool {
     let pattern = |c: char| "*+?|^$[]{}\\".contains(c) || c.is_control();
     !name.trim().is_empty() && name.trim() == name && name.chars().count() <= 200 && !name.contains(pattern)

@@ -1,4 +1,4 @@
-//! `bmc`: how each machine's management controller is reached.
+//! The section `bmc`: how to reach the management controller of each machine.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::Sha256;
-use super::section::Section;
+use super::section::SectionChecker;
 
 /// The machines' management controllers. A node that is not here has none that pitlane may ask.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -49,19 +49,19 @@ pub struct BmcNode {
     pub workarounds: Vec<String>,
 }
 
-/// What the section may not say.
-pub fn check(bmc: &mut Section) {
-    for name in bmc.keys("nodes") {
-        let Some(mut node) = bmc.within(&format!("nodes.{name}")) else { continue };
-        node.one_of(&["redfish", "ipmi"]);
-        node.not_both("ca_file", "fingerprint");
+/// Checks the rules that span several keys of `bmc`.
+pub fn check_bmc_section(bmc: &mut SectionChecker) {
+    for name in bmc.child_keys("nodes") {
+        let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
+        node.require_one_of(&["redfish", "ipmi"]);
+        node.forbid_both("ca_file", "fingerprint");
         for (here, other, keys) in [
             ("redfish", "ipmi", &["workarounds", "cipher_suite"][..]),
             ("ipmi", "redfish", &["ca_file", "fingerprint", "system"]),
         ] {
             for key in keys {
-                if node.written(here) && node.has(key) {
-                    node.wrong(key, format!("it belongs to {other}; take it out"));
+                if node.is_written(here) && node.has_valid(key) {
+                    node.report_mistake(key, format!("it belongs to {other}; take it out"));
                 }
             }
         }

@@ -1,13 +1,14 @@
-//! Test files of calendars: a time, and whether it is open then, and until or from when. Only the format is read here.
+//! The format of calendar test files. A test gives a time, whether the calendar is open then, and when it next opens or
+//! closes.
 
 use pitlane_model::ids::CalendarName;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::mistakes::Mistakes;
-use super::reader::read;
-use super::section::Section;
-use super::wall::Wall;
+use super::reader::parse_document;
+use super::section::SectionChecker;
+use super::wall_time::WallTime;
 
 /// `NAME.calendar.test.yaml` beside `NAME.calendar.yaml`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -17,43 +18,44 @@ pub struct CalendarTests {
     /// The calendar that is tested.
     pub calendar: CalendarName,
     #[schemars(length(min = 1))]
-    pub tests: Vec<CalendarCase>,
+    pub tests: Vec<CalendarTestCase>,
 }
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CalendarCase {
+#[schemars(rename = "CalendarCase")]
+pub struct CalendarTestCase {
     pub name: String,
     /// What the clocks of the calendar's zone show.
-    pub at: Wall,
-    pub expect: ExpectedHour,
+    pub at: WallTime,
+    pub expect: ExpectedOpening,
 }
 
 /// What is given is compared, what is left out is not.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ExpectedHour {
+#[schemars(rename = "ExpectedHour")]
+pub struct ExpectedOpening {
     pub open: Option<bool>,
     /// When it opens next.
-    pub opens: Option<Wall>,
+    pub opens: Option<WallTime>,
     /// When it closes, if it is open.
-    pub closes: Option<Wall>,
+    pub closes: Option<WallTime>,
 }
 
-/// Reads one test file.
-pub fn parse(text: &str, mistakes: &mut Mistakes) -> Option<CalendarTests> {
-    let before = mistakes.list().len();
-    let document = read::<CalendarTests>(text, mistakes)?;
-    each_expects(&mut Section::of(&document, mistakes), "{open: true}");
-    document.value(mistakes).filter(|_| mistakes.list().len() == before)
+pub fn parse_calendar_tests(text: &str, mistakes: &mut Mistakes) -> Option<CalendarTests> {
+    let before = mistakes.as_slice().len();
+    let document = parse_document::<CalendarTests>(text, mistakes)?;
+    require_expectations(&mut SectionChecker::for_document(&document, mistakes), "{open: true}");
+    document.deserialize_if_valid(mistakes).filter(|_| mistakes.as_slice().len() == before)
 }
 
-/// A test that expects nothing cannot fail.
-pub fn each_expects(file: &mut Section, example: &str) {
-    for i in 0..file.list("tests").len() {
+/// Reports every test without an expectation, because such a test cannot fail.
+pub fn require_expectations(file: &mut SectionChecker, example: &str) {
+    for i in 0..file.get_list("tests").len() {
         let key = format!("tests.{i}.expect");
-        if file.has(&key) && file.keys(&key).is_empty() {
-            file.wrong(
+        if file.has_valid(&key) && file.child_keys(&key).is_empty() {
+            file.report_mistake(
                 &key,
                 format!("this test expects nothing and cannot fail; write for example {example}"),
             );

@@ -1,4 +1,4 @@
-//! `proxmox`, `hand` and `ceph`: how the cluster is reached.
+//! The sections `proxmox`, `hand` and `ceph`: how to reach the cluster.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::files::Secret;
 use super::formats::Sha256;
-use super::section::Section;
+use super::section::SectionChecker;
 
 /// How Proxmox's API is reached. One of `token_file` and `token_env`; `ca_file`, `fingerprints` or neither (then the
 /// system's certificate authorities count).
@@ -20,7 +20,7 @@ pub struct ProxmoxSettings {
     /// Members to ask, in order. One is enough: the others are found through it, and asked as far as they can be
     /// trusted (by `ca_file`, or by a fingerprint of their own).
     #[schemars(length(min = 1))]
-    pub endpoints: Vec<Endpoint>,
+    pub endpoints: Vec<ProxmoxEndpoint>,
     /// A file with one line: USER@REALM!NAME=UUID.
     #[schemars(extend("format" = "api-token-file"))]
     token_file: Option<Secret>,
@@ -36,15 +36,16 @@ pub struct ProxmoxSettings {
 }
 
 impl ProxmoxSettings {
-    /// USER@REALM!NAME=UUID.
-    pub fn token(&self) -> &str {
+    /// The API token, in the form `USER@REALM!NAME=UUID`.
+    pub fn api_token(&self) -> &str {
         self.token_file.as_ref().or(self.token_env.as_ref()).map_or("", |token| &token.0)
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Endpoint {
+#[schemars(rename = "Endpoint")]
+pub struct ProxmoxEndpoint {
     pub node: NodeName,
     #[schemars(extend("format" = "https-url", "examples" = ["https://192.0.2.11:8006"], "pages" = ["/api2", "/api2/json"]))]
     pub url: String,
@@ -55,8 +56,8 @@ pub struct Endpoint {
 #[serde(deny_unknown_fields)]
 pub struct HelperSettings {
     #[schemars(length(min = 1))]
-    pub members: Vec<HelperMember>,
-    #[serde(default = "root")]
+    pub members: Vec<HelperMemberSettings>,
+    #[serde(default = "default_helper_user")]
     pub user: String,
     #[schemars(extend("format" = "ssh-key-path"))]
     pub key: PathBuf,
@@ -67,21 +68,22 @@ pub struct HelperSettings {
     pub known_hosts: PathBuf,
 }
 
-fn root() -> String {
+fn default_helper_user() -> String {
     "root".to_owned()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct HelperMember {
+#[schemars(rename = "HelperMember")]
+pub struct HelperMemberSettings {
     pub node: NodeName,
     pub address: String,
-    #[serde(default = "ssh_port")]
+    #[serde(default = "default_ssh_port")]
     #[schemars(range(min = 1))]
     pub port: u16,
 }
 
-fn ssh_port() -> u16 {
+fn default_ssh_port() -> u16 {
     22
 }
 
@@ -92,70 +94,69 @@ pub struct CephSettings {
     #[serde(default)]
     pub setup: CephSetup,
     /// Ceph's own client. Without it Ceph cannot be seen, and unknown is no.
-    pub client: Option<CephClient>,
+    pub client: Option<CephClientSettings>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CephClient {
-    #[serde(default = "ceph_program")]
+#[schemars(rename = "CephClient")]
+pub struct CephClientSettings {
+    #[serde(default = "default_ceph_program")]
     pub program: PathBuf,
-    #[serde(default = "ceph_conf")]
+    #[serde(default = "default_ceph_conf")]
     #[schemars(extend("format" = "path"))]
     pub conf: PathBuf,
-    #[serde(default = "ceph_name")]
+    #[serde(default = "default_ceph_client_name")]
     pub name: String,
     #[schemars(extend("format" = "private-file"))]
     pub keyring: PathBuf,
 }
 
-fn ceph_program() -> PathBuf {
+fn default_ceph_program() -> PathBuf {
     "ceph".into()
 }
 
-fn ceph_conf() -> PathBuf {
+fn default_ceph_conf() -> PathBuf {
     "/etc/ceph/ceph.conf".into()
 }
 
-fn ceph_name() -> String {
+fn default_ceph_client_name() -> String {
     "client.pitlane".to_owned()
 }
 
-/// What the three sections may not say.
-pub fn check(file: &mut Section) {
-    if let Some(mut proxmox) = file.within("proxmox") {
+/// Checks the rules that span several keys of `proxmox`, `hand` and `ceph`.
+pub fn check_cluster_sections(file: &mut SectionChecker) {
+    if let Some(mut proxmox) = file.subsection("proxmox") {
         check_proxmox(&mut proxmox);
     }
-    if let Some(mut helper) = file.within("hand") {
-        helper.unique("members", "node");
-        if helper.has("work_key") && helper.text("work_key") == helper.text("key") {
+    if let Some(mut helper) = file.subsection("hand") {
+        helper.require_unique("members", "node");
+        if helper.has_valid("work_key") && helper.get_str("work_key") == helper.get_str("key") {
             helper
-                .wrong("work_key", "a key has one forced command; make a second key (docs/ROUNDS-ACCESS.md)");
+                .report_mistake("work_key", "a key has one forced command; make a second key (docs/ROUNDS-ACCESS.md)");
         }
     }
-    if file.text("ceph.setup") == Some("none") && file.has("ceph.client") {
-        file.wrong("ceph.client", "ceph.setup is none; take the client out, or declare the setup");
+    if file.get_str("ceph.setup") == Some("none") && file.has_valid("ceph.client") {
+        file.report_mistake("ceph.client", "ceph.setup is none; take the client out, or declare the setup");
     }
 }
 
-fn check_proxmox(proxmox: &mut Section) {
-    proxmox.one_of(&["token_file", "token_env"]);
-    proxmox.not_both("ca_file", "fingerprints");
-    proxmox.unique("endpoints", "node");
-    proxmox.unique("endpoints", "url");
+fn check_proxmox(proxmox: &mut SectionChecker) {
+    proxmox.require_one_of(&["token_file", "token_env"]);
+    proxmox.forbid_both("ca_file", "fingerprints");
+    proxmox.require_unique("endpoints", "node");
+    proxmox.require_unique("endpoints", "url");
     for key in ["token_file", "token_env"] {
-        if proxmox.text(key).is_some_and(|token| !is_api_token(token)) {
-            proxmox.wrong(key, "what it holds is no API token; it must be one line, USER@REALM!NAME=UUID");
+        if proxmox.get_str(key).is_some_and(|token| !is_api_token(token)) {
+            proxmox.report_mistake(key, "what it holds is no API token; it must be one line, USER@REALM!NAME=UUID");
         }
     }
-    let pinned = proxmox.keys("fingerprints");
-    let endpoints = proxmox.list("endpoints").iter().filter_map(|endpoint| endpoint["node"].as_str());
-    for node in
-        endpoints.filter(|node| proxmox.has("fingerprints") && !pinned.contains(node)).collect::<Vec<_>>()
+    let pinned = proxmox.child_keys("fingerprints");
+    let endpoints = proxmox.get_list("endpoints").iter().filter_map(|endpoint| endpoint["node"].as_str());
+    for node in endpoints.filter(|node| proxmox.has_valid("fingerprints") && !pinned.contains(node)).collect::<Vec<_>>()
     {
-        let text =
-            format!("none for {node}, so it could not be trusted; add one, or take it out of endpoints");
-        proxmox.wrong("fingerprints", text);
+        let text = format!("none for {node}, so it could not be trusted; add one, or take it out of endpoints");
+        proxmox.report_mistake("fingerprints", text);
     }
 }
 

@@ -1,22 +1,23 @@
-//! What the common exporters call a part of a machine, and how each tells whether the part is good.
+//! The labels and health metrics that common Prometheus exporters use for hardware parts.
 //!
-//! Policies take from here which labels may name the broken part, and the queries that prove it good, unless they write their
-//! own. Every query gives 1 for good and 0 for bad. `{part}` stands for the label that names the part; where the alert names it,
-//! only such a query can call it good. In the others `{node}` asks for all parts of the node. `docs/EXPORTERS.md` is for people.
+//! Unless a policy sets its own, it takes from here the labels that may name the broken part and the queries that prove
+//! the part healthy. Every query yields 1 for healthy and 0 for faulty. The last word in a selector, as in `{name}`, is
+//! the label that names the part; if the alert names a part, only such a query can prove it healthy. A selector that
+//! ends in `{node}` covers all parts of the node. See `docs/EXPORTERS.md`.
 
 use pitlane_model::rules::SensorQuery;
 
-/// The alarms of one kind of part.
-struct Class {
+/// The labels and health queries for one class of hardware part.
+struct PartClass {
     name: &'static str,
-    /// Labels that may name the part; the first that is there counts.
+    /// Labels that may name the part; the first one present is used.
     labels: &'static [&'static str],
     queries: &'static [&'static str],
 }
 
-/// `>= 0` drops readings that are not available (NaN): they would count as bad.
-const CLASSES: [Class; 10] = [
-    Class {
+/// In the queries, `>= 0` drops unavailable readings (NaN), which would otherwise count as faulty.
+const CLASSES: [PartClass; 10] = [
+    PartClass {
         name: "fan",
         labels: &["component", "name", "sensor", "fan"],
         queries: &[
@@ -26,7 +27,7 @@ const CLASSES: [Class; 10] = [
             "redfish_chassis_fan_health{fan} == bool 1",
         ],
     },
-    Class {
+    PartClass {
         name: "temperature",
         labels: &["component", "name", "sensor", "chip"],
         queries: &[
@@ -35,8 +36,8 @@ const CLASSES: [Class; 10] = [
             "redfish_chassis_temperature_sensor_health{sensor} == bool 1",
         ],
     },
-    // A supply that was pulled out reads good, too: whether it is there is seen in the machine's list of parts.
-    Class {
+    // A power supply that was pulled out also reads as healthy; its presence is checked in the machine's parts list.
+    PartClass {
         name: "psu",
         labels: &["component", "name", "power_supply", "id"],
         queries: &[
@@ -45,8 +46,8 @@ const CLASSES: [Class; 10] = [
             "redfish_chassis_power_powersupply_health{power_supply} == bool 1",
         ],
     },
-    // The kernel counts from its start, so a machine that was not switched off cannot be proved.
-    Class {
+    // The kernel counts errors since boot, so its counter can prove the repair only after a reboot.
+    PartClass {
         name: "ecc",
         labels: &["component", "dimm", "name", "memory", "id", "controller"],
         queries: &[
@@ -59,9 +60,10 @@ const CLASSES: [Class; 10] = [
             "node_edac_uncorrectable_errors_total{node} == bool 0",
         ],
     },
-    // What counts is whether the errors still grow. An increase outlives its counter for an hour: the product has no value
-    // where the counter is gone, and is 0 where a reboot has reset it.
-    Class {
+    // These queries test whether the error count still grows. `increase` keeps a value for an hour after its counter is
+    // gone, so it is multiplied by the counter: the product is absent if the counter is gone, and 0 after a reboot
+    // reset it.
+    PartClass {
         name: "ecc-correctable",
         labels: &["component", "dimm", "name", "memory", "id", "controller"],
         queries: &[
@@ -72,9 +74,10 @@ const CLASSES: [Class; 10] = [
             "(increase(node_edac_correctable_errors_total{node}[1h]) * node_edac_correctable_errors_total{node}) == bool 0",
         ],
     },
-    // All disks of the node: a new disk often has another name. Whether the old one is merely gone is asked elsewhere. The
-    // scripts that write SMART and controller values into files may have stopped: after two hours such a file tells nothing.
-    Class {
+    // Query all disks of the node, because a new disk often has another name. A disk that was only removed is detected
+    // elsewhere. The scripts that write SMART and controller values to text files may have stopped, so files older than
+    // two hours are ignored.
+    PartClass {
         name: "disk",
         labels: &[
             "component",
@@ -97,7 +100,7 @@ const CLASSES: [Class; 10] = [
             r#"node_zfs_zpool_state{state="online", node} == bool 1"#,
         ],
     },
-    Class {
+    PartClass {
         name: "storage-controller",
         labels: &["component", "controller", "storage_controller", "storage_id", "id", "name"],
         queries: &[
@@ -108,8 +111,8 @@ const CLASSES: [Class; 10] = [
             "idrac_storage_controller_health{node} == bool 0",
         ],
     },
-    // A disk that was taken out of a mirror is missing, not failed.
-    Class {
+    // A disk that was removed from a mirror counts as missing, not as failed, so compare active with required disks.
+    PartClass {
         name: "raid",
         labels: &["component", "device", "zpool", "name"],
         queries: &[
@@ -117,9 +120,9 @@ const CLASSES: [Class; 10] = [
             r#"node_zfs_zpool_state{state="online", zpool} == bool 1"#,
         ],
     },
-    // The kernel takes a port that fell off the bus out of its bond, too: what counts is the most legs of a week. A rate
-    // outlives its counter for a while: hence `and`.
-    Class {
+    // The kernel also removes a port from its bond when it drops off the bus, so compare with the largest bond size of
+    // the last week. `rate` keeps a value for a while after its counter is gone; `and` filters that out.
+    PartClass {
         name: "nic",
         labels: &["component", "master", "device", "interface", "port", "network_port", "id", "name"],
         queries: &[
@@ -132,34 +135,32 @@ const CLASSES: [Class; 10] = [
             r#"(rate(node_network_receive_errs_total{device!="lo", node}[10m]) < bool 0.01) and node_network_receive_errs_total{device!="lo", node}"#,
         ],
     },
-    Class { name: "cpu", labels: &["component", "name", "id"], queries: &["idrac_cpu_health{id} == bool 0"] },
+    PartClass { name: "cpu", labels: &["component", "name", "id"], queries: &["idrac_cpu_health{id} == bool 0"] },
 ];
 
-fn class(name: &str) -> Option<&'static Class> {
+fn find_part_class(name: &str) -> Option<&'static PartClass> {
     CLASSES.iter().find(|class| class.name == name)
 }
 
-/// Labels that may name a part of this class, in order.
-pub fn labels(name: &str) -> Option<&'static [&'static str]> {
-    class(name).map(|class| class.labels)
+/// The labels that may name a part of this class, in order of preference.
+pub fn component_labels(name: &str) -> Option<&'static [&'static str]> {
+    find_part_class(name).map(|class| class.labels)
 }
 
-/// The queries that show whether a part of this class is good.
-pub fn queries(name: &str) -> Vec<String> {
-    class(name).into_iter().flat_map(|class| class.queries).map(|query| with_labels(query)).collect()
+/// The queries that show whether a part of this class is healthy.
+pub fn health_queries(name: &str) -> Vec<String> {
+    find_part_class(name).into_iter().flat_map(|class| class.queries).map(|query| expand_selectors(query)).collect()
 }
 
-/// `{type="Memory", name}` → `{type="Memory", node="{{ node }}", name="{{ component }}"}`.
-fn with_labels(query: &str) -> String {
+/// Expands `{type="Memory", name}` to `{type="Memory", node="{{ node }}", name="{{ component }}"}`.
+fn expand_selectors(query: &str) -> String {
     let mut text = String::new();
     for piece in query.split_inclusive('}') {
-        let Some((before, selector)) = piece.strip_suffix('}').and_then(|piece| piece.rsplit_once('{'))
-        else {
+        let Some((before, selector)) = piece.strip_suffix('}').and_then(|piece| piece.rsplit_once('{')) else {
             text.push_str(piece);
             continue;
         };
-        let (fixed, label) =
-            selector.rsplit_once(", ").map_or(("", selector), |(fixed, label)| (fixed, label));
+        let (fixed, label) = selector.rsplit_once(", ").map_or(("", selector), |(fixed, label)| (fixed, label));
         let comma = if fixed.is_empty() { "" } else { ", " };
         text.push_str(&format!(r#"{before}{{{fixed}{comma}node="{{{{ node }}}}""#));
         if label != "node" {
@@ -170,18 +171,18 @@ fn with_labels(query: &str) -> String {
     text
 }
 
-/// How a part of this class is proved good where the policy does not say it. `None`: nothing could.
-pub fn usual(class: &str) -> Option<SensorQuery> {
-    able(class, SensorQuery { promql: queries(class), bmc: true })
+/// The sensor query that applies if the policy sets none. `None` if no source covers this class.
+pub fn default_sensor_query(class: &str) -> Option<SensorQuery> {
+    usable_sensor_query(class, SensorQuery { promql: health_queries(class), bmc: true })
 }
 
-/// The same, if there is anything in it that can tell a good part of this class from a bad one.
-pub fn able(class: &str, sensor: SensorQuery) -> Option<SensorQuery> {
-    (!sensor.promql.is_empty() || sensor.bmc && known_to_a_bmc(class)).then_some(sensor)
+/// Returns `sensor` if it has at least one source that can judge a part of this class.
+pub fn usable_sensor_query(class: &str, sensor: SensorQuery) -> Option<SensorQuery> {
+    (!sensor.promql.is_empty() || sensor.bmc && is_listed_by_bmc(class)).then_some(sensor)
 }
 
-/// Whether controllers list parts of this class.
-pub fn known_to_a_bmc(class: &str) -> bool {
+/// Whether BMCs list parts of this class.
+pub fn is_listed_by_bmc(class: &str) -> bool {
     matches!(class, "fan" | "temperature" | "psu" | "power" | "ecc" | "memory" | "disk" | "nic" | "cpu")
 }
 
@@ -191,20 +192,21 @@ mod tests {
 
     #[test]
     fn a_class_without_any_source_has_no_sensor() {
-        assert_eq!(usual("manual"), None);
-        assert!(usual("power").is_some(), "a BMC knows it");
-        assert_eq!(able("raid", SensorQuery { promql: Vec::new(), bmc: true }), None);
+        assert_eq!(default_sensor_query("manual"), None);
+        assert!(default_sensor_query("power").is_some(), "a BMC knows it");
+        assert_eq!(usable_sensor_query("raid", SensorQuery { promql: Vec::new(), bmc: true }), None);
     }
 
     #[test]
     fn a_query_names_the_node_and_its_part() {
         assert_eq!(
-            with_labels(r#"(x{type="Memory", name} >= 0) == bool 0 and y{node}[1h]"#),
+            expand_selectors(r#"(x{type="Memory", name} >= 0) == bool 0 and y{node}[1h]"#),
             r#"(x{type="Memory", node="{{ node }}", name="{{ component }}"} >= 0) == bool 0 and y{node="{{ node }}"}[1h]"#
         );
     }
 
-    /// Otherwise the part would have no name, and all others of the node would call it good.
+    /// If a query's label were missing from `labels`, the part would have no name and the node's other parts would
+    /// prove it healthy.
     #[test]
     fn every_label_that_a_query_asks_for_names_the_part() {
         for class in &CLASSES {

@@ -1,12 +1,12 @@
-//! `pitlane.yaml`: each setting as it is written and as it is used. What a name stands for is in its place: paths from the
-//! file's directory on, secrets and certificates as their files hold them.
+//! The format of `pitlane.yaml`. After loading, references are resolved: paths include the file's directory, and
+//! secrets and certificates hold the contents of their files.
 
 use std::path::PathBuf;
 
 use pitlane_model::ids::{BudgetName, ClusterName, NodeName};
 use pitlane_model::recovery::RecoveryRules;
-use pitlane_model::rules::{Budgets, Limits, Mode, Packing};
-use pitlane_model::tickets::fit_for_correlation;
+use pitlane_model::rules::{AutomationMode, Budgets, LoopLimits, PackingRules};
+use pitlane_model::tickets::is_valid_in_correlation_id;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -19,13 +19,13 @@ use super::jobs::JobSettings;
 use super::mapping::MappingSettings;
 use super::mistakes::Mistakes;
 use super::notify::NotifySettings;
-use super::own::OwnPlace;
+use super::own_location::OwnLocationSettings;
 use super::public::{self, PublicSettings};
-use super::reader::Document;
-use super::section::Section;
-use super::store::{StoreSettings, state_dir};
+use super::reader::CheckedDocument;
+use super::section::SectionChecker;
+use super::store::{StoreSettings, default_state_dir};
 use super::tickets::TicketSettings;
-use super::{alarms, bmc, cluster, http, notify, own, store, tickets};
+use super::{alarms, bmc, cluster, http, notify, own_location, store, tickets};
 
 /// The service's one configuration file.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -38,20 +38,20 @@ pub struct ConfigFile {
     pub cluster: Option<String>,
     /// How freely pitlane acts at most. `observe` touches nothing.
     #[serde(default)]
-    pub mode: Mode,
+    pub mode: AutomationMode,
     /// Where the database lives. Only this program writes there.
-    #[serde(default = "state_dir")]
+    #[serde(default = "default_state_dir")]
     #[schemars(extend("format" = "path"))]
     pub state: PathBuf,
     /// Where pitlane itself runs: one of the three. A node is not drained from under it. In mode act no node is
     /// drained while this is not said.
     #[serde(rename = "self")]
-    pub own: Option<OwnPlace>,
+    pub own: Option<OwnLocationSettings>,
     /// A directory of policy files; the shipped policies if not given.
     #[schemars(extend("format" = "path"))]
     pub policies: Option<PathBuf>,
     /// While this file exists nothing new is begun.
-    #[serde(default = "kill_file")]
+    #[serde(default = "default_kill_file")]
     #[schemars(extend("format" = "path"))]
     pub kill_file: PathBuf,
     #[serde(default)]
@@ -77,9 +77,9 @@ pub struct ConfigFile {
     #[serde(default)]
     pub budgets: Budgets,
     #[serde(default)]
-    pub limits: Limits,
+    pub limits: LoopLimits,
     #[serde(default)]
-    pub packing: Packing,
+    pub packing: PackingRules,
     /// How guests come back when their node does not.
     #[serde(default)]
     pub recovery: RecoveryRules,
@@ -94,18 +94,18 @@ pub struct ConfigFile {
     pub clusters: Option<PathBuf>,
     /// Labels of an alert that name its cluster; the first that it carries counts. Where an alert names none, the cluster is
     /// the only one that has its node.
-    #[serde(default = "cluster_labels")]
+    #[serde(default = "default_cluster_labels")]
     pub cluster_labels: Vec<String>,
     /// Budgets that count over several clusters, beside each cluster's own.
     #[serde(default)]
-    pub shared_budgets: Vec<BudgetOfClusters>,
+    pub shared_budgets: Vec<SharedBudgetSettings>,
 }
 
-fn cluster_labels() -> Vec<String> {
+fn default_cluster_labels() -> Vec<String> {
     vec!["cluster".to_owned()]
 }
 
-fn kill_file() -> PathBuf {
+fn default_kill_file() -> PathBuf {
     "/run/pitlane/stop".into()
 }
 
@@ -121,7 +121,8 @@ pub enum LogFormat {
 /// A budget that counts over several clusters, such as one row of racks, or one technician.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct BudgetOfClusters {
+#[schemars(rename = "BudgetOfClusters")]
+pub struct SharedBudgetSettings {
     /// Stands in the reasons that a verdict gives.
     pub name: BudgetName,
     /// Nodes that may be out at once, of all these clusters together.
@@ -135,47 +136,48 @@ pub struct BudgetOfClusters {
     pub nodes: std::collections::BTreeMap<ClusterName, Vec<NodeName>>,
 }
 
-/// What the file may not say, whatever it is a file of.
-pub fn check(document: &Document, mistakes: &mut Mistakes) {
-    let file = &mut Section::of(document, mistakes);
-    check_name(file);
-    cluster::check(file);
-    alarms::check(file);
-    notify::check(file);
-    customers::check(file);
-    store::check(file);
+/// Checks the rules that hold for every configuration file, whether of a cluster or of a fleet.
+pub fn check_config_file(document: &CheckedDocument, mistakes: &mut Mistakes) {
+    let file = &mut SectionChecker::for_document(document, mistakes);
+    check_cluster_name(file);
+    cluster::check_cluster_sections(file);
+    alarms::check_alarm_sections(file);
+    notify::check_notify_section(file);
+    customers::check_customers_section(file);
+    store::check_store_section(file);
     for (key, check) in [
-        ("self", own::check as fn(&mut Section)),
-        ("tickets", tickets::check),
-        ("bmc", bmc::check),
-        ("http", http::check),
-        ("public", public::check),
+        ("self", own_location::check_self_section as fn(&mut SectionChecker)),
+        ("tickets", tickets::check_tickets_section),
+        ("bmc", bmc::check_bmc_section),
+        ("http", http::check_http_section),
+        ("public", public::check_public_section),
     ] {
-        if let Some(mut section) = file.within(key) {
+        if let Some(mut section) = file.subsection(key) {
             check(&mut section);
         }
     }
 }
 
-/// Tickets and silences are found again by the cluster's name, so it is needed, and plain enough for every query language.
-fn check_name(file: &mut Section) {
-    let tickets = file.text("tickets.kind").is_some_and(|kind| kind != "board");
+/// Tickets and silences are looked up by the cluster's name, so they require one, and it must be safe in every query
+/// language.
+fn check_cluster_name(file: &mut SectionChecker) {
+    let tickets = file.get_str("tickets.kind").is_some_and(|kind| kind != "board");
     let user = if tickets { "tickets" } else { "alertmanager.silences" };
-    if !file.has(user) {
+    if !file.has_valid(user) {
         return;
     }
-    match file.text("name") {
-        None if !file.written("name") => {
-            file.wrong(
+    match file.get_str("name") {
+        None if !file.is_written("name") => {
+            file.report_mistake(
                 user,
                 "name is missing, by which ours are found again; write the one that pvecm status shows",
             );
         }
-        Some(name) if !fit_for_correlation(name) => {
+        Some(name) if !is_valid_in_correlation_id(name) => {
             let text = format!(
                 "{name:?} cannot stand in a ticket or a silence; write letters, digits, ., _ and -, 40 at most"
             );
-            file.wrong("name", text);
+            file.report_mistake("name", text);
         }
         _ => {}
     }

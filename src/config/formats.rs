@@ -1,45 +1,46 @@
-//! What a text in a file may look like, beyond being text: the schema names a format, this says whether it holds.
+//! Validates and converts string values according to the `format` that the schema gives them.
 
 use std::net::{IpAddr, SocketAddr};
 
-use pitlane_model::calendar::{ClockTime, Date, Zone};
-use pitlane_model::matcher::Matcher;
+use pitlane_model::calendar::{CalendarDate, ClockTime, NamedTimeZone};
+use pitlane_model::matcher::LabelMatcher;
 use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;
 
-use super::mistakes::meant;
-use super::wall::Wall;
+use super::mistakes::closest_match;
+use super::wall_time::WallTime;
 
-/// A value as its type has it: sizes in bytes, speeds in bytes per second, hashes as plain digits, all else as it is written.
+/// Converts a value to the form that its Rust type expects: sizes to bytes, speeds to bytes per second, hashes to plain
+/// hex digits. Other values are unchanged.
 ///
 /// # Errors
-/// It does not hold to the format that the schema names; says what to write.
-pub fn read(schema: &Value, value: Value) -> Result<Value, String> {
+/// The value does not match its format; the message says what to write.
+pub fn convert_by_format(schema: &Value, value: Value) -> Result<Value, String> {
     let format = schema["format"].as_str().unwrap_or_default();
     if format == "mbps" {
         return Ok(Value::from(value.as_u64().unwrap_or_default() * 125_000));
     }
     let Some(text) = value.as_str() else { return Ok(value) };
     match format {
-        "size" => return size(text).map(Value::from),
-        "sha256" => return sha256(text).map(Value::from),
-        "duration" => period(text, schema),
-        "matcher" => text.parse::<Matcher>().map(drop).map_err(|why| why.to_string()),
+        "size" => return parse_size(text).map(Value::from),
+        "sha256" => return parse_sha256(text).map(Value::from),
+        "duration" => validate_duration(text, schema),
+        "matcher" => text.parse::<LabelMatcher>().map(drop).map_err(|why| why.to_string()),
         "https-url" if text.starts_with("http://") => {
-            Err(format!("{:?} would send the token in the clear; write https://", without_user(text)))
+            Err(format!("{:?} would send the token in the clear; write https://", strip_credentials(text)))
         }
-        "url" | "https-url" => url(text, schema),
-        "node-name" => word(text, "a node's name", &['-']),
-        "cluster-name" => cluster_name(text),
-        "budget-name" => word(text, "a budget's name", &['-', '_']),
-        "policy-name" => word(text, "a policy's name", &['-', '_']),
-        "calendar-name" => word(text, "a calendar's name", &['-', '_']),
+        "url" | "https-url" => validate_url(text, schema),
+        "node-name" => validate_identifier(text, "a node's name", &['-']),
+        "cluster-name" => validate_cluster_name(text),
+        "budget-name" => validate_identifier(text, "a budget's name", &['-', '_']),
+        "policy-name" => validate_identifier(text, "a policy's name", &['-', '_']),
+        "calendar-name" => validate_identifier(text, "a calendar's name", &['-', '_']),
         "time-of-day" => text.parse::<ClockTime>().map(drop),
-        "day" => text.parse::<Date>().map(drop),
-        "wall-time" => text.parse::<Wall>().map(drop),
-        "time-zone" => zone(text),
-        "label-name" => label(text),
+        "day" => text.parse::<CalendarDate>().map(drop),
+        "wall-time" => text.parse::<WallTime>().map(drop),
+        "time-zone" => validate_time_zone(text),
+        "label-name" => validate_label_name(text),
         "socket-address" => text
             .parse::<SocketAddr>()
             .map(drop)
@@ -50,7 +51,7 @@ pub fn read(schema: &Value, value: Value) -> Result<Value, String> {
         "host" if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c == '/') => {
             Err("write the server's name or address alone".to_owned())
         }
-        // Plain addresses only: what the server is told and what stands in the letter are then the same.
+        // Accept only plain addresses, so that the SMTP envelope and the mail header are the same.
         "mail-address" if !text.is_ascii() || text.parse::<lettre::Address>().is_err() => {
             Err(format!("{text:?} is no mail address; write name@example.org"))
         }
@@ -62,27 +63,27 @@ pub fn read(schema: &Value, value: Value) -> Result<Value, String> {
     .map(|()| value)
 }
 
-/// What is used in place of a value that can only be a slip, and what to say of it. It is no mistake: a service that holds a node
-/// has to start after an upgrade, with a file that an older version took.
-pub fn amended(schema: &Value, value: &Value) -> Option<(Value, String)> {
+/// For a value that is obviously a slip, returns the value to use instead and a note. This is not a mistake, because a
+/// service that holds a node must start after an upgrade with a file that an older version accepted.
+pub fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
-    let (meant, why) = match schema["format"].as_str()? {
-        // Proxmox's own numbers are MiB, and nobody keeps 2048 bytes.
+    let (corrected, why) = match schema["format"].as_str()? {
+        // Proxmox gives sizes in MiB, and a bare 2048 cannot sensibly mean bytes.
         "size" if text.parse().is_ok_and(|count: u64| (1..1 << 20).contains(&count)) => {
-            let meant = format!("{text}MiB");
-            let why = format!("{text} has no unit and counts as {meant}; write that");
-            (meant, why)
+            let corrected = format!("{text}MiB");
+            let why = format!("{text} has no unit and counts as {corrected}; write that");
+            (corrected, why)
         }
-        "duration" if schema["formatNearest"] == true => nearest(text, schema)?,
-        "url" | "https-url" => address(text, schema["pages"].as_array()?)?,
+        "duration" if schema["formatNearest"] == true => clamp_duration(text, schema)?,
+        "url" | "https-url" => correct_page_url(text, schema["pages"].as_array()?)?,
         _ => return None,
     };
-    Some((meant.into(), why))
+    Some((corrected.into(), why))
 }
 
-/// The nearest span that is allowed.
-fn nearest(text: &str, schema: &Value) -> Option<(String, String)> {
-    let why = period(text, schema).err()?;
+/// For a duration outside its range, returns the nearest bound and a note.
+fn clamp_duration(text: &str, schema: &Value) -> Option<(String, String)> {
+    let why = validate_duration(text, schema).err()?;
     let span: Period = text.parse().ok()?;
     let bounds = ["formatMinimum", "formatMaximum"].map(|key| schema[key].as_str());
     let [least, most] = bounds.map(|bound| bound.and_then(|text| text.parse::<Period>().ok()));
@@ -90,11 +91,11 @@ fn nearest(text: &str, schema: &Value) -> Option<(String, String)> {
     Some((bound.to_owned(), format!("{bound} is used, because {why}")))
 }
 
-/// The address of a system, where somebody copied that of one of its pages.
-fn address(text: &str, pages: &[Value]) -> Option<(String, String)> {
-    let base = base(text, pages);
+/// Handles a URL that was copied from one of the system's web pages: returns the URL to use and a note.
+fn correct_page_url(text: &str, pages: &[Value]) -> Option<(String, String)> {
+    let base = base_url(text, pages);
     let rest = text.strip_prefix(base).filter(|rest| !rest.trim_matches('/').is_empty())?;
-    // Behind a proxy a system may be at a path that is called like one of its pages.
+    // Keep the URL and only add a note: behind a proxy, the system may really be at a path named like one of its pages.
     if !rest.contains(['?', '#']) && !rest.starts_with("/api") && !rest.starts_with("/redfish") {
         let why = format!(
             "{rest} is the address of a page, as a browser shows it, unless a proxy has it so; write only {base}"
@@ -107,24 +108,24 @@ fn address(text: &str, pages: &[Value]) -> Option<(String, String)> {
     ))
 }
 
-/// Part of an address and of a directory's name.
+/// Validates a cluster name, which becomes part of URLs and directory names.
 ///
 /// # Errors
-/// What to write.
-pub fn cluster_name(text: &str) -> Result<(), String> {
-    word(text, "a cluster's name", &['-', '_'])
+/// The name is invalid; the message says what to write.
+pub fn validate_cluster_name(text: &str) -> Result<(), String> {
+    validate_identifier(text, "a cluster's name", &['-', '_'])
 }
 
-/// Would it be read on its way to another machine?
-pub fn in_the_clear(url: &str) -> bool {
+/// Whether `url` is plain HTTP to another machine.
+pub fn is_unencrypted_remote(url: &str) -> bool {
     let Ok(url) = url.parse::<http::Uri>() else { return false };
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     let here = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
     url.scheme_str() == Some("http") && !here
 }
 
-fn period(text: &str, schema: &Value) -> Result<(), String> {
-    let period: Period = text.parse().map_err(|why: pitlane_model::time::NotAPeriod| why.to_string())?;
+fn validate_duration(text: &str, schema: &Value) -> Result<(), String> {
+    let period: Period = text.parse().map_err(|why: pitlane_model::time::ParsePeriodError| why.to_string())?;
     let bound = |key: &str| schema[key].as_str().and_then(|text| Some((text, text.parse::<Period>().ok()?)));
     let range = match (bound("formatMinimum"), bound("formatMaximum")) {
         (Some((low, least)), Some((high, most))) if !(least..=most).contains(&period) => {
@@ -138,10 +139,10 @@ fn period(text: &str, schema: &Value) -> Result<(), String> {
     Err(format!("{text} is out of range; write {range}{reason}"))
 }
 
-fn url(text: &str, schema: &Value) -> Result<(), String> {
-    // Each key's own example: Prometheus does not listen where Proxmox does.
+fn validate_url(text: &str, schema: &Value) -> Result<(), String> {
+    // Use the key's own example, because each system has its own usual port.
     let example = schema["examples"][0].as_str().unwrap_or("https://192.0.2.11:8006");
-    let wrong = || format!("{:?} is no URL; write for example {example}", without_user(text));
+    let wrong = || format!("{:?} is no URL; write for example {example}", strip_credentials(text));
     let parsed: http::Uri = text.parse().map_err(|_| wrong())?;
     let schemed = matches!(parsed.scheme_str(), Some("http" | "https"));
     if !schemed || parsed.host().is_none_or(str::is_empty) {
@@ -153,8 +154,8 @@ fn url(text: &str, schema: &Value) -> Result<(), String> {
     Ok(())
 }
 
-/// The address of a system, without one of its pages.
-fn base<'a>(text: &'a str, pages: &[Value]) -> &'a str {
+/// Strips the query, the fragment and known page paths from a URL.
+fn base_url<'a>(text: &'a str, pages: &[Value]) -> &'a str {
     let mut base = text.split(['?', '#']).next().unwrap_or(text).trim_end_matches('/');
     while let Some(cut) = pages.iter().filter_map(Value::as_str).find_map(|page| base.strip_suffix(page)) {
         base = cut.trim_end_matches('/');
@@ -162,12 +163,12 @@ fn base<'a>(text: &'a str, pages: &[Value]) -> &'a str {
     base
 }
 
-/// An address as it may be shown: mistakes are told in logs and on pages, and somebody may have written a password.
-fn without_user(text: &str) -> &str {
+/// Strips user and password from a URL, because mistakes appear in logs and on pages.
+fn strip_credentials(text: &str) -> &str {
     text.rsplit_once('@').map_or(text, |(_, host)| host)
 }
 
-fn word(text: &str, what: &str, also: &[char]) -> Result<(), String> {
+fn validate_identifier(text: &str, what: &str, also: &[char]) -> Result<(), String> {
     let fine = |c: char| c.is_ascii_alphanumeric() || also.contains(&c);
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(());
@@ -175,7 +176,7 @@ fn word(text: &str, what: &str, also: &[char]) -> Result<(), String> {
     Err(format!("{text:?} is not {what}; write letters, digits and {also:?}, at most 63 in all"))
 }
 
-fn label(text: &str) -> Result<(), String> {
+fn validate_label_name(text: &str) -> Result<(), String> {
     let fine = |c: char| c.is_ascii_alphanumeric() || c == '_';
     if !text.is_empty() && text.chars().all(fine) && !text.starts_with(|c: char| c.is_ascii_digit()) {
         return Ok(());
@@ -183,35 +184,33 @@ fn label(text: &str) -> Result<(), String> {
     Err(format!("{text:?} is no label name; write for example node or serial_number"))
 }
 
-/// What is wrong with a zone's name, and which one may be meant: a city alone, or a misspelt name.
-fn zone(text: &str) -> Result<(), String> {
-    let Err(why) = text.parse::<Zone>() else { return Ok(()) };
-    let names = Zone::names();
-    let city = |name: &&String| {
-        name.rsplit('/').next().is_some_and(|city| city.eq_ignore_ascii_case(&text.replace(' ', "_")))
-    };
+/// Validates a time zone name, and suggests the right one for a bare city or a misspelling.
+fn validate_time_zone(text: &str) -> Result<(), String> {
+    let Err(why) = text.parse::<NamedTimeZone>() else { return Ok(()) };
+    let names = NamedTimeZone::bundled_names();
+    let city =
+        |name: &&String| name.rsplit('/').next().is_some_and(|city| city.eq_ignore_ascii_case(&text.replace(' ', "_")));
     let near = names.iter().find(city).map(String::as_str);
-    match near.or_else(|| meant(text, names.iter().map(String::as_str))) {
+    match near.or_else(|| closest_match(text, names.iter().map(String::as_str))) {
         Some(near) => Err(format!("{why}; did you mean {near}?")),
         None => Err(format!("{why}; write a name of the IANA database, such as Europe/Berlin or UTC")),
     }
 }
 
-/// A SHA-256 in hex, with or without colons between the bytes, in either case: 64 lower-case digits.
-fn sha256(text: &str) -> Result<String, String> {
+/// Normalizes a hex SHA-256, with or without colons and in either case, to 64 lower-case digits.
+fn parse_sha256(text: &str) -> Result<String, String> {
     let digits: String = text.chars().filter(|c| *c != ':').collect::<String>().to_ascii_lowercase();
     if digits.len() == 64 && digits.chars().all(|c| c.is_ascii_hexdigit()) {
         return Ok(digits);
     }
-    // Not repeated: it may well be the token itself that somebody put here.
+    // Do not echo the value: somebody may have put the token itself here.
     Err("this is no SHA-256; write its 64 hexadecimal digits, with or without colons".to_owned())
 }
 
-const SIZES: [(&str, u64); 5] =
-    [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("", 1)];
+const SIZES: [(&str, u64); 5] = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("", 1)];
 
-/// An amount of memory, in bytes: `2GiB`, `256MiB`, `1073741824`.
-fn size(text: &str) -> Result<u64, String> {
+/// Parses `2GiB`, `256MiB` or `1073741824` into bytes.
+fn parse_size(text: &str) -> Result<u64, String> {
     SIZES
         .into_iter()
         .find_map(|(unit, size)| text.strip_suffix(unit).map(|count| (count.trim(), size)))
@@ -219,19 +218,19 @@ fn size(text: &str) -> Result<u64, String> {
         .ok_or_else(|| format!("{text:?} is no size; write for example 2GiB or 256MiB"))
 }
 
-/// The same as people write it.
-pub fn size_text(bytes: u64) -> String {
+/// Formats bytes in the largest unit that divides them evenly, such as `2GiB`.
+pub fn format_size(bytes: u64) -> String {
     let (unit, size) = SIZES.into_iter().find(|(_, size)| bytes.is_multiple_of(*size)).unwrap_or(("", 1));
     format!("{}{unit}", bytes / size)
 }
 
-/// Texts that are strings to the program: what a schema says of them.
+/// This and the following marker types give a `String` field its format in the schema.
 pub struct ClientName;
 pub struct MailAddress;
 pub struct Sha256;
 pub struct AlertmanagerUrl;
 
-text_format!(Wall, "Wall", "wall-time", "2026-03-30 07:00");
+text_format!(WallTime, "Wall", "wall-time", "2026-03-30 07:00");
 text_format!(ClientName, "ClientName", "client-name", "alertmanager.example.org");
 text_format!(MailAddress, "MailAddress", "mail-address", "pitlane@example.org");
 text_format!(Sha256, "Sha256", "sha256", "AB:CD:…");
@@ -268,21 +267,21 @@ mod tests {
             ("mail-address", "a@example.org", json!("a@example.org"), "a <a@example.org>"),
         ] {
             let schema = json!({"format": format});
-            assert_eq!(read(&schema, good.into()), Ok(read_as), "{format}");
-            let said = read(&schema, bad.into()).expect_err(format);
+            assert_eq!(convert_by_format(&schema, good.into()), Ok(read_as), "{format}");
+            let said = convert_by_format(&schema, bad.into()).expect_err(format);
             assert!(said.contains("write"), "{said}");
         }
-        assert_eq!(size_text(2 << 30), "2GiB");
+        assert_eq!(format_size(2 << 30), "2GiB");
     }
 
     #[test]
     fn an_address_shows_no_password_and_has_its_keys_own_example() {
         let url = |text: &str| {
             let schema = json!({"format": "url", "examples": ["http://127.0.0.1:9090"]});
-            read(&schema, text.into()).expect_err(text)
+            convert_by_format(&schema, text.into()).expect_err(text)
         };
         assert!(url("https://root:secret@pve1:8006").contains("no user"));
         assert!(url("prometheus:9090").contains("example http://127.0.0.1:9090"));
-        assert!(in_the_clear("http://192.0.2.5:9093") && !in_the_clear("http://[::1]:9093"));
+        assert!(is_unencrypted_remote("http://192.0.2.5:9093") && !is_unencrypted_remote("http://[::1]:9093"));
     }
 }

@@ -1,5 +1,6 @@
-//! What is right and still worth knowing: names that do not meet, secrets that others can read, a kill switch that
-//! nobody can pull. Told by `config check`, and logged when the service starts; nothing here refuses anything.
+//! Hints about a valid configuration: node names that do not match, secrets that other users can read, a kill file that
+//! cannot be created. `config check` prints them and the service logs them at start. A hint never refuses a
+//! configuration.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -9,13 +10,14 @@ use pitlane_model::ceph_codes;
 use pitlane_model::rules::CephSetup;
 
 use super::files;
-use super::fleet::Service;
-use super::load::Config;
-use super::mistakes::meant;
+use super::fleet::ServiceConfig;
+use super::load::ClusterConfig;
+use super::mistakes::closest_match;
 
-/// Of everything that one process serves: what holds for all clusters is told once, the rest with its cluster's name.
-pub fn hints_of(service: &Service) -> Vec<String> {
-    let each: Vec<Vec<String>> = service.clusters().iter().map(hints).collect();
+/// Collects the hints of all clusters. A hint that applies to all appears once; the others are prefixed with their
+/// cluster's name.
+pub fn service_hints(service: &ServiceConfig) -> Vec<String> {
+    let each: Vec<Vec<String>> = service.clusters().iter().map(cluster_hints).collect();
     let [first, others @ ..] = &each[..] else { return Vec::new() };
     let of_all = |hint: &String| others.iter().all(|other| other.contains(hint));
     let mut told: Vec<String> = first.iter().filter(|hint| of_all(hint)).cloned().collect();
@@ -27,18 +29,18 @@ pub fn hints_of(service: &Service) -> Vec<String> {
     told
 }
 
-pub fn hints(config: &Config) -> Vec<String> {
+pub fn cluster_hints(config: &ClusterConfig) -> Vec<String> {
     let mut hints = Vec::new();
-    missing(config, &mut hints);
-    members(config, &mut hints);
-    health_codes(config, &mut hints);
-    secrets(config, &mut hints);
-    kill_file(config, &mut hints);
+    add_missing_setting_hints(config, &mut hints);
+    add_node_name_hints(config, &mut hints);
+    add_health_code_hints(config, &mut hints);
+    add_secret_file_hints(config, &mut hints);
+    add_kill_file_hint(config, &mut hints);
     hints.extend(config.notes.iter().map(ToString::to_string));
     hints
 }
 
-fn missing(config: &Config, hints: &mut Vec<String>) {
+fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     let mut hint = |text: &str| hints.push(text.to_owned());
     match &config.proxmox {
         None => hint("no proxmox section: there is no cluster to look at, so `pitlane run` will refuse"),
@@ -75,15 +77,15 @@ fn missing(config: &Config, hints: &mut Vec<String>) {
     if config.rules.notify.page.is_empty() {
         hint("no notify.page: nobody is called when something goes wrong");
     }
-    if let Some(unsaid) = &config.self_unsaid {
+    if let Some(unsaid) = &config.missing_self {
         hint(&unsaid.to_string());
     }
     if config.tokens.is_empty() {
         hint("no tokens: nobody may ask, and no alert can be delivered");
     }
-    // In a fleet the directory tells alerts apart, and this is empty.
+    // In a fleet `site.clusters` is empty, because the fleet routes the alerts.
     let site = &config.rules.mapping.site;
-    if let Some(name) = config.cluster.as_ref().filter(|_| !site.clusters.is_empty() && !site.said) {
+    if let Some(name) = config.cluster.as_ref().filter(|_| !site.clusters.is_empty() && !site.configured) {
         hint(&format!(
             "name is {name}: an alert whose label cluster says something else is taken for another site's; write what \
              yours say in mapping.clusters"
@@ -91,10 +93,9 @@ fn missing(config: &Config, hints: &mut Vec<String>) {
     }
 }
 
-/// Who the members are is known to the cluster alone; but names that are written in several places should meet.
-fn members(config: &Config, hints: &mut Vec<String>) {
-    let endpoints: BTreeSet<&str> =
-        config.proxmox.iter().flat_map(|p| &p.endpoints).map(|e| e.node.as_str()).collect();
+/// Only the cluster knows its members, but node names that appear in several settings should match each other.
+fn add_node_name_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
+    let endpoints: BTreeSet<&str> = config.proxmox.iter().flat_map(|p| &p.endpoints).map(|e| e.node.as_str()).collect();
     let helpers: BTreeSet<&str> =
         config.helper.iter().flat_map(|helper| &helper.members).map(|m| m.node.as_str()).collect();
     let pinned = config.proxmox.iter().flat_map(|p| p.fingerprints.keys()).map(|node| node.as_str());
@@ -102,61 +103,59 @@ fn members(config: &Config, hints: &mut Vec<String>) {
     if known.is_empty() {
         return;
     }
-    let strange = |key: &str, name: &str| {
+    let unknown_node_hint = |key: &str, name: &str| {
         let all = known.iter().copied().collect::<Vec<_>>().join(", ");
-        let close = meant(name, known.iter().copied());
+        let close = closest_match(name, known.iter().copied());
         let guess = close.map_or_else(String::new, |close| format!("; did you mean {close}?"));
         format!("{key} names {name}, which no endpoint, hand or fingerprint does (named there: {all}){guess}")
     };
     if config.helper.is_some() {
         for name in endpoints.difference(&helpers) {
-            hints.push(format!(
-                "hand.members lacks {name}, which is an endpoint; install the helper there, too"
-            ));
+            hints.push(format!("hand.members lacks {name}, which is an endpoint; install the helper there, too"));
         }
-        // With one endpoint the others are found; then only what is nearly the same is worth a word.
+        // With a single endpoint the other members are discovered, so only report names that are nearly identical.
         for name in helpers.difference(&endpoints).filter(|name| {
-            endpoints.len() > 1 || meant(name, endpoints.iter().copied()).is_some_and(|e| same(e, name))
+            endpoints.len() > 1
+                || closest_match(name, endpoints.iter().copied()).is_some_and(|e| is_spelt_alike(e, name))
         }) {
-            hints
-                .push(format!("hand.members names {name}, which is no endpoint; are the names spelt alike?"));
+            hints.push(format!("hand.members names {name}, which is no endpoint; are the names spelt alike?"));
         }
     }
-    // One or two names are no list of members: the others are found by themselves.
+    // One or two names are not a full list of members; the others are discovered.
     let whole = known.len() > 2;
     let doubtful = |name: &str| {
-        !known.contains(name) && (whole || meant(name, known.iter().copied()).is_some_and(|e| same(e, name)))
+        !known.contains(name)
+            && (whole || closest_match(name, known.iter().copied()).is_some_and(|e| is_spelt_alike(e, name)))
     };
     for node in config.rules.mapping.map.values().filter(|node| doubtful(node.as_str())) {
-        hints.push(strange("mapping.map", node.as_str()));
+        hints.push(unknown_node_hint("mapping.map", node.as_str()));
     }
     for node in config.rules.budgets.domains.keys().filter(|node| doubtful(node.as_str())) {
-        hints.push(strange("budgets.domains", node.as_str()));
+        hints.push(unknown_node_hint("budgets.domains", node.as_str()));
     }
 }
 
-/// Any code may be named, also one that is newer than pitlane; a slip of the pen would be found out in the night of the drain.
-fn health_codes(config: &Config, hints: &mut Vec<String>) {
+/// Any health code is accepted, even one newer than pitlane. Point out likely typos, which would otherwise be noticed
+/// only during a drain.
+fn add_health_code_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     for code in &config.rules.limits.ceph_benign {
-        if ceph_codes::known(code).is_none()
-            && let Some(close) = meant(code, ceph_codes::CODES.iter().map(|known| known.name))
+        if ceph_codes::find_health_code(code).is_none()
+            && let Some(close) = closest_match(code, ceph_codes::HEALTH_CODES.iter().map(|known| known.name))
         {
-            hints.push(format!(
-                "limits.ceph_benign names {code}, which pitlane does not know; did you mean {close}?"
-            ));
+            hints.push(format!("limits.ceph_benign names {code}, which pitlane does not know; did you mean {close}?"));
         }
     }
 }
 
-/// Spelt alike but for case and punctuation.
-fn same(a: &str, b: &str) -> bool {
+/// Whether two names are equal apart from case, `-` and `_`.
+fn is_spelt_alike(a: &str, b: &str) -> bool {
     let plain = |text: &str| text.replace(['-', '_'], "").to_ascii_lowercase();
     plain(a) == plain(b)
 }
 
-fn secrets(config: &Config, hints: &mut Vec<String>) {
+fn add_secret_file_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     for (key, file) in &config.private_files {
-        if key.ends_with("password_file") && files::text(file).is_ok_and(|text| quoted(text.trim_end())) {
+        if key.ends_with("password_file") && files::read_text(file).is_ok_and(|text| is_quoted(text.trim_end())) {
             let shown = file.display();
             hints.push(format!("{key}: the quotes around the password in {shown} count as part of it"));
         }
@@ -164,21 +163,21 @@ fn secrets(config: &Config, hints: &mut Vec<String>) {
         let mode = about.permissions().mode() & 0o777;
         let shown = file.display();
         if mode & 0o007 != 0 {
-            hints.push(format!(
-                "{key}: everybody on this machine may use {shown} (mode {mode:04o}); chmod 0600 it"
-            ));
+            hints.push(format!("{key}: everybody on this machine may use {shown} (mode {mode:04o}); chmod 0600 it"));
         } else if (key == "hand.key" || key == "hand.work_key") && mode & 0o077 != 0 && about.uid() != 0 {
-            hints.push(format!("{key}: ssh refuses a key that its owner's group may read, {shown} (mode {mode:04o}); chmod 0600 it"));
+            hints.push(format!(
+                "{key}: ssh refuses a key that its owner's group may read, {shown} (mode {mode:04o}); chmod 0600 it"
+            ));
         }
     }
 }
 
-fn quoted(text: &str) -> bool {
+fn is_quoted(text: &str) -> bool {
     text.len() > 2 && ['"', '\''].into_iter().any(|quote| text.starts_with(quote) && text.ends_with(quote))
 }
 
-/// In an emergency the switch is pulled with `touch`; then is too late to learn that there is no directory.
-fn kill_file(config: &Config, hints: &mut Vec<String>) {
+/// The kill file is created with `touch` in an emergency, which is too late to learn that its directory is missing.
+fn add_kill_file_hint(config: &ClusterConfig, hints: &mut Vec<String>) {
     let dir = match config.kill_files.first().and_then(|file| file.parent()) {
         Some(dir) if !dir.as_os_str().is_empty() => dir,
         _ => Path::new("."),

@@ -1,4 +1,4 @@
-//! `http`: the service's own surface, and who may ask it.
+//! The section `http`: the service's own listener, and who may use it.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -9,14 +9,14 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::formats::ClientName;
-use super::section::Section;
+use super::section::SectionChecker;
 use super::{files, pem};
 
 /// Our own surface for operators.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HttpSettings {
-    #[serde(default = "loopback")]
+    #[serde(default = "default_listen_address")]
     #[schemars(with = "String", extend("format" = "socket-address", "examples" = ["127.0.0.1:9690"]))]
     pub listen: SocketAddr,
     /// The address at which people open these pages, for the links in notices. Without it notices have no links.
@@ -29,13 +29,13 @@ pub struct HttpSettings {
     pub tokens_file: Option<PathBuf>,
 }
 
-pub fn loopback() -> SocketAddr {
+pub fn default_listen_address() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 9690))
 }
 
 impl Default for HttpSettings {
     fn default() -> Self {
-        Self { listen: loopback(), public_url: None, tls: None, tokens_file: None }
+        Self { listen: default_listen_address(), public_url: None, tls: None, tokens_file: None }
     }
 }
 
@@ -72,56 +72,54 @@ struct TlsClient {
 }
 
 impl TlsSettings {
-    /// Names in certificates, and whom each stands for.
+    /// Pairs each name in a client certificate with the client that it identifies.
     pub fn known_clients(&self) -> Vec<(String, KnownClient)> {
-        let client = |certificate: &String, name: &String, role| {
-            (certificate.clone(), KnownClient { name: name.clone(), role })
-        };
+        let client =
+            |certificate: &String, name: &String, role| (certificate.clone(), KnownClient { name: name.clone(), role });
         let alerts = self.alert_clients.iter().map(|name| client(name, name, Role::Alerts));
         let people = self.clients.iter().map(|one| client(&one.certificate, &one.name, one.role));
         alerts.chain(people).collect()
     }
 }
 
-/// What the section may not say.
-pub fn check(http: &mut Section) {
+/// Checks the rules that span several keys of `http`.
+pub fn check_http_section(http: &mut SectionChecker) {
     let beyond = http.get::<SocketAddr>("listen").is_some_and(|listen| !listen.ip().is_loopback());
-    if beyond && !http.written("tls") {
-        http.wrong(
+    if beyond && !http.is_written("tls") {
+        http.report_mistake(
             "listen",
             "beyond loopback tokens would travel in the clear; add http.tls: {cert: …, key: …}",
         );
     }
-    let Some(mut tls) = http.within("tls") else { return };
-    check_key(&mut tls);
-    let named = ["alert_clients", "clients"].into_iter().find(|key| tls.has(key));
-    match (tls.written("client_ca"), named) {
-        (false, Some(key)) => tls.wrong(key, "nobody could tell whose certificates these are; add client_ca"),
-        (true, None) => tls.wrong(
+    let Some(mut tls) = http.subsection("tls") else { return };
+    check_key_matches_cert(&mut tls);
+    let named = ["alert_clients", "clients"].into_iter().find(|key| tls.has_valid(key));
+    match (tls.is_written("client_ca"), named) {
+        (false, Some(key)) => tls.report_mistake(key, "nobody could tell whose certificates these are; add client_ca"),
+        (true, None) => tls.report_mistake(
             "client_ca",
             "its certificates may do nothing; add alert_clients with the names that may deliver alerts, or clients",
         ),
         _ => {}
     }
-    let alerts =
-        tls.list("alert_clients").iter().enumerate().map(|(i, name)| (format!("alert_clients.{i}"), name));
-    let people = tls.list("clients").iter().enumerate();
+    let alerts = tls.get_list("alert_clients").iter().enumerate().map(|(i, name)| (format!("alert_clients.{i}"), name));
+    let people = tls.get_list("clients").iter().enumerate();
     let people = people.map(|(i, client)| (format!("clients.{i}.certificate"), &client["certificate"]));
     let mut known = BTreeSet::new();
     for (key, name) in alerts.chain(people) {
         let Some(name) = name.as_str().map(str::to_lowercase) else { continue };
         if !known.insert(name.clone()) {
-            tls.wrong(&key, format!("{name} is there twice; which of the two roles should count?"));
+            tls.report_mistake(&key, format!("{name} is there twice; which of the two roles should count?"));
         }
     }
 }
 
-/// The key belongs to the certificate.
-pub fn check_key(tls: &mut Section) {
-    if let (Some(cert), Some(key)) = (tls.text("cert"), tls.text("key"))
-        && let (Ok(cert), Ok(key)) = (files::pem_in(Path::new(cert)), files::pem_in(Path::new(key)))
-        && let Err(why) = pem::fit(&cert, &key)
+/// Checks that the private key matches the certificate.
+pub fn check_key_matches_cert(tls: &mut SectionChecker) {
+    if let (Some(cert), Some(key)) = (tls.get_str("cert"), tls.get_str("key"))
+        && let (Ok(cert), Ok(key)) = (files::read_pem(Path::new(cert)), files::read_pem(Path::new(key)))
+        && let Err(why) = pem::validate_key_pair(&cert, &key)
     {
-        tls.wrong("key", why);
+        tls.report_mistake("key", why);
     }
 }

@@ -1,14 +1,14 @@
-//! `jobs`: what the technician's sheet says beside the case.
+//! The section `jobs`: what the technician's job sheet shows in addition to the case.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::jobs::{Jobs, Machine};
+use pitlane_model::jobs::{JobSheetSettings, MachineDetails};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::Config;
+use super::ClusterConfig;
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -17,7 +17,7 @@ pub struct JobSettings {
     #[schemars(length(max = 40), extend("examples" = ["+44 1632 960123"]))]
     pub phone: Option<String>,
     /// Node → its place and serial number.
-    pub machines: BTreeMap<NodeName, Machine>,
+    pub machines: BTreeMap<NodeName, MachineDetails>,
     /// The same as a table (CSV), as spreadsheets and inventories save it. What stands in `machines` comes first.
     #[schemars(extend("format" = "path"))]
     pub machines_file: Option<PathBuf>,
@@ -27,15 +27,15 @@ pub struct JobSettings {
     pub photos: Option<PathBuf>,
 }
 
-impl Config {
-    /// `below`: where its pages are within the service: `/clusters/NAME` in a fleet.
-    pub fn jobs(&self, below: &str) -> Jobs {
+impl ClusterConfig {
+    /// `below` is the path prefix of this cluster's pages: `/clusters/NAME` in a fleet.
+    pub fn job_sheet_settings(&self, below: &str) -> JobSheetSettings {
         let root = self.http.public_url.as_deref().map(|url| url.trim_end_matches('/'));
-        // Every instance knows this one, it never leaves the service, and it is long.
-        let secret = self.proxmox.as_ref().map_or("", |proxmox| proxmox.token());
-        let mut jobs = Jobs::new(secret, root.map(|root| format!("{root}{below}")));
+        // The API token serves as the secret: it is long, known to every instance, and never shown to users.
+        let secret = self.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token());
+        let mut jobs = JobSheetSettings::new(secret, root.map(|root| format!("{root}{below}")));
         let JobSettings { phone, machines, photos, .. } = self.file.jobs.clone();
-        // Cases of different clusters have the same numbers.
+        // Each cluster gets its own subdirectory, because case numbers repeat across clusters.
         let shared = |dir: PathBuf| dir.join(below.rsplit('/').next().unwrap_or_default());
         jobs.photos = Some(photos.map_or_else(|| self.file.state.join("photos"), shared));
         (jobs.phone, jobs.machines) = (phone, machines);

@@ -1,12 +1,12 @@
-//! Configuration and policies: YAML files, read once, every mistake told with its place and what to write instead.
+//! Reads the YAML files of configuration and policies, and reports every mistake with its position and a suggested fix.
 //!
-//! Secrets never stand in these files: they name files or environment variables that hold them. Reading ends here;
-//! nothing in here opens a connection.
+//! The files never contain secrets; they name the files or environment variables that do. This module only reads and
+//! never opens a connection.
 //!
-//! To add a setting, add it to the type that has its neighbours. The type is how the setting is written, described for editors
-//! and used; a rule across several keys goes into the `check` beside it.
+//! To add a setting, add a field to the type of its section. That one type defines the syntax, the schema for editors
+//! and the value in use. A rule that spans several keys goes into the check function in the same file.
 
-// How a file is read: mistakes, texts and their formats, what a name stands for, a file against its schema.
+// Reading a file: mistakes, string formats, referenced files and validation against the schema.
 mod files;
 mod formats;
 pub mod mistakes;
@@ -14,17 +14,17 @@ mod pem;
 mod reader;
 mod section;
 mod table;
-mod tree;
-mod typed;
-pub mod wall;
+pub mod wall_time;
+mod yaml_pitfalls;
+mod yaml_tree;
 
-// Files of their own: tokens, templates of ticket systems, calendars, policies, their tests, and the offline planner's.
+// Separate files: tokens, ticket templates, calendars, policies, their tests, and the input of the offline planner.
 pub mod calendar_test;
 pub mod calendars;
 pub mod planning;
 pub mod policy;
 pub mod policy_test;
-mod query;
+mod promql_lint;
 pub mod round;
 pub mod shipped;
 mod template_text;
@@ -32,7 +32,7 @@ pub mod texts;
 mod ticket_template;
 mod tokens;
 
-// The sections of `pitlane.yaml`, and the whole of it.
+// `pitlane.yaml` and its sections.
 mod alarms;
 mod bmc;
 mod cluster;
@@ -46,36 +46,36 @@ mod mail;
 mod mapping;
 mod notice_template;
 mod notify;
-mod own;
+mod own_location;
 mod public;
 mod store;
 mod tickets;
 
-// What the process is told: one cluster or a fleet, what is still worth knowing, and where things are.
-mod address;
+// The loaded configuration of one cluster or a fleet, hints about it, and the locations of the service and its state.
 mod fleet;
 mod hints;
 mod load;
+mod locations;
 
-pub use address::{
-    PolicySettings, ServiceAddress, Whereabouts, cluster_file, fleet_whereabouts, whereabouts,
-};
 pub use bmc::BmcNode;
-pub use cluster::{HelperMember, ProxmoxSettings};
+pub use cluster::{HelperMemberSettings, ProxmoxSettings};
 pub use file::{ConfigFile, LogFormat};
-pub use files::{Pem, Secret, Unreadable, piped, secret_in, text_or_mistake, text_within};
-pub use fleet::{Service, serve, state_of};
-pub use formats::cluster_name;
-pub use hints::{hints, hints_of};
-pub use load::{Config, load};
+pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
+pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config};
+pub use formats::validate_cluster_name;
+pub use hints::{cluster_hints, service_hints};
+pub use load::{ClusterConfig, load_cluster_config};
+pub use locations::{
+    PolicySettings, ServiceAddress, StoreLocation, find_cluster_file, find_fleet_store_locations, find_store_location,
+};
 pub use mail::MailSettings;
-pub use mistakes::{Mistake, Mistakes, Place};
+pub use mistakes::{Mistake, Mistakes, SourcePosition};
 pub use notify::ChannelSettings;
 pub use public::{CopySettings, PublicSettings};
-pub use reader::{read, schema_of};
-pub use store::{Backup, Database, Keep};
+pub use reader::{parse_document, schema_of};
+pub use store::{PostgresSettings, RetentionSettings, StoreBackupSettings};
 pub use tickets::{TicketKind, TicketSettings};
-pub use tokens::{TokensFile, read_tokens};
+pub use tokens::{TokensFile, parse_tokens_file};
 
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,4 @@
-//! Everything that one cluster's service is told: `pitlane.yaml`, and the other files that it names.
+//! Loads the configuration of one cluster: `pitlane.yaml` and the files that it refers to.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -8,41 +8,41 @@ use pitlane_model::access::KnownToken;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::recovery::RecoveryRules;
 use pitlane_model::round::RoundRules;
-use pitlane_model::rules::{AlarmsSetup, HelperSetup, Policy, RecoveryLimits, Required, Rules};
-use pitlane_model::texts::Texts;
+use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
+use pitlane_model::translations::Translations;
 
-use super::customers::ListReader;
+use super::customers::CustomerListReader;
 use super::file::{self, ConfigFile};
-use super::mistakes::{Mistake, Mistakes, Place};
-use super::reader::{Document, read_in};
-use super::section::Section;
+use super::mistakes::{Mistake, Mistakes, SourcePosition};
+use super::reader::{CheckedDocument, parse_and_resolve};
+use super::section::SectionChecker;
 use super::tickets::{self, TicketKind};
-use super::tokens::read_tokens;
-use super::{files, machines, notify, own, policy, texts};
+use super::tokens::parse_tokens_file;
+use super::{files, machines, notify, own_location, policy, texts};
 
-/// The configuration of a cluster. Each setting is where the file has it.
+/// The loaded configuration of a cluster. It dereferences to the `ConfigFile` with the settings as written.
 #[derive(Clone, Debug)]
-pub struct Config {
+pub struct ClusterConfig {
     pub file: ConfigFile,
-    /// What decisions need of it.
+    /// The part of the configuration that decisions use.
     pub rules: Rules,
-    /// What customers read.
-    pub texts: Arc<Texts>,
-    /// Who may ask what.
+    /// The texts of customer letters and of the status page.
+    pub texts: Arc<Translations>,
+    /// The API tokens and their roles.
     pub tokens: Vec<KnownToken>,
-    /// All that lie beside the configured policies, named by one of them or not.
+    /// All calendars in the policy directory, whether or not a policy refers to them.
     pub calendars: Vec<Calendar>,
-    /// While one of these is there, nothing new is begun.
+    /// While one of these files exists, no new work is started.
     pub kill_files: Vec<PathBuf>,
-    /// Where `self` is missing although mode act needs it.
-    pub self_unsaid: Option<Mistake>,
-    /// Files for the service alone, each with the key that names it.
+    /// Set if the mode is `act` but the setting `self` is missing.
+    pub missing_self: Option<Mistake>,
+    /// Files that only the service should be able to read, each with the key that names it.
     pub private_files: Vec<(String, PathBuf)>,
-    /// What is right in the files, and may have been meant otherwise.
+    /// Notes about settings that are valid but may be unintended.
     pub notes: Vec<Mistake>,
 }
 
-impl Deref for Config {
+impl Deref for ClusterConfig {
     type Target = ConfigFile;
 
     fn deref(&self) -> &ConfigFile {
@@ -50,105 +50,108 @@ impl Deref for Config {
     }
 }
 
-/// Reads the configuration and everything that it names: policies, tokens, secrets.
+/// Reads the configuration and the policies, tokens and secrets that it refers to.
 ///
 /// # Errors
-/// All mistakes of all files together.
-pub fn load(path: &Path) -> Result<Config, Mistakes> {
-    let mut mistakes = Mistakes::of(path.display().to_string());
-    let config = open(path, Place::START, &mut mistakes).and_then(|document| {
-        check_alone(&document, &mut mistakes);
-        config(document, &mut mistakes)
+/// All mistakes in all files.
+pub fn load_cluster_config(path: &Path) -> Result<ClusterConfig, Mistakes> {
+    let mut mistakes = Mistakes::for_file(path.display().to_string());
+    let config = read_config_document(path, SourcePosition::START, &mut mistakes).and_then(|document| {
+        reject_fleet_keys(&document, &mut mistakes);
+        build_cluster_config(document, &mut mistakes)
     });
-    mistakes.or(config)
+    mistakes.into_result(config)
 }
 
-/// One file's contents, with what it names. `named`: where the file's own name stands.
-pub fn open(path: &Path, named: Place, mistakes: &mut Mistakes) -> Option<Document> {
-    let text = files::text_or_mistake(path, named, mistakes)?;
-    mistakes.turn_to(path.display().to_string());
-    read_in::<ConfigFile>(path.parent().unwrap_or(Path::new(".")), &text, mistakes)
+/// Parses one file and resolves its references. `named` is the position at which an unreadable file is reported.
+pub fn read_config_document(path: &Path, named: SourcePosition, mistakes: &mut Mistakes) -> Option<CheckedDocument> {
+    let text = files::read_text_or_report(path, named, mistakes)?;
+    mistakes.switch_to_file(path.display().to_string());
+    parse_and_resolve::<ConfigFile>(path.parent().unwrap_or(Path::new(".")), &text, mistakes)
 }
 
-/// What a file must not say that is of one cluster by itself.
-pub fn check_alone(document: &Document, mistakes: &mut Mistakes) {
-    let file = &mut Section::of(document, mistakes);
-    if file.has("clusters") {
-        file.wrong("clusters", "this is the file of a fleet; name one of its clusters with --cluster");
+/// Reports fleet settings in the file of a single cluster.
+pub fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mistakes) {
+    let file = &mut SectionChecker::for_document(document, mistakes);
+    if file.has_valid("clusters") {
+        file.report_mistake("clusters", "this is the file of a fleet; name one of its clusters with --cluster");
         return;
     }
     for (key, text) in [
         ("shared_budgets", "they count over several clusters, and here is one; write budgets"),
         ("cluster_labels", "they tell alerts of several clusters apart, and here is one; leave it out"),
     ] {
-        if file.has(key) {
-            file.wrong(key, text);
+        if file.has_valid(key) {
+            file.report_mistake(key, text);
         }
     }
 }
 
-/// What the file means, with the policies, tokens and templates that it names. A value is good only where there are no mistakes.
-pub fn config(mut document: Document, mistakes: &mut Mistakes) -> Option<Config> {
-    let own_name = mistakes.file().to_owned();
-    file::check(&document, mistakes);
-    tickets::read_template(&mut document, mistakes);
-    notify::read_templates(&mut document, mistakes);
-    let self_unsaid = self_unsaid(&document, mistakes);
+/// Builds the configuration from a parsed file and the policies, tokens and templates that it names. The result is
+/// valid only if no mistakes were reported.
+pub fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut Mistakes) -> Option<ClusterConfig> {
+    let own_name = mistakes.current_file().to_owned();
+    file::check_config_file(&document, mistakes);
+    tickets::resolve_ticket_template(&mut document, mistakes);
+    notify::resolve_notice_templates(&mut document, mistakes);
+    let missing_self = find_missing_self(&document, mistakes);
     let named = |key: &str| document.json.pointer(key).and_then(|file| file.as_str()).map(PathBuf::from);
     let tokens = named("/http/tokens_file").and_then(|file| {
-        let place = document.root.at("http.tokens_file").place;
-        let text = files::text_or_mistake(&file, place, mistakes)?;
-        Some(mistakes.within(&file, |mistakes| read_tokens(&text, mistakes)))
+        let place = document.root.nearest_node("http.tokens_file").place;
+        let text = files::read_text_or_report(&file, place, mistakes)?;
+        Some(mistakes.with_file(&file, |mistakes| parse_tokens_file(&text, mistakes)))
     });
     let machines = named("/jobs/machines_file").and_then(|file| {
-        let place = document.root.at("jobs.machines_file").place;
-        let text = files::text(&file)
-            .map_err(|why| mistakes.note(place, format!("{why}; job sheets lack it")))
+        let place = document.root.nearest_node("jobs.machines_file").place;
+        let text = files::read_text(&file)
+            .map_err(|why| mistakes.add_note(place, format!("{why}; job sheets lack it")))
             .ok()?;
-        Some(mistakes.within(&file, |mistakes| machines::read(&text, mistakes)))
+        Some(mistakes.with_file(&file, |mistakes| machines::parse_machine_table(&text, mistakes)))
     });
-    let texts = Section::of(&document, mistakes).within("public").map(|mut public| texts::load(&mut public));
-    let texts = texts.unwrap_or_else(texts::shipped);
-    let mut file: Option<ConfigFile> = document.value(mistakes);
+    let texts = SectionChecker::for_document(&document, mistakes)
+        .subsection("public")
+        .map(|mut public| texts::load_texts(&mut public));
+    let texts = texts.unwrap_or_else(texts::shipped_texts);
+    let mut file: Option<ConfigFile> = document.deserialize_if_valid(mistakes);
     let policies_dir = named("/policies");
-    let (policies, mut calendars) = policy::load_all(policies_dir.as_deref(), mistakes);
+    let (policies, mut calendars) = policy::load_policies_and_calendars(policies_dir.as_deref(), mistakes);
     if policies_dir.is_none() {
-        // No shipped policy names one of the shipped calendars: they are examples.
+        // The shipped calendars are only examples; no shipped policy refers to them.
         calendars.clear();
     }
-    notify::check_policies(&policies, &document, mistakes);
+    notify::check_policy_channels(&policies, &document, mistakes);
     if let Some(file) = &mut file {
-        file.limits.recovery = recovery(&Section::of(&document, mistakes));
+        file.limits.recovery = read_recovery_limits(&SectionChecker::for_document(&document, mistakes));
         for (node, machine) in machines.unwrap_or_default() {
             file.jobs.machines.entry(node).or_insert(machine);
         }
-        if let Some((reader, path)) = ListReader::of(file, texts.clone()).zip(named("/customers/file"))
-            && let Err(why) = reader.file(&path, mistakes)
+        if let Some((reader, path)) = CustomerListReader::from_config(file, texts.clone()).zip(named("/customers/file"))
+            && let Err(why) = reader.read_file(&path, mistakes)
         {
-            mistakes.turn_to(&own_name);
-            mistakes.note(
-                document.root.at("customers.file").place,
+            mistakes.switch_to_file(&own_name);
+            mistakes.add_note(
+                document.root.nearest_node("customers.file").place,
                 format!("{why}; until then no letter leaves"),
             );
         }
         file.tickets = file.tickets.take().filter(|tickets| tickets.kind != TicketKind::Board);
     }
-    file.map(|file| Config {
-        rules: rules(&file, policies, calendars.clone()),
+    file.map(|file| ClusterConfig {
+        rules: build_rules(&file, policies, calendars.clone()),
         texts,
         tokens: tokens.unwrap_or_default(),
         calendars,
         kill_files: vec![file.kill_file.clone()],
-        self_unsaid,
-        private_files: document.private,
+        missing_self,
+        private_files: document.private_files,
         notes: mistakes.take_notes(),
         file,
     })
 }
 
-fn rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> Rules {
+fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> Rules {
     let endpoints = file.proxmox.as_ref().map(|proxmox| proxmox.endpoints.as_slice()).unwrap_or_default();
-    let mapping = file.mapping.rules(file.cluster.as_deref(), endpoints);
+    let mapping = file.mapping.to_mapping(file.cluster.as_deref(), endpoints);
     let silences = file.alertmanager.as_ref().and_then(|alertmanager| alertmanager.silences.as_ref());
     Rules {
         mode: file.mode,
@@ -159,9 +162,9 @@ fn rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> 
         budgets: file.budgets.clone(),
         limits: file.limits.clone(),
         packing: file.packing.clone(),
-        notify: file.notify.rules(),
-        own: own::home(file.own.as_ref()),
-        silences: silences.and_then(|silences| Some(silences.rules(file.cluster.clone()?, &mapping))),
+        notify: file.notify.to_rules(),
+        own: own_location::detect_own_location(file.own.as_ref()),
+        silences: silences.and_then(|silences| Some(silences.to_rules(file.cluster.clone()?, &mapping))),
         mapping,
         shared: None,
         public: file.public.is_some(),
@@ -171,29 +174,26 @@ fn rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> 
             service: file.public.as_ref().and_then(|public| public.services.first().cloned()),
             ..file.recovery.clone()
         },
-        rounds: RoundRules {
-            allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()),
-            calendars,
-        },
+        rounds: RoundRules { allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()), calendars },
     }
 }
 
-/// The model keeps these together; in the file they stand among the other limits.
-fn recovery(file: &Section) -> RecoveryLimits {
+/// The model groups these limits in one type; in the file they are ordinary keys of `limits`.
+fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
     let required = match file.get("limits.require_backup") {
-        Some(true) => Required::Yes,
-        _ => Required::No,
+        Some(true) => BackupRequired::Yes,
+        _ => BackupRequired::No,
     };
     RecoveryLimits { required, ..file.get("limits").unwrap_or_default() }
 }
 
-/// Mode act, and nobody said where pitlane runs. That is no mistake: a service that holds something has to start and give it
-/// back. But no node will leave.
-fn self_unsaid(document: &Document, mistakes: &Mistakes) -> Option<Mistake> {
+/// Detects mode `act` without `self`. No node is drained then, but the configuration is accepted, because a service
+/// that owes something must be able to start and undo it.
+fn find_missing_self(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
     let acts = document.json["mode"] == "act" && document.json.get("self").is_none();
     acts.then(|| Mistake {
-        file: mistakes.file().to_owned(),
-        place: document.root.at("mode").place,
+        file: mistakes.current_file().to_owned(),
+        place: document.root.nearest_node("mode").place,
         text: "mode act needs to know where pitlane itself runs, and lets no node leave before; write self: {vmid: N}, {node: \
                NAME} or {outside: true}"
             .to_owned(),

@@ -1,4 +1,4 @@
-//! `smtp`, wherever it stands in `pitlane.yaml`: a mail server and the mailboxes behind it.
+//! The `smtp` settings, wherever they appear in `pitlane.yaml`: a mail server and its recipients.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::{MailAddress, Sha256};
-use super::section::Section;
+use super::section::SectionChecker;
 
 /// A mail server and the mailboxes behind it.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -48,10 +48,10 @@ pub struct MailSettings {
 
 impl MailSettings {
     pub fn port(&self) -> u16 {
-        self.port.unwrap_or(self.tls.port())
+        self.port.unwrap_or(self.tls.default_port())
     }
 
-    pub fn login(&self) -> Option<MailLogin> {
+    pub fn to_login(&self) -> Option<MailLogin> {
         let user = self.user.clone()?;
         match (&self.password, &self.oauth_token_file) {
             (Some(password), _) => Some(MailLogin::Password { user, password: password.0.clone() }),
@@ -61,25 +61,25 @@ impl MailSettings {
     }
 }
 
-/// What the section may not say.
-pub fn check(smtp: &mut Section) {
-    smtp.not_both("password_file", "oauth_token_file");
-    let secret = if smtp.written("oauth_token_file") { "oauth_token_file" } else { "password_file" };
-    smtp.both_or_none("user", secret);
-    smtp.not_both("ca_file", "fingerprint");
-    if smtp.has("fingerprint") && matches!(smtp.text("tls"), Some("none" | "unencrypted")) {
-        smtp.wrong("fingerprint", "without TLS the server shows no certificate; write tls: starttls or tls");
+/// Checks the rules that span several keys of `smtp`.
+pub fn check_smtp_section(smtp: &mut SectionChecker) {
+    smtp.forbid_both("password_file", "oauth_token_file");
+    let secret = if smtp.is_written("oauth_token_file") { "oauth_token_file" } else { "password_file" };
+    smtp.require_both_or_none("user", secret);
+    smtp.forbid_both("ca_file", "fingerprint");
+    if smtp.has_valid("fingerprint") && matches!(smtp.get_str("tls"), Some("none" | "unencrypted")) {
+        smtp.report_mistake("fingerprint", "without TLS the server shows no certificate; write tls: starttls or tls");
     }
-    if MailTls::may_be_none(smtp.text("host").unwrap_or("localhost")) {
+    if MailTls::is_loopback_host(smtp.get_str("host").unwrap_or("localhost")) {
         return;
     }
-    match smtp.text("tls") {
-        Some("none") => smtp.wrong(
+    match smtp.get_str("tls") {
+        Some("none") => smtp.report_mistake(
             "tls",
             "none is for a server on this machine; write starttls or tls, or unencrypted for a relay of your own that has neither",
         ),
-        Some("unencrypted") if smtp.has(secret) => {
-            smtp.wrong(secret, "it would travel in the clear; write tls: starttls, or leave out the login");
+        Some("unencrypted") if smtp.has_valid(secret) => {
+            smtp.report_mistake(secret, "it would travel in the clear; write tls: starttls, or leave out the login");
         }
         _ => {}
     }

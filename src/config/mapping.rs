@@ -1,17 +1,18 @@
-//! `mapping`: how alerts name a node, and this cluster among others.
+//! The section `mapping`: how alerts identify a node, and how this cluster's alerts differ from those of other
+//! clusters.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use pitlane_model::address;
-use pitlane_model::alert::site::Site;
+use pitlane_model::alert::site::AlertSite;
 use pitlane_model::ids::NodeName;
 use pitlane_model::labels::LabelName;
-use pitlane_model::rules::Mapping;
+use pitlane_model::rules::NodeMapping;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::cluster::Endpoint;
+use super::cluster::ProxmoxEndpoint;
 
 /// How an alert names a node.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -29,23 +30,24 @@ pub struct MappingSettings {
 }
 
 impl MappingSettings {
-    /// The cluster's name and its members' domains tell its alerts from those of others, too.
-    pub fn rules(&self, name: Option<&str>, endpoints: &[Endpoint]) -> Mapping {
+    /// Builds the alert mapping. The cluster's name and the domains of its endpoints also serve to recognize its
+    /// alerts.
+    pub fn to_mapping(&self, name: Option<&str>, endpoints: &[ProxmoxEndpoint]) -> NodeMapping {
         let written = self.domains.iter().map(|domain| domain.trim_matches('.').to_ascii_lowercase());
-        let found = endpoints.iter().filter_map(|endpoint| domain(&endpoint.url, endpoint.node.as_str()));
-        let site = Site {
+        let found = endpoints.iter().filter_map(|endpoint| endpoint_domain(&endpoint.url, endpoint.node.as_str()));
+        let site = AlertSite {
             clusters: self.clusters.iter().cloned().chain(name.map(str::to_owned)).collect(),
             domains: written.chain(found).collect(),
-            said: !self.clusters.is_empty(),
+            configured: !self.clusters.is_empty(),
         };
-        let node_labels = self.node_labels.clone().unwrap_or_else(|| Mapping::default().node_labels);
-        let map = self.map.iter().map(|(key, node)| (address::spelt(key).into_owned(), node.clone()));
-        Mapping { node_labels, map: map.collect(), site }
+        let node_labels = self.node_labels.clone().unwrap_or_else(|| NodeMapping::default().node_labels);
+        let map = self.map.iter().map(|(key, node)| (address::canonical_address(key).into_owned(), node.clone()));
+        NodeMapping { node_labels, map: map.collect(), site }
     }
 }
 
-/// `https://pve1.berlin.example.org:8006` → `berlin.example.org`, if the machine is called so.
-fn domain(url: &str, node: &str) -> Option<String> {
+/// Returns `berlin.example.org` for `https://pve1.berlin.example.org:8006`, if `node` is `pve1`.
+fn endpoint_domain(url: &str, node: &str) -> Option<String> {
     let url: http::Uri = url.parse().ok()?;
     let host = url.host().filter(|host| host.parse::<IpAddr>().is_err())?.trim_end_matches('.');
     let (machine, domain) = host.split_once('.')?;
@@ -65,7 +67,7 @@ mod tests {
             ("https://proxy.example.org", None),
             ("https://[fd00::1]:8006", None),
         ] {
-            assert_eq!(domain(url, "pve1").as_deref(), expected, "{url}");
+            assert_eq!(endpoint_domain(url, "pve1").as_deref(), expected, "{url}");
         }
     }
 }

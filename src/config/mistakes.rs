@@ -1,20 +1,20 @@
-//! Mistakes in a file, all of them, each with its place and what to write instead.
+//! Collects all mistakes in configuration files, each with its position and a suggested fix.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Where something stands: line and column, both from 1, as editors count.
+/// A line and a column, both counted from 1 as in editors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
-pub struct Place {
+pub struct SourcePosition {
     pub line: usize,
     pub column: usize,
 }
 
-impl Place {
+impl SourcePosition {
     pub const START: Self = Self { line: 1, column: 1 };
 
-    /// From the parser's marker: lines from 1, columns from 0.
-    pub fn of(line: usize, column_from_zero: usize) -> Self {
+    /// Converts a parser's position, whose lines count from 1 and columns from 0.
+    pub fn from_marker(line: usize, column_from_zero: usize) -> Self {
         Self { line: line.max(1), column: column_from_zero + 1 }
     }
 }
@@ -23,7 +23,7 @@ impl Place {
 pub struct Mistake {
     pub file: String,
     #[serde(flatten)]
-    pub place: Place,
+    pub place: SourcePosition,
     pub text: String,
 }
 
@@ -33,56 +33,56 @@ impl fmt::Display for Mistake {
     }
 }
 
-/// What was found so far, over all files read.
+/// The mistakes and notes collected so far, across all files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]
 pub struct Mistakes {
-    file: String,
+    current_file: String,
     all: Vec<Mistake>,
-    /// What is right by itself, and may have been meant otherwise.
+    /// Warnings about settings that are valid but may be unintended.
     notes: Vec<Mistake>,
 }
 
 impl Mistakes {
-    pub fn of(file: impl Into<String>) -> Self {
-        Self { file: file.into(), ..Self::default() }
+    pub fn for_file(file: impl Into<String>) -> Self {
+        Self { current_file: file.into(), ..Self::default() }
     }
 
-    /// The file that mistakes belong to now.
-    pub fn file(&self) -> &str {
-        &self.file
+    /// The file to which new mistakes are attributed.
+    pub fn current_file(&self) -> &str {
+        &self.current_file
     }
 
-    /// From here on mistakes belong to this file.
-    pub fn turn_to(&mut self, file: impl Into<String>) {
-        self.file = file.into();
+    /// Attributes all following mistakes to `file`.
+    pub fn switch_to_file(&mut self, file: impl Into<String>) {
+        self.current_file = file.into();
     }
 
-    /// Reads another file that is named here: its mistakes are its own.
-    pub fn within<T>(&mut self, file: &std::path::Path, read: impl FnOnce(&mut Self) -> T) -> T {
-        let here = std::mem::replace(&mut self.file, file.display().to_string());
+    /// Attributes mistakes to `file` while `read` runs, then switches back.
+    pub fn with_file<T>(&mut self, file: &std::path::Path, read: impl FnOnce(&mut Self) -> T) -> T {
+        let here = std::mem::replace(&mut self.current_file, file.display().to_string());
         let found = read(self);
-        self.file = here;
+        self.current_file = here;
         found
     }
 
-    pub fn add(&mut self, place: Place, text: impl Into<String>) {
-        self.all.push(Mistake { file: self.file.clone(), place, text: text.into() });
+    pub fn add_mistake(&mut self, place: SourcePosition, text: impl Into<String>) {
+        self.all.push(Mistake { file: self.current_file.clone(), place, text: text.into() });
     }
 
-    pub fn note(&mut self, place: Place, text: impl Into<String>) {
-        self.notes.push(Mistake { file: self.file.clone(), place, text: text.into() });
+    pub fn add_note(&mut self, place: SourcePosition, text: impl Into<String>) {
+        self.notes.push(Mistake { file: self.current_file.clone(), place, text: text.into() });
     }
 
     pub fn notes(&self) -> &[Mistake] {
         &self.notes
     }
 
-    /// The notes so far; they are told once.
+    /// Removes and returns the notes, so that each is reported once.
     pub fn take_notes(&mut self) -> Vec<Mistake> {
         std::mem::take(&mut self.notes)
     }
 
-    pub fn list(&self) -> &[Mistake] {
+    pub fn as_slice(&self) -> &[Mistake] {
         &self.all
     }
 
@@ -90,8 +90,8 @@ impl Mistakes {
         self.all.is_empty()
     }
 
-    /// The value if nothing is wrong, else everything that is, in reading order within each file.
-    pub fn or<T>(mut self, value: Option<T>) -> Result<T, Self> {
+    /// Returns `value` if there are no mistakes; otherwise the mistakes, sorted by position within each file.
+    pub fn into_result<T>(mut self, value: Option<T>) -> Result<T, Self> {
         let mut files: BTreeMap<String, usize> = BTreeMap::new();
         for mistake in &self.all {
             let next = files.len();
@@ -118,13 +118,10 @@ impl fmt::Display for Mistakes {
     }
 }
 
-/// The nearest of the known words, if one is near enough to be meant.
-pub fn meant<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+/// Returns the known word that is closest to `written`, if it is close enough to be a typo.
+pub fn closest_match<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let plain = |text: &str| -> String {
-        text.chars()
-            .take(64)
-            .map(|c| if matches!(c, '-' | ' ') { '_' } else { c.to_ascii_lowercase() })
-            .collect()
+        text.chars().take(64).map(|c| if matches!(c, '-' | ' ') { '_' } else { c.to_ascii_lowercase() }).collect()
     };
     let written = plain(written);
     known
@@ -140,22 +137,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_near_miss_is_understood() {
+    fn a_typo_finds_the_closest_known_word() {
         let known = ["steady_for", "or_episodes", "within", "clears_after"];
-        assert_eq!(meant("staedy_for", known), Some("steady_for"));
-        assert_eq!(meant("Steady-For", known), Some("steady_for"));
-        assert_eq!(meant("or_episode", known), Some("or_episodes"));
-        assert_eq!(meant("colour", known), None);
+        assert_eq!(closest_match("staedy_for", known), Some("steady_for"));
+        assert_eq!(closest_match("Steady-For", known), Some("steady_for"));
+        assert_eq!(closest_match("or_episode", known), Some("or_episodes"));
+        assert_eq!(closest_match("colour", known), None);
     }
 
     #[test]
     fn mistakes_come_in_reading_order_file_by_file() {
-        let mut all = Mistakes::of("b.yaml");
-        all.add(Place { line: 2, column: 1 }, "two");
-        all.add(Place { line: 1, column: 5 }, "one");
-        all.turn_to("a.yaml");
-        all.add(Place::START, "three");
-        let said = all.or(Some(())).expect_err("there are mistakes").to_string();
+        let mut all = Mistakes::for_file("b.yaml");
+        all.add_mistake(SourcePosition { line: 2, column: 1 }, "two");
+        all.add_mistake(SourcePosition { line: 1, column: 5 }, "one");
+        all.switch_to_file("a.yaml");
+        all.add_mistake(SourcePosition::START, "three");
+        let said = all.into_result(Some(())).expect_err("there are mistakes").to_string();
         assert_eq!(said, "b.yaml:1:5: one\nb.yaml:2:1: two\na.yaml:1:1: three");
     }
 }

@@ -1,15 +1,15 @@
-//! Templates of notices: those that come with the program, and whether a template can be filled with what a channel gives it.
+//! The shipped notice templates, and checks that a template can be rendered with the values that a channel provides.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use minijinja::Value;
 use pitlane_model::notice_template::NoticeTemplate;
 
-use super::section::Section;
-use super::template_text::{Form, Given, fill, names, shipped, try_out};
+use super::section::SectionChecker;
+use super::template_text::{RenderFormat, TemplateVariables, check_renders, shipped, try_render, used_variables};
 
-/// Name and text.
-pub const SHIPPED: [(&str, &str); 9] = shipped!(
+/// The name and text of each shipped notice template.
+pub const SHIPPED_NOTICE_TEMPLATES: [(&str, &str); 9] = shipped!(
     "notices":
     "gotify",
     "matrix",
@@ -22,33 +22,33 @@ pub const SHIPPED: [(&str, &str); 9] = shipped!(
     "telegram",
 );
 
-/// What every notice has.
-const ALWAYS: [&str; 6] = ["title", "body", "urgency", "at", "sender", "key"];
-/// Some notices have none.
-const SOMETIMES: [&str; 4] = ["node", "case", "link", "to"];
+/// Template variables that every notice has.
+const REQUIRED_VARIABLES: [&str; 6] = ["title", "body", "urgency", "at", "sender", "key"];
+/// Template variables that some notices lack.
+const OPTIONAL_VARIABLES: [&str; 4] = ["node", "case", "link", "to"];
 
-/// Where a text stands, the text, and what it has to be.
-type Text<'t> = (String, &'t str, Form);
+/// The key path of a template text, the text, and the format that it must have when rendered.
+type TemplatePart<'t> = (String, &'t str, RenderFormat);
 
-fn texts(template: &NoticeTemplate) -> Vec<Text<'_>> {
-    let mut all: Vec<Text> = vec![
-        ("path".to_owned(), &template.path, Form::Plain),
-        ("body".to_owned(), &template.body, Form::Json),
+fn template_parts(template: &NoticeTemplate) -> Vec<TemplatePart<'_>> {
+    let mut all: Vec<TemplatePart> = vec![
+        ("path".to_owned(), &template.path, RenderFormat::Plain),
+        ("body".to_owned(), &template.body, RenderFormat::Json),
     ];
     let headers = template.headers.iter();
-    all.extend(headers.map(|(name, text)| (format!("headers.{name}"), text.as_str(), Form::Plain)));
+    all.extend(headers.map(|(name, text)| (format!("headers.{name}"), text.as_str(), RenderFormat::Plain)));
     if let Some(end) = &template.end {
-        all.push(("end.path".to_owned(), &end.path, Form::Plain));
-        all.push(("end.body".to_owned(), &end.body, Form::Json));
+        all.push(("end.path".to_owned(), &end.path, RenderFormat::Plain));
+        all.push(("end.body".to_owned(), &end.body, RenderFormat::Json));
     }
     all
 }
 
-/// Stand-ins for what the text uses. `sometimes`: for what a notice need not have.
-fn given(used: &BTreeSet<String>, sometimes: &Value) -> Given {
+/// Builds sample values for the variables in `used`. Each of the `OPTIONAL_VARIABLES` gets the value `optional`.
+fn sample_variables(used: &BTreeSet<String>, optional: &Value) -> TemplateVariables {
     let x = || Value::from("x");
-    let mut given: Given = ALWAYS.map(|name| (name, x())).into();
-    given.extend(SOMETIMES.map(|name| (name, sometimes.clone())));
+    let mut given: TemplateVariables = REQUIRED_VARIABLES.map(|name| (name, x())).into();
+    given.extend(OPTIONAL_VARIABLES.map(|name| (name, optional.clone())));
     if used.contains("token") {
         given.insert("token", x());
     }
@@ -57,24 +57,25 @@ fn given(used: &BTreeSet<String>, sometimes: &Value) -> Given {
     given
 }
 
-/// Whether all texts can be filled, with everything that a notice may have and with as little as it may have.
-pub fn check(template: &NoticeTemplate, file: &mut Section) {
-    for (path, text, form) in texts(template) {
-        let used = names(text);
-        let (full, least) = (given(&used, &Value::from("x")), given(&used, &Value::from(())));
-        let given = if fill(text, &full, form).is_err() { full } else { least };
-        try_out(file, &path, text, &given, form);
+/// Checks that every text renders, both with all optional variables and with none.
+pub fn check_notice_template(template: &NoticeTemplate, file: &mut SectionChecker) {
+    for (path, text, form) in template_parts(template) {
+        let used = used_variables(text);
+        let (full, least) = (sample_variables(&used, &Value::from("x")), sample_variables(&used, &Value::from(())));
+        let given = if try_render(text, &full, form).is_err() { full } else { least };
+        check_renders(file, &path, text, &given, form);
     }
 }
 
-/// What a channel has to give to this template: `token`, or names such as `values.topic`. Some that it uses may be left out.
-pub fn needs(template: &NoticeTemplate) -> BTreeSet<String> {
+/// The settings that a channel must provide for this template: `token`, or names such as `values.topic`. Variables that
+/// the template can do without are not included.
+pub fn required_settings(template: &NoticeTemplate) -> BTreeSet<String> {
     let mut needs = BTreeSet::new();
-    for (_, text, form) in texts(template) {
-        let used = names(text);
+    for (_, text, form) in template_parts(template) {
+        let used = used_variables(text);
         for name in used.iter().filter(|name| *name == "token" || name.starts_with("values.")) {
             let others: BTreeSet<String> = used.iter().filter(|other| *other != name).cloned().collect();
-            if fill(text, &given(&others, &Value::from("x")), form).is_err() {
+            if try_render(text, &sample_variables(&others, &Value::from("x")), form).is_err() {
                 needs.insert(name.clone());
             }
         }

@@ -1,10 +1,10 @@
-//! `notify`: the channels to people, and who is told what.
+//! The section `notify`: the notification channels, and which of them get which notices.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::notice::{ChannelHome, ChannelName, NotifyRules};
+use pitlane_model::notice::{ChannelHost, ChannelName, NotifyRules};
 use pitlane_model::notice_template::NoticeTemplate;
 use pitlane_model::rules::Policy;
 use schemars::JsonSchema;
@@ -12,13 +12,13 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::files::{self, Pem, Secret};
-use super::formats::{Sha256, in_the_clear};
+use super::formats::{Sha256, is_unencrypted_remote};
 use super::mail::{self, MailSettings};
-use super::mistakes::{Mistakes, Place};
-use super::notice_template::{self, SHIPPED};
-use super::reader::{Document, read};
-use super::section::Section;
-use super::template_text::{no_template, text_of};
+use super::mistakes::{Mistakes, SourcePosition};
+use super::notice_template::{self, SHIPPED_NOTICE_TEMPLATES};
+use super::reader::{CheckedDocument, parse_document};
+use super::section::SectionChecker;
+use super::template_text::{find_shipped_template, unknown_template_message};
 
 /// Who is told what, and over which channels.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -75,10 +75,10 @@ pub struct ChannelSettings {
 }
 
 impl NotifySettings {
-    pub fn rules(&self) -> NotifyRules {
+    pub fn to_rules(&self) -> NotifyRules {
         let home = |channel: &ChannelSettings| match (&channel.node, channel.guest) {
-            (Some(node), _) => Some(ChannelHome::Node(node.clone())),
-            (None, guest) => guest.map(|id| ChannelHome::Guest(GuestId(id))),
+            (Some(node), _) => Some(ChannelHost::Node(node.clone())),
+            (None, guest) => guest.map(|id| ChannelHost::Guest(GuestId(id))),
         };
         let homes = self.channels.iter().filter_map(|(name, channel)| Some((name.clone(), home(channel)?)));
         let opens = |channel: &ChannelSettings| channel.template.as_ref().is_some_and(|t| t.end.is_some());
@@ -92,34 +92,34 @@ impl NotifySettings {
     }
 }
 
-/// What the section may not say.
-pub fn check(file: &mut Section) {
-    let channels = file.keys("notify.channels");
+/// Checks the rules that span several keys of `notify`.
+pub fn check_notify_section(file: &mut SectionChecker) {
+    let channels = file.child_keys("notify.channels");
     for name in &channels {
         if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) || name.len() > 63 {
             let text = format!("{name:?} is no name; write letters, digits, - and _, at most 63");
-            file.wrong("notify.channels", text);
-        } else if let Some(mut channel) = file.within(&format!("notify.channels.{name}")) {
+            file.report_mistake("notify.channels", text);
+        } else if let Some(mut channel) = file.subsection(&format!("notify.channels.{name}")) {
             check_channel(&mut channel);
         }
     }
     for list in ["page", "tell"] {
-        for (i, name) in file.list(&format!("notify.{list}")).iter().enumerate() {
+        for (i, name) in file.get_list(&format!("notify.{list}")).iter().enumerate() {
             if let Some(name) = name.as_str().filter(|name| !channels.contains(name)) {
-                file.wrong(&format!("notify.{list}.{i}"), unknown(name, &channels));
+                file.report_mistake(&format!("notify.{list}.{i}"), unknown_channel_message(name, &channels));
             }
         }
     }
 }
 
-/// Each template takes the place of its name; nothing does if something is wrong with it, or with what the channel gives it.
-pub fn read_templates(document: &mut Document, mistakes: &mut Mistakes) {
-    let mut file = Section::of(document, mistakes);
+/// Replaces each channel's template name with the parsed template, or with null if the template cannot be loaded.
+pub fn resolve_notice_templates(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
+    let mut file = SectionChecker::for_document(document, mistakes);
     let mut read = Vec::new();
-    for name in file.keys("notify.channels") {
-        let channel = file.within(&format!("notify.channels.{name}"));
-        if let Some(mut channel) = channel.filter(|channel| channel.has("template")) {
-            read.push((name.to_owned(), template(&mut channel).unwrap_or_default()));
+    for name in file.child_keys("notify.channels") {
+        let channel = file.subsection(&format!("notify.channels.{name}"));
+        if let Some(mut channel) = channel.filter(|channel| channel.has_valid("template")) {
+            read.push((name.to_owned(), load_channel_template(&mut channel).unwrap_or_default()));
         }
     }
     for (name, template) in read {
@@ -127,82 +127,87 @@ pub fn read_templates(document: &mut Document, mistakes: &mut Mistakes) {
     }
 }
 
-/// The template that a channel names, if all is well with it.
-fn template(channel: &mut Section) -> Option<Value> {
-    let path = PathBuf::from(channel.text("template")?);
-    let written = channel.as_written("template")?;
-    let text = match text_of(written, &SHIPPED) {
+/// Loads the template that a channel names, and reports its mistakes and the settings that the channel lacks for it.
+fn load_channel_template(channel: &mut SectionChecker) -> Option<Value> {
+    let path = PathBuf::from(channel.get_str("template")?);
+    let written = channel.raw_text("template")?;
+    let text = match find_shipped_template(written, &SHIPPED_NOTICE_TEMPLATES) {
         Some(text) => text.to_owned(),
-        None => files::text(&path)
-            .map_err(|why| channel.wrong("template", no_template(written, &why.to_string(), &SHIPPED)))
+        None => files::read_text(&path)
+            .map_err(|why| {
+                channel.report_mistake(
+                    "template",
+                    unknown_template_message(written, &why.to_string(), &SHIPPED_NOTICE_TEMPLATES),
+                )
+            })
             .ok()?,
     };
-    let template = channel.named_file(&path, |mistakes| {
-        let document = read::<NoticeTemplate>(&text, mistakes)?;
-        let template: NoticeTemplate = document.value(mistakes)?;
-        notice_template::check(&template, &mut Section::of(&document, mistakes));
+    let template = channel.with_file(&path, |mistakes| {
+        let document = parse_document::<NoticeTemplate>(&text, mistakes)?;
+        let template: NoticeTemplate = document.deserialize_if_valid(mistakes)?;
+        notice_template::check_notice_template(&template, &mut SectionChecker::for_document(&document, mistakes));
         Some(template)
     })?;
-    for name in notice_template::needs(&template) {
+    for name in notice_template::required_settings(&template) {
         let (key, what) = match name.as_str() {
             "token" => ("token_file", ", a file with the token in one line"),
             value => (value, ""),
         };
-        if !channel.written(key) {
-            channel.wrong("template", format!("{} needs {key} beside it{what}", template.service));
+        if !channel.is_written(key) {
+            channel.report_mistake("template", format!("{} needs {key} beside it{what}", template.service));
         }
     }
     serde_json::to_value(template).ok()
 }
 
-/// Channels that policies name must be there, or a page would go nowhere on the night when it is needed.
-pub fn check_policies(policies: &[Policy], document: &Document, mistakes: &mut Mistakes) {
+/// Checks that the channels named in policies exist; otherwise a page would be lost when it is needed.
+pub fn check_policy_channels(policies: &[Policy], document: &CheckedDocument, mistakes: &mut Mistakes) {
     let channels = document.json["notify"]["channels"].as_object();
     let channels: Vec<&str> = channels.into_iter().flat_map(|all| all.keys().map(String::as_str)).collect();
     for policy in policies {
         let own = policy.notify.page.iter().chain(&policy.notify.tell).flatten();
         for name in own.filter(|name| !channels.contains(&name.0.as_str())) {
-            mistakes.turn_to(format!("policy {}", policy.name));
-            mistakes.add(Place::START, format!("notify: {}", unknown(&name.0, &channels)));
+            mistakes.switch_to_file(format!("policy {}", policy.name));
+            mistakes
+                .add_mistake(SourcePosition::START, format!("notify: {}", unknown_channel_message(&name.0, &channels)));
         }
     }
 }
 
-fn check_channel(channel: &mut Section) {
+fn check_channel(channel: &mut SectionChecker) {
     let ways = ["webhook", "smtp", "webhook_file"];
-    if channel.written("template") && !ways.iter().any(|way| channel.written(way)) {
-        channel.wrong("template", "it needs webhook beside it, the address of the service");
+    if channel.is_written("template") && !ways.iter().any(|way| channel.is_written(way)) {
+        channel.report_mistake("template", "it needs webhook beside it, the address of the service");
     } else {
-        channel.one_of(&ways);
+        channel.require_one_of(&ways);
     }
-    if let Some(address) = channel.text("webhook_file") {
-        let is_one =
-            address.parse::<http::Uri>().is_ok_and(|url| url.scheme().is_some() && url.host().is_some());
-        // Not repeated: it is a secret.
-        if !is_one || in_the_clear(address) {
-            channel.wrong("webhook_file", "the file must hold an address with https://");
+    if let Some(address) = channel.get_str("webhook_file") {
+        let is_one = address.parse::<http::Uri>().is_ok_and(|url| url.scheme().is_some() && url.host().is_some());
+        // Do not echo the address: it is a secret.
+        if !is_one || is_unencrypted_remote(address) {
+            channel.report_mistake("webhook_file", "the file must hold an address with https://");
         }
     }
-    if channel.has("values") && !channel.written("template") {
-        channel.wrong("values", "only a template uses them; write template beside it");
+    if channel.has_valid("values") && !channel.is_written("template") {
+        channel.report_mistake("values", "only a template uses them; write template beside it");
     }
-    channel.not_both("node", "guest");
-    channel.encrypted("webhook", &["token_file"]);
-    channel.own_certificate();
-    channel.not_both("ca_file", "fingerprint");
-    if channel.text("token_file").is_some_and(|token| !token.chars().all(|c| c.is_ascii_graphic())) {
-        channel.wrong("token_file", "it must hold one line without spaces");
+    channel.forbid_both("node", "guest");
+    channel.require_https_for_secrets("webhook", &["token_file"]);
+    channel.check_client_certificate();
+    channel.forbid_both("ca_file", "fingerprint");
+    if channel.get_str("token_file").is_some_and(|token| !token.chars().all(|c| c.is_ascii_graphic())) {
+        channel.report_mistake("token_file", "it must hold one line without spaces");
     }
-    let Some(mut smtp) = channel.within("smtp") else { return };
-    mail::check(&mut smtp);
+    let Some(mut smtp) = channel.subsection("smtp") else { return };
+    mail::check_smtp_section(&mut smtp);
     for key in ["template", "token_file", "ca_file", "fingerprint", "cert_file", "key_file"] {
-        if channel.has(key) {
-            channel.wrong(key, "it belongs to a webhook; for mail it stands in smtp");
+        if channel.has_valid(key) {
+            channel.report_mistake(key, "it belongs to a webhook; for mail it stands in smtp");
         }
     }
 }
 
-fn unknown(name: &str, channels: &[&str]) -> String {
+fn unknown_channel_message(name: &str, channels: &[&str]) -> String {
     match channels {
         [] => format!("there is no channel {name}; add it to notify.channels"),
         known => format!("there is no channel {name}; the channels are {}", known.join(", ")),

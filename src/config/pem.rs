@@ -1,4 +1,5 @@
-//! Certificates and keys, checked as they will be used: what TLS and ssh would refuse at night is told when the file is read.
+//! Validates certificates and keys when the configuration is read, so that TLS or ssh does not first reject them when
+//! they are needed.
 
 use std::path::Path;
 
@@ -8,26 +9,23 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
-/// How each certificate begins.
-pub const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
-/// How OpenSSH begins and ends a private key. It wants both lines as they are, with plain line ends.
+pub const CERTIFICATE_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+/// The first line of an OpenSSH private key. OpenSSH needs this line and `SSH_END` exactly so, with Unix line endings.
 const SSH_BEGIN: &str = "-----BEGIN OPENSSH PRIVATE KEY-----\n";
 const SSH_END: &str = "\n-----END OPENSSH PRIVATE KEY-----\n";
-/// The beginning of every such key without a passphrase, in Base64: its format's name, and the cipher `none`.
-const SSH_OPEN: &str = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU";
+/// The Base64 prefix of every OpenSSH key without a passphrase: the format's name and the cipher `none`.
+const SSH_UNENCRYPTED_PREFIX: &str = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU";
 
 /// # Errors
-/// It holds no certificate, or one that cannot be parsed.
-pub fn certificates(pem: &str, file: &Path) -> Result<(), String> {
+/// `pem` holds no certificate, or one that cannot be parsed.
+pub fn validate_certificates(pem: &str, file: &Path) -> Result<(), String> {
     let shown = file.display();
     let mut found = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(pem.as_bytes()) {
         let added = certificate
             .map_err(|why| why.to_string())
             .and_then(|certificate| found.add(certificate).map_err(|why| why.to_string()));
-        added.map_err(|why| {
-            format!("{shown} holds a certificate that cannot be read: {why}; copy it again")
-        })?;
+        added.map_err(|why| format!("{shown} holds a certificate that cannot be read: {why}; copy it again"))?;
     }
     if found.is_empty() {
         return Err(format!(
@@ -37,20 +35,20 @@ pub fn certificates(pem: &str, file: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Our own certificate, and those that lead from it to an authority. What is wrong with one of the others is returned: clients
-/// may do without it.
+/// Validates pitlane's own certificate and its chain. A problem with a later certificate is returned as a warning,
+/// because clients may not need it.
 ///
 /// # Errors
-/// The first is missing, or cannot be parsed.
-pub fn chain(pem: &str, file: &Path) -> Result<Option<String>, String> {
-    let Err(why) = certificates(pem, file) else { return Ok(None) };
-    let second = pem.match_indices(BEGIN).nth(1).map_or(pem.len(), |(at, _)| at);
-    certificates(&pem[..second], file).map(|()| Some(why))
+/// The first certificate is missing or cannot be parsed.
+pub fn validate_chain(pem: &str, file: &Path) -> Result<Option<String>, String> {
+    let Err(why) = validate_certificates(pem, file) else { return Ok(None) };
+    let second = pem.match_indices(CERTIFICATE_BEGIN).nth(1).map_or(pem.len(), |(at, _)| at);
+    validate_certificates(&pem[..second], file).map(|()| Some(why))
 }
 
 /// # Errors
-/// It holds no private key, or one that asks for a passphrase.
-pub fn key(pem: &str, file: &Path) -> Result<(), String> {
+/// `pem` holds no readable private key, or one that needs a passphrase.
+pub fn validate_private_key(pem: &str, file: &Path) -> Result<(), String> {
     let shown = file.display();
     if pem.contains("-----BEGIN ENCRYPTED PRIVATE KEY") || pem.contains("Proc-Type: 4,ENCRYPTED") {
         return Err(format!("{shown} is locked with a password; write the key without one"));
@@ -65,10 +63,10 @@ pub fn key(pem: &str, file: &Path) -> Result<(), String> {
 }
 
 /// # Errors
-/// The key belongs to another certificate, or is of a kind that TLS does not use.
-pub fn fit(certificates: &str, key: &str) -> Result<(), String> {
+/// The key belongs to another certificate, or TLS does not support its type.
+pub fn validate_key_pair(certificates: &str, key: &str) -> Result<(), String> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificates.as_bytes()).collect();
-    // What cannot be read by itself was told where it is named.
+    // An unparsable certificate or key was already reported at its own setting.
     let (Ok(chain), Ok(key)) = (chain, PrivateKeyDer::from_pem_slice(key.as_bytes())) else { return Ok(()) };
     match CertifiedKey::from_der(chain, key, &ring::default_provider()) {
         Ok(_) => Ok(()),
@@ -79,21 +77,19 @@ pub fn fit(certificates: &str, key: &str) -> Result<(), String> {
     }
 }
 
-/// A private key as ssh reads it, which is more particular than TLS.
+/// Validates a private key by the rules of ssh, which are stricter than those of TLS.
 ///
 /// # Errors
-/// What ssh would stumble over, where it only says "error in libcrypto".
-pub fn ssh_key(text: &str, file: &Path) -> Result<(), String> {
+/// Explains why ssh would reject the key; ssh itself only says "error in libcrypto".
+pub fn validate_ssh_key(text: &str, file: &Path) -> Result<(), String> {
     let shown = file.display();
     if text.starts_with("PuTTY-User-Key-File") {
-        return Err(format!(
-            "{shown} is PuTTY's; write it for OpenSSH: puttygen FILE -O private-openssh -o KEY"
-        ));
+        return Err(format!("{shown} is PuTTY's; write it for OpenSSH: puttygen FILE -O private-openssh -o KEY"));
     }
     let Some(at) = text.find(SSH_BEGIN.trim_end()) else {
         let public = text.starts_with("ssh-") || text.starts_with("ecdsa-");
         let hint = if public { "; this is the public half, name the file without .pub" } else { "" };
-        return key(text, file).map_err(|why| format!("{why}{hint}"));
+        return validate_private_key(text, file).map_err(|why| format!("{why}{hint}"));
     };
     let wrong = if text.contains('\r') {
         "has the line ends of Windows, with which ssh refuses it; write it with plain ones: sed -i 's/\\r$//' FILE"
@@ -103,7 +99,7 @@ pub fn ssh_key(text: &str, file: &Path) -> Result<(), String> {
         "lacks the end of its last line, without which ssh refuses it: echo >> FILE"
     } else if !text.starts_with(SSH_BEGIN) || !text.contains(SSH_END) {
         "is no whole key; copy it again, with its first and its last line"
-    } else if !text[SSH_BEGIN.len()..].starts_with(SSH_OPEN) {
+    } else if !text[SSH_BEGIN.len()..].starts_with(SSH_UNENCRYPTED_PREFIX) {
         "is locked with a passphrase, which a service cannot type; take it off: ssh-keygen -p -f FILE"
     } else {
         return Ok(());

@@ -1,4 +1,5 @@
-//! Policy files: which alerts, how sure, what then, and what counts as repaired. One file each.
+//! Policy files, one per policy: which alerts it matches, how they are confirmed, the response, and what proves the
+//! repair.
 
 mod checks;
 
@@ -7,52 +8,52 @@ use std::path::{Path, PathBuf};
 
 use pitlane_model::calendar::Calendar;
 use pitlane_model::ids::CalendarName;
-use pitlane_model::rules::{CephSetup, HelperSetup, Mode, OwnHome, Policy, Rules};
+use pitlane_model::rules::{AutomationMode, CephSetup, HelperSetup, OwnLocation, Policy, Rules};
 use serde_json::{Value, json};
 
-use super::calendars::{self, Calendars};
-use super::mistakes::{Mistakes, Place};
-use super::reader::read;
-use super::section::Section;
+use super::calendars::{self, CalendarSet};
+use super::mistakes::{Mistakes, SourcePosition};
+use super::reader::parse_document;
+use super::section::SectionChecker;
 use super::{exporters, files, shipped};
 
-/// The policy of drains that a person asks for: always there.
-pub const MANUAL: &str = "manual";
+/// The name of the policy for drains that an operator requests. It always exists.
+pub const MANUAL_POLICY: &str = "manual";
 
-/// Reads one policy file that lies alone, without any calendar. `None`: something is wrong with it, and told.
-pub fn parse(text: &str, mistakes: &mut Mistakes) -> Option<Policy> {
-    parse_beside(text, &Calendars::default(), mistakes)
+/// Parses a policy file with no calendars available. Returns `None` after reporting its mistakes.
+pub fn parse_policy(text: &str, mistakes: &mut Mistakes) -> Option<Policy> {
+    parse_policy_with_calendars(text, &CalendarSet::default(), mistakes)
 }
 
-/// Reads one policy file that may name these calendars. `None`: something is wrong with it, and told.
-pub fn parse_beside(text: &str, calendars: &Calendars, mistakes: &mut Mistakes) -> Option<Policy> {
-    let before = mistakes.list().len();
-    let mut document = read::<Policy>(text, mistakes)?;
-    let file = &mut Section::of(&document, mistakes);
-    checks::check(file);
-    let when = file.text("respond.when").map(CalendarName::from);
-    let calendar = when.as_ref().and_then(|when| calendars.named(when, file));
-    // A calendar that is wrong was told in its own file; this policy cannot be had without it.
-    if mistakes.list().len() > before || when.is_some() && calendar.is_none() {
+/// Parses a policy file that may refer to one of `calendars`. Returns `None` after reporting its mistakes.
+pub fn parse_policy_with_calendars(text: &str, calendars: &CalendarSet, mistakes: &mut Mistakes) -> Option<Policy> {
+    let before = mistakes.as_slice().len();
+    let mut document = parse_document::<Policy>(text, mistakes)?;
+    let file = &mut SectionChecker::for_document(&document, mistakes);
+    checks::check_policy(file);
+    let when = file.get_str("respond.when").map(CalendarName::from);
+    let calendar = when.as_ref().and_then(|when| calendars.find_for_policy(when, file));
+    // An invalid calendar was reported in its own file, and the policy is unusable without it.
+    if mistakes.as_slice().len() > before || when.is_some() && calendar.is_none() {
         return None;
     }
-    fill_in(&mut document.json, calendar.as_ref());
-    let mut policy: Policy = document.value(mistakes)?;
-    policy.sensor = policy.sensor.and_then(|sensor| exporters::able(&policy.class, sensor));
+    fill_derived_defaults(&mut document.json, calendar.as_ref());
+    let mut policy: Policy = document.deserialize_if_valid(mistakes)?;
+    policy.sensor = policy.sensor.and_then(|sensor| exporters::usable_sensor_query(&policy.class, sensor));
     Some(policy)
 }
 
-/// What follows from the rest of the file where it is not written.
-fn fill_in(policy: &mut Value, calendar: Option<&Calendar>) {
+/// Adds the calendar, and the defaults that depend on other keys of the policy.
+fn fill_derived_defaults(policy: &mut Value, calendar: Option<&Calendar>) {
     if let Some(calendar) = calendar {
         policy["respond"]["when"] = json!(calendar);
     }
     let class = policy.get("class").unwrap_or(&policy["policy"]).clone();
     let class_name = class.as_str().unwrap_or_default().to_owned();
-    if let (Some(labels), Some(policy)) = (exporters::labels(&class_name), policy.as_object_mut()) {
+    if let (Some(labels), Some(policy)) = (exporters::component_labels(&class_name), policy.as_object_mut()) {
         policy.entry("component_labels").or_insert(json!(labels));
     }
-    // A policy that opens no case proves nothing, and has no work order.
+    // A policy that opens no case may omit `prove` and `work_order`; these placeholders are then never used.
     let prove = json!({"soak": policy["confirm"]["within"], "checks": ["alerts_clear"]});
     let order = json!({"title": "{{ node }}: {{ component }}"});
     for (path, key, value) in [
@@ -60,7 +61,7 @@ fn fill_in(policy: &mut Value, calendar: Option<&Calendar>) {
         ("", "prove", prove),
         ("", "work_order", order),
         ("", "sensor", json!({})),
-        ("/sensor", "promql", json!(exporters::queries(&class_name))),
+        ("/sensor", "promql", json!(exporters::health_queries(&class_name))),
         ("/sensor", "bmc", json!(true)),
     ] {
         if let Some(group) = policy.pointer_mut(path).and_then(Value::as_object_mut) {
@@ -69,49 +70,48 @@ fn fill_in(policy: &mut Value, calendar: Option<&Calendar>) {
     }
 }
 
-/// All policies of a directory (or the shipped ones), in the order of their file names, which is the order in which
-/// they are asked. The policy `manual` is added where the directory has none, for people may always ask.
-pub fn load(dir: Option<&Path>, mistakes: &mut Mistakes) -> Vec<Policy> {
-    load_all(dir, mistakes).0
+/// Loads all policies of a directory, or the shipped ones. They are sorted by file name, which is the order of
+/// matching. The policy `manual` is added if it is missing, because an operator may always request a drain.
+pub fn load_policies(dir: Option<&Path>, mistakes: &mut Mistakes) -> Vec<Policy> {
+    load_policies_and_calendars(dir, mistakes).0
 }
 
-/// The same, with the calendars that lie beside them.
-pub fn load_all(dir: Option<&Path>, mistakes: &mut Mistakes) -> (Vec<Policy>, Vec<Calendar>) {
+/// Like [`load_policies`], but also returns the calendars of the directory.
+pub fn load_policies_and_calendars(dir: Option<&Path>, mistakes: &mut Mistakes) -> (Vec<Policy>, Vec<Calendar>) {
     let owned = |(name, text): (&str, &str)| (name.to_owned(), Some(text.to_owned()));
     let files = match dir {
         None => shipped::POLICIES.into_iter().chain(shipped::CALENDARS).map(owned).collect(),
-        Some(dir) => files_in(dir, mistakes),
+        Some(dir) => read_policy_files(dir, mistakes),
     };
     if files.is_empty() {
         return Default::default();
     }
-    let (dated, files): (Vec<_>, Vec<_>) =
-        files.into_iter().partition(|(name, _)| name.ends_with(calendars::ENDING));
-    let calendars = Calendars::read(&dated, mistakes);
+    let (calendar_files, files): (Vec<_>, Vec<_>) =
+        files.into_iter().partition(|(name, _)| name.ends_with(calendars::CALENDAR_SUFFIX));
+    let calendars = CalendarSet::from_files(&calendar_files, mistakes);
     let mut policies: Vec<Policy> = Vec::new();
     let mut names = BTreeSet::new();
     for (name, text) in files {
-        mistakes.turn_to(name);
-        let policy = text.and_then(|text| parse_beside(&text, &calendars, mistakes));
+        mistakes.switch_to_file(name);
+        let policy = text.and_then(|text| parse_policy_with_calendars(&text, &calendars, mistakes));
         let Some(policy) = policy else { continue };
         if !names.insert(policy.name.clone()) {
-            let text =
-                format!("another file already holds the policy {}; give this one its own name", policy.name);
-            mistakes.add(Place::START, text);
+            let text = format!("another file already holds the policy {}; give this one its own name", policy.name);
+            mistakes.add_mistake(SourcePosition::START, text);
             continue;
         }
         policies.push(policy);
     }
-    if !policies.iter().any(|p| p.name.as_str() == MANUAL) {
-        policies.extend(shipped::policy(MANUAL).and_then(|text| parse(text, mistakes)));
+    if !policies.iter().any(|p| p.name.as_str() == MANUAL_POLICY) {
+        policies.extend(shipped::shipped_policy_text(MANUAL_POLICY).and_then(|text| parse_policy(text, mistakes)));
     }
     (policies, calendars.into_list())
 }
 
-/// These policies, and of everything else as little as there can be: observed only, without Ceph and without a helper.
-pub fn rules_of(policies: Vec<Policy>) -> Rules {
+/// Builds rules from these policies and minimal other settings: mode `observe`, no Ceph and no helper.
+pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
     Rules {
-        mode: Mode::Observe,
+        mode: AutomationMode::Observe,
         policies,
         mapping: Default::default(),
         ceph: CephSetup::None,
@@ -121,7 +121,7 @@ pub fn rules_of(policies: Vec<Policy>) -> Rules {
         limits: Default::default(),
         packing: Default::default(),
         notify: Default::default(),
-        own: OwnHome::outside(),
+        own: OwnLocation::outside_cluster(),
         silences: None,
         shared: None,
         public: false,
@@ -131,39 +131,42 @@ pub fn rules_of(policies: Vec<Policy>) -> Rules {
     }
 }
 
-/// The files of a directory with policies and calendars, tests left out, sorted by name. Without a text, or empty: told why.
-fn files_in(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option<String>)> {
-    mistakes.turn_to(dir.display().to_string());
-    let mut paths = match files::list(dir) {
+/// Reads the policy and calendar files of a directory, sorted by name and without tests. A missing text or an empty
+/// result has been reported as a mistake.
+fn read_policy_files(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option<String>)> {
+    mistakes.switch_to_file(dir.display().to_string());
+    let mut paths = match files::list_dir(dir) {
         Ok(paths) => paths,
         Err(why) => {
-            mistakes.add(Place::START, format!("cannot read {}: {why}", dir.display()));
+            mistakes.add_mistake(SourcePosition::START, format!("cannot read {}: {why}", dir.display()));
             return Vec::new();
         }
     };
-    files::misnamed(&paths).for_each(|(_, text)| mistakes.note(Place::START, text));
-    paths.retain(|path| files::is_yaml(path) && !is_test(path));
-    if !paths.iter().any(|path| !path.to_string_lossy().ends_with(calendars::ENDING)) {
-        let text = "no policy here; put files such as fan.yaml into it, or leave `policies` out to use the shipped ones";
-        mistakes.add(Place::START, text);
+    files::find_misnamed_files(&paths).for_each(|(_, text)| mistakes.add_note(SourcePosition::START, text));
+    paths.retain(|path| files::is_yaml(path) && !is_test_file(path));
+    if !paths.iter().any(|path| !path.to_string_lossy().ends_with(calendars::CALENDAR_SUFFIX)) {
+        let text =
+            "no policy here; put files such as fan.yaml into it, or leave `policies` out to use the shipped ones";
+        mistakes.add_mistake(SourcePosition::START, text);
         return Vec::new();
     }
-    let read =
-        |path: &PathBuf| (path.display().to_string(), files::text_or_mistake(path, Place::START, mistakes));
+    let read = |path: &PathBuf| {
+        (path.display().to_string(), files::read_text_or_report(path, SourcePosition::START, mistakes))
+    };
     paths.iter().map(read).collect()
 }
 
-/// The tests in a directory, sorted by name.
+/// Lists the test files in a directory, sorted by name.
 ///
 /// # Errors
-/// It is no directory, or cannot be read.
-pub fn tests_in(dir: &Path) -> std::io::Result<Vec<PathBuf>> {
-    let mut paths = files::list(dir)?;
-    paths.retain(|path| is_test(path));
+/// `dir` is not a readable directory.
+pub fn find_test_files(dir: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut paths = files::list_dir(dir)?;
+    paths.retain(|path| is_test_file(path));
     Ok(paths)
 }
 
-fn is_test(path: &Path) -> bool {
+fn is_test_file(path: &Path) -> bool {
     path.to_string_lossy().ends_with(".test.yaml")
 }
 

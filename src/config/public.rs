@@ -1,18 +1,18 @@
-//! `public`: the pages for customers, and who speaks to them.
+//! The section `public`: the status page, the customers' pages, and the provider's contact details.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use pitlane_model::calendar::Zone;
-use pitlane_model::news::PageSettings;
-use pitlane_model::public::Provider;
-use pitlane_model::texts::Texts;
+use pitlane_model::calendar::NamedTimeZone;
+use pitlane_model::provider::HostingProvider;
+use pitlane_model::status_page::StatusPageSettings;
 use pitlane_model::time::Period;
+use pitlane_model::translations::Translations;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::formats::{MailAddress, in_the_clear};
-use super::section::Section;
+use super::formats::{MailAddress, is_unencrypted_remote};
+use super::section::SectionChecker;
 use super::{http, texts};
 
 /// The status page and the customers' pages, on a listener of their own.
@@ -30,16 +30,16 @@ pub struct PublicSettings {
     pub mail: String,
     /// The number that customers call.
     pub phone: Option<String>,
-    #[serde(default = "loopback")]
+    #[serde(default = "default_public_address")]
     #[schemars(with = "String", extend("format" = "socket-address", "examples" = ["127.0.0.1:9691"]))]
     pub listen: SocketAddr,
     /// Certificate and key, PEM. Not needed behind a proxy that speaks TLS.
     pub tls: Option<PublicTls>,
     /// The time zone of the page, and of customers who have none of their own.
-    #[serde(default = "Zone::utc")]
-    pub zone: Zone,
+    #[serde(default = "NamedTimeZone::utc")]
+    pub zone: NamedTimeZone,
     /// The language of the page, and of customers who have none of their own: en, fr, de, or one of `texts`.
-    #[serde(default = "english")]
+    #[serde(default = "default_language")]
     pub language: String,
     /// A directory of files such as `status.de.yaml`, which change texts or add a language.
     #[schemars(extend("format" = "path"))]
@@ -69,7 +69,7 @@ pub struct CopySettings {
     #[schemars(extend("examples" = ["rsync -rc --delay-updates . status.example.net:/srv/status/"]))]
     pub push: String,
     /// A command that takes longer is ended.
-    #[serde(default = "one_minute")]
+    #[serde(default = "default_copy_timeout")]
     #[schemars(extend("formatMinimum" = "1s", "formatMaximum" = "10m"))]
     pub timeout: Period,
 }
@@ -83,54 +83,53 @@ pub struct PublicTls {
     pub key: PathBuf,
 }
 
-fn loopback() -> SocketAddr {
+fn default_public_address() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 9691))
 }
 
-fn one_minute() -> Period {
+fn default_copy_timeout() -> Period {
     Period::mins(1)
 }
 
-fn english() -> String {
+fn default_language() -> String {
     texts::ENGLISH.to_owned()
 }
 
 impl PublicSettings {
-    pub fn page(&self, texts: &Texts) -> PageSettings {
-        let copy_url =
-            self.copy.as_ref().and_then(|copy| Some(copy.url.as_ref()?.trim_end_matches('/').to_owned()));
-        PageSettings {
+    pub fn to_page_settings(&self, texts: &Translations) -> StatusPageSettings {
+        let copy_url = self.copy.as_ref().and_then(|copy| Some(copy.url.as_ref()?.trim_end_matches('/').to_owned()));
+        StatusPageSettings {
             copy_url,
-            ..PageSettings::new(self.provider(), texts, &self.other_languages, &self.services)
+            ..StatusPageSettings::new(self.to_provider(), texts, &self.other_languages, &self.services)
         }
     }
 
-    pub fn provider(&self) -> Provider {
+    pub fn to_provider(&self) -> HostingProvider {
         let Self { provider, url, mail, phone, zone, language, .. } = self.clone();
-        Provider { name: provider, url: url.trim_end_matches('/').to_owned(), mail, phone, zone, language }
+        HostingProvider { name: provider, url: url.trim_end_matches('/').to_owned(), mail, phone, zone, language }
     }
 }
 
-/// What the section may not say.
-pub fn check(public: &mut Section) {
-    let services = (0..public.list("services").len()).map(|i| format!("services.{i}"));
+/// Checks the rules that span several keys of `public`.
+pub fn check_public_section(public: &mut SectionChecker) {
+    let services = (0..public.get_list("services").len()).map(|i| format!("services.{i}"));
     for key in services.chain(["provider", "copy.pull", "copy.push"].map(str::to_owned)) {
-        if public.text(&key).is_some_and(|text| text.trim().is_empty()) {
-            public.wrong(&key, "it is empty; write a text");
+        if public.get_str(&key).is_some_and(|text| text.trim().is_empty()) {
+            public.report_mistake(&key, "it is empty; write a text");
         }
     }
     for key in ["url", "copy.url"] {
-        if public.text(key).is_some_and(|url| url.contains(['?', '#'])) {
-            public.wrong(key, "paths are added to it; write it without ? and #");
+        if public.get_str(key).is_some_and(|url| url.contains(['?', '#'])) {
+            public.report_mistake(key, "paths are added to it; write it without ? and #");
         }
     }
-    if public.text("copy.push").is_some_and(|command| command.contains("--delete")) {
-        public.note("copy.push", "--delete can remove a post that a laptop has just pushed; leave it out");
+    if public.get_str("copy.push").is_some_and(|command| command.contains("--delete")) {
+        public.add_note("copy.push", "--delete can remove a post that a laptop has just pushed; leave it out");
     }
-    if public.text("url").is_some_and(in_the_clear) {
-        public.note("url", "the customers' secret links travel in the clear; write https://");
+    if public.get_str("url").is_some_and(is_unencrypted_remote) {
+        public.add_note("url", "the customers' secret links travel in the clear; write https://");
     }
-    if let Some(mut tls) = public.within("tls") {
-        http::check_key(&mut tls);
+    if let Some(mut tls) = public.subsection("tls") {
+        http::check_key_matches_cert(&mut tls);
     }
 }

@@ -1,7 +1,8 @@
-//! Reads a file by the JSON Schema of its type: one description for editors, for reading and for messages.
+//! Reads a file according to the JSON Schema of its type, so that one description serves editors, parsing and error
+//! messages.
 //!
-//! Every part is checked, whatever is wrong with its neighbours, so that all mistakes come out at once. A part that is
-//! wrong is left out of what goes on to the later checks, so that one mistake is told once.
+//! Every value is checked independently, so that all mistakes are reported at once. An invalid value is left out of the
+//! input of later checks, so that each mistake is reported only once.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,32 +11,32 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use super::mistakes::{Mistakes, Place, meant};
-use super::tree::{Entry, Kind, Node, parse};
+use super::mistakes::{Mistakes, SourcePosition, closest_match};
+use super::yaml_tree::{YamlEntry, YamlNode, YamlValue, parse_yaml};
 use super::{files, formats};
 
-/// What a file holds.
-pub struct Document {
-    /// Everything that is right by itself, as its type has it.
+/// A parsed file that was checked against its schema.
+pub struct CheckedDocument {
+    /// The individually valid values, converted for deserialization.
     pub json: Value,
-    /// The same with everything that is wrong, and where it stands.
-    pub root: Node,
-    /// Files that nobody but the service should read, each with the key that names it.
-    pub private: Vec<(String, PathBuf)>,
-    /// Keys that were misspelt, by the names that were meant.
+    /// The file as written, including invalid values, with positions.
+    pub root: YamlNode,
+    /// Files that only the service should be able to read, each with the key that names it.
+    pub private_files: Vec<(String, PathBuf)>,
+    /// The correct paths of keys that were misspelt.
     pub misspelt: Vec<String>,
-    right: bool,
+    valid: bool,
 }
 
-impl Document {
-    /// The whole as its type, if nothing in it is wrong by itself.
-    pub fn value<T: DeserializeOwned>(&self, mistakes: &mut Mistakes) -> Option<T> {
-        if !self.right {
+impl CheckedDocument {
+    /// Deserializes the document; `None` if the schema check found mistakes.
+    pub fn deserialize_if_valid<T: DeserializeOwned>(&self, mistakes: &mut Mistakes) -> Option<T> {
+        if !self.valid {
             return None;
         }
-        // The schema and the type are one; if they ever differ, that is told rather than believed.
+        // The schema is derived from the type, so this should not fail. If they ever disagree, report it as a mistake.
         let value = T::deserialize(&self.json);
-        value.map_err(|error| mistakes.add(Place::START, format!("cannot be read: {error}"))).ok()
+        value.map_err(|error| mistakes.add_mistake(SourcePosition::START, format!("cannot be read: {error}"))).ok()
     }
 }
 
@@ -43,87 +44,95 @@ impl Document {
 pub fn schema_of<T: JsonSchema>() -> Value {
     let mut schema = schemars::schema_for!(T).to_value();
     let groups = schema.get("$defs").cloned().unwrap_or_default();
-    show_defaults(&mut schema, &groups);
+    tidy_defaults(&mut schema, &groups);
     schema
 }
 
-/// Defaults as people write them: sizes with their unit, none where nothing is the default, and none for a group whose keys
-/// have their own.
-fn show_defaults(schema: &mut Value, groups: &Value) {
+/// Rewrites the schema's defaults for editors: sizes get a unit; null and empty defaults are removed, as are those of
+/// objects whose keys have their own.
+fn tidy_defaults(schema: &mut Value, groups: &Value) {
     match schema {
-        Value::Array(all) => all.iter_mut().for_each(|schema| show_defaults(schema, groups)),
+        Value::Array(all) => all.iter_mut().for_each(|schema| tidy_defaults(schema, groups)),
         Value::Object(fields) => {
-            let group = fields.get("$ref").and_then(Value::as_str).map(|r| &groups[defined(r)]);
+            let group = fields.get("$ref").and_then(Value::as_str).map(|r| &groups[ref_type_name(r)]);
             let of_its_keys = group.is_some_and(|g| g["type"] == "object" && g.get("required").is_none());
-            if of_its_keys || fields.get("default").is_some_and(|default| default.is_null() || default == "")
-            {
+            if of_its_keys || fields.get("default").is_some_and(|default| default.is_null() || default == "") {
                 fields.remove("default");
             }
             if let (Some("size"), Some(bytes)) =
                 (fields.get("format").and_then(Value::as_str), fields.get("default").and_then(Value::as_u64))
             {
-                fields.insert("default".to_owned(), formats::size_text(bytes).into());
+                fields.insert("default".to_owned(), formats::format_size(bytes).into());
             }
-            fields.values_mut().for_each(|schema| show_defaults(schema, groups));
+            fields.values_mut().for_each(|schema| tidy_defaults(schema, groups));
         }
         _ => {}
     }
 }
 
-/// The name in a reference to a type.
-fn defined(reference: &str) -> &str {
+/// The type name in a `$ref`.
+fn ref_type_name(reference: &str) -> &str {
     reference.trim_start_matches("#/$defs/")
 }
 
-/// Reads a file's text. What it names stays a name.
-pub fn read<T: JsonSchema>(text: &str, mistakes: &mut Mistakes) -> Option<Document> {
-    checked::<T>(text, None, mistakes)
+/// Parses and checks `text`, leaving references to files and variables unresolved.
+pub fn parse_document<T: JsonSchema>(text: &str, mistakes: &mut Mistakes) -> Option<CheckedDocument> {
+    check_document::<T>(text, None, mistakes)
 }
 
-/// Reads the text of a file in this directory, and everything that it names.
-pub fn read_in<T: JsonSchema>(directory: &Path, text: &str, mistakes: &mut Mistakes) -> Option<Document> {
-    checked::<T>(text, Some(directory), mistakes)
+/// Parses and checks `text`, and resolves its references relative to `directory`.
+pub fn parse_and_resolve<T: JsonSchema>(
+    directory: &Path,
+    text: &str,
+    mistakes: &mut Mistakes,
+) -> Option<CheckedDocument> {
+    check_document::<T>(text, Some(directory), mistakes)
 }
 
-fn checked<T: JsonSchema>(text: &str, directory: Option<&Path>, mistakes: &mut Mistakes) -> Option<Document> {
-    let root = parse(text, mistakes)?;
+fn check_document<T: JsonSchema>(
+    text: &str,
+    directory: Option<&Path>,
+    mistakes: &mut Mistakes,
+) -> Option<CheckedDocument> {
+    let root = parse_yaml(text, mistakes)?;
     let schema = schema_of::<T>();
-    let before = mistakes.list().len();
+    let before = mistakes.as_slice().len();
     let mut checker =
-        Checker { whole: &schema, directory, private: Vec::new(), misspelt: Vec::new(), mistakes };
-    let json = checker.check(&root, &schema, "").unwrap_or_default();
-    let Checker { private, misspelt, .. } = checker;
-    Some(Document { json, root, private, misspelt, right: mistakes.list().len() == before })
+        SchemaChecker { root_schema: &schema, directory, private_files: Vec::new(), misspelt: Vec::new(), mistakes };
+    let json = checker.check_value(&root, &schema, "").unwrap_or_default();
+    let SchemaChecker { private_files, misspelt, .. } = checker;
+    Some(CheckedDocument { json, root, private_files, misspelt, valid: mistakes.as_slice().len() == before })
 }
 
-struct Checker<'s, 'm> {
-    whole: &'s Value,
-    /// Where named files are read; `None`: they are not.
+struct SchemaChecker<'s, 'm> {
+    root_schema: &'s Value,
+    /// The base directory for referenced files; `None` leaves references unresolved.
     directory: Option<&'s Path>,
-    private: Vec<(String, PathBuf)>,
+    private_files: Vec<(String, PathBuf)>,
     misspelt: Vec<String>,
     mistakes: &'m mut Mistakes,
 }
 
-impl<'s> Checker<'s, '_> {
-    /// The part as JSON, or `None` when it is wrong, which has been told then.
-    fn check(&mut self, node: &Node, schema: &'s Value, path: &str) -> Option<Value> {
-        let schema = self.resolve(schema, Some(node));
-        if let Some(words) = choices(schema) {
-            return self.choice(node, &words, path);
+impl<'s> SchemaChecker<'s, '_> {
+    /// Returns the value as JSON, or `None` after reporting its mistake.
+    fn check_value(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
+        let schema = self.resolve_schema(schema, Some(node));
+        if let Some(words) = enum_values(schema) {
+            return self.check_enum(node, &words, path);
         }
-        match type_of(schema) {
-            "object" => self.object(node, schema, path),
-            "array" => self.array(node, schema, path),
-            kind => self.scalar(node, schema, kind, path),
+        match schema_type(schema) {
+            "object" => self.check_object(node, schema, path),
+            "array" => self.check_array(node, schema, path),
+            kind => self.check_scalar(node, schema, kind, path),
         }
     }
 
-    /// Follows references and looks through "or nothing". Of "one or a list of them" the one that was written.
-    fn resolve(&self, mut schema: &'s Value, written: Option<&Node>) -> &'s Value {
-        let listed = written.is_some_and(|node| matches!(node.kind, Kind::List(_)));
+    /// Follows `$ref` and unwraps optional types. Where either one value or a list is allowed, picks the form that was
+    /// written.
+    fn resolve_schema(&self, mut schema: &'s Value, written: Option<&YamlNode>) -> &'s Value {
+        let listed = written.is_some_and(|node| matches!(node.kind, YamlValue::List(_)));
         for _ in 0..8 {
-            let inner = schema["$ref"].as_str().map(|r| &self.whole["$defs"][defined(r)]);
+            let inner = schema["$ref"].as_str().map(|r| &self.root_schema["$defs"][ref_type_name(r)]);
             let option = schema["anyOf"].as_array().and_then(|any| {
                 let list = any.iter().find(|s| listed && s["type"] == "array");
                 list.or_else(|| any.iter().find(|s| s["type"] != "null"))
@@ -136,206 +145,207 @@ impl<'s> Checker<'s, '_> {
         schema
     }
 
-    fn object(&mut self, node: &Node, schema: &'s Value, path: &str) -> Option<Value> {
+    fn check_object(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
         let entries = match &node.kind {
-            Kind::Map(entries) => entries.as_slice(),
-            _ if node.empty() => &[],
-            _ => return self.wrong(node, path, "a group of keys"),
+            YamlValue::Map(entries) => entries.as_slice(),
+            _ if node.is_null() => &[],
+            _ => return self.report_wrong_type(node, path, "a group of keys"),
         };
         let known = schema["properties"].as_object();
         let others = schema.get("additionalProperties").filter(|s| s.is_object());
         let mut found = Map::new();
-        let mut first: BTreeMap<&str, Place> = BTreeMap::new();
+        let mut first: BTreeMap<&str, SourcePosition> = BTreeMap::new();
         for entry in entries {
             let first = *first.entry(&entry.key).or_insert(entry.key_place);
             if first != entry.key_place {
                 let line = first.line;
                 let text = format!("{} is written twice, first in line {line}; keep one", entry.key);
-                self.mistakes.add(entry.key_place, text);
+                self.mistakes.add_mistake(entry.key_place, text);
                 continue;
             }
             let Some(schema) = known.and_then(|k| k.get(&entry.key)).or(others) else {
-                self.unknown(entry, path, known.into_iter().flat_map(|keys| keys.keys()));
+                self.report_unknown_key(entry, path, known.into_iter().flat_map(|keys| keys.keys()));
                 continue;
             };
-            if let Some(value) = self.check(&entry.value, schema, &join(path, &entry.key)) {
+            if let Some(value) = self.check_value(&entry.value, schema, &join_key_path(path, &entry.key)) {
                 found.insert(entry.key.clone(), value);
             }
         }
         for name in schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-            let whole = join(path, name);
+            let whole = join_key_path(path, name);
             if !entries.iter().any(|entry| entry.key == name) && !self.misspelt.contains(&whole) {
                 let place = entries.first().map_or(node.place, |entry| entry.key_place);
                 let hint = known
                     .and_then(|k| k.get(name))
-                    .map(|s| example(self.resolve(s, None)))
+                    .map(|s| example_hint(self.resolve_schema(s, None)))
                     .unwrap_or_default();
-                self.mistakes.add(place, format!("{whole} is missing{hint}"));
+                self.mistakes.add_mistake(place, format!("{whole} is missing{hint}"));
             }
         }
         Some(Value::Object(found))
     }
 
-    fn unknown<'k>(&mut self, entry: &Entry, path: &str, known: impl Iterator<Item = &'k String>) {
+    fn report_unknown_key<'k>(&mut self, entry: &YamlEntry, path: &str, known: impl Iterator<Item = &'k String>) {
         let known: Vec<&str> = known.map(String::as_str).collect();
-        let (key, whole) = (&entry.key, join(path, &entry.key));
+        let (key, whole) = (&entry.key, join_key_path(path, &entry.key));
         let file = known.iter().copied().find(|known| known.strip_suffix("_file") == Some(key));
-        let near = file.or_else(|| meant(key, known.iter().copied()));
-        self.misspelt.extend(near.map(|near| join(path, near)));
+        let near = file.or_else(|| closest_match(key, known.iter().copied()));
+        self.misspelt.extend(near.map(|near| join_key_path(path, near)));
         let secret = ["token", "secret", "password", "apitoken", "api_token"];
         let text = match near {
             _ if secret.contains(&key.to_ascii_lowercase().as_str()) => {
                 let name = near.map(|near| format!(" as {near}")).unwrap_or_default();
-                format!(
-                    "{whole}: secrets do not stand in this file; put it in a file of its own and name that{name}"
-                )
+                format!("{whole}: secrets do not stand in this file; put it in a file of its own and name that{name}")
             }
             Some(near) => format!("{whole} is not known; did you mean {near}?"),
             None => format!("{whole} is not known; known here: {}", known.join(", ")),
         };
-        self.mistakes.add(entry.key_place, text);
+        self.mistakes.add_mistake(entry.key_place, text);
     }
 
-    fn array(&mut self, node: &Node, schema: &'s Value, path: &str) -> Option<Value> {
-        let Kind::List(items) = &node.kind else {
-            return self.wrong(node, path, "a list, such as [one, two]");
+    fn check_array(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
+        let YamlValue::List(items) = &node.kind else {
+            return self.report_wrong_type(node, path, "a list, such as [one, two]");
         };
         let (count, least) = (items.len() as u64, schema["minItems"].as_u64().unwrap_or(0));
         if count < least {
-            self.mistakes.add(node.place, format!("{path} needs at least {least} entry"));
+            self.mistakes.add_mistake(node.place, format!("{path} needs at least {least} entry"));
             return None;
         }
         if let Some(most) = schema["maxItems"].as_u64().filter(|most| count > *most) {
-            self.mistakes.add(node.place, format!("{path} has {count} entries; write {most} at most"));
+            self.mistakes.add_mistake(node.place, format!("{path} has {count} entries; write {most} at most"));
             return None;
         }
-        // One that is wrong leaves a gap, so that the others keep their places.
+        // An invalid item becomes null, so that the others keep their indexes.
         let mut found: Vec<Value> = Vec::new();
         for (i, item) in items.iter().enumerate() {
-            let path = join(path, &i.to_string());
-            let value = self.check(item, &schema["items"], &path).unwrap_or_default();
+            let path = join_key_path(path, &i.to_string());
+            let value = self.check_value(item, &schema["items"], &path).unwrap_or_default();
             let text = value.as_str().map(|text| text.trim_end_matches('/'));
             let same = |other: &Value| other.as_str().map(|other| other.trim_end_matches('/')) == text;
             if schema["uniqueItems"] == true && text.is_some() && found.iter().any(same) {
                 let text = format!("{path}: {} is there twice; keep one", value.as_str().unwrap_or_default());
-                self.mistakes.add(item.place, text);
+                self.mistakes.add_mistake(item.place, text);
             }
             found.push(value);
         }
         Some(Value::Array(found))
     }
 
-    fn choice(&mut self, node: &Node, words: &[&str], path: &str) -> Option<Value> {
-        if let Kind::Scalar { text, .. } = &node.kind {
+    fn check_enum(&mut self, node: &YamlNode, words: &[&str], path: &str) -> Option<Value> {
+        if let YamlValue::Scalar { text, .. } = &node.kind {
             if words.contains(&text.as_str()) {
                 return Some(Value::String(text.clone()));
             }
             let one_of = words.join(", ");
-            let hint = meant(text, words.iter().copied()).map_or_else(
-                || format!("write one of: {one_of}"),
-                |w| format!("did you mean {w}? (one of: {one_of})"),
-            );
-            self.mistakes.add(node.place, format!("{path} cannot be {text:?}; {hint}"));
+            let hint = closest_match(text, words.iter().copied())
+                .map_or_else(|| format!("write one of: {one_of}"), |w| format!("did you mean {w}? (one of: {one_of})"));
+            self.mistakes.add_mistake(node.place, format!("{path} cannot be {text:?}; {hint}"));
             return None;
         }
-        self.wrong(node, path, &format!("one of: {}", words.join(", ")))
+        self.report_wrong_type(node, path, &format!("one of: {}", words.join(", ")))
     }
 
-    fn scalar(&mut self, node: &Node, schema: &Value, kind: &str, path: &str) -> Option<Value> {
+    fn check_scalar(&mut self, node: &YamlNode, schema: &Value, kind: &str, path: &str) -> Option<Value> {
         let wanted = match kind {
             "integer" => "a whole number",
             "number" => "a number",
             "boolean" => "true or false",
             _ => "a text",
         };
-        let Kind::Scalar { text, plain } = &node.kind else {
-            return self.wrong(node, path, wanted);
+        let YamlValue::Scalar { text, plain } = &node.kind else {
+            return self.report_wrong_type(node, path, wanted);
         };
         let value = match kind {
             "integer" if *plain => text.parse::<i64>().ok().map(Value::from),
             "number" if *plain => text.parse::<f64>().ok().filter(|n| n.is_finite()).map(Value::from),
             "boolean" if *plain => text.parse::<bool>().ok().map(Value::from),
-            "string" if !node.empty() => Some(Value::String(text.clone())),
+            "string" if !node.is_null() => Some(Value::String(text.clone())),
             _ => None,
         };
         let Some(value) = value else {
-            let shown = match (node.empty(), *plain || kind == "string") {
+            let shown = match (node.is_null(), *plain || kind == "string") {
                 (true, _) => "nothing".to_owned(),
                 (_, true) => format!("{text:?}"),
                 _ => format!("{text:?}, a text; take the quotes away"),
             };
-            self.mistakes.add(node.place, format!("{path} needs {wanted}, found {shown}{}", example(schema)));
+            self.mistakes
+                .add_mistake(node.place, format!("{path} needs {wanted}, found {shown}{}", example_hint(schema)));
             return None;
         };
-        if node.cut && kind == "string" && schema.get("format").is_none() {
+        if node.cut_by_comment && kind == "string" && schema.get("format").is_none() {
             let text = format!("{path} ends at #; put the line in quotes if that belongs to it");
-            self.mistakes.note(node.place, text);
+            self.mistakes.add_note(node.place, text);
         }
-        let value = match formats::amended(schema, &value) {
-            Some((meant, why)) => {
-                self.mistakes.note(node.place, format!("{path}: {why}"));
-                meant
+        let value = match formats::correct_obvious_slip(schema, &value) {
+            Some((corrected, why)) => {
+                self.mistakes.add_note(node.place, format!("{path}: {why}"));
+                corrected
             }
             None => value,
         };
-        let read = bounds(schema, &value).and_then(|()| formats::read(schema, value));
-        read.and_then(|value| self.behind(schema, value, path, node.place))
-            .map_err(|why| self.mistakes.add(node.place, format!("{path}: {why}")))
+        let read = check_bounds(schema, &value).and_then(|()| formats::convert_by_format(schema, value));
+        read.and_then(|value| self.resolve_if_reference(schema, value, path, node.place))
+            .map_err(|why| self.mistakes.add_mistake(node.place, format!("{path}: {why}")))
             .ok()
     }
 
-    /// What a name stands for takes its place.
-    fn behind(&mut self, schema: &Value, value: Value, path: &str, place: Place) -> Result<Value, String> {
-        let format = schema["format"].as_str().filter(|format| files::FORMATS.contains(format));
+    /// Replaces a reference with the contents or the path that it stands for; other values are unchanged.
+    fn resolve_if_reference(
+        &mut self,
+        schema: &Value,
+        value: Value,
+        path: &str,
+        place: SourcePosition,
+    ) -> Result<Value, String> {
+        let format = schema["format"].as_str().filter(|format| files::REFERENCE_FORMATS.contains(format));
         let (Some(directory), Some(format), Some(name)) = (self.directory, format, value.as_str()) else {
             return Ok(value);
         };
-        if files::PRIVATE.contains(&format) {
-            self.private.push((path.to_owned(), directory.join(name)));
+        if files::PRIVATE_FORMATS.contains(&format) {
+            self.private_files.push((path.to_owned(), directory.join(name)));
         }
-        let content = files::behind(path, format, name, directory)?;
-        if let Some(odd) = content.odd {
-            self.mistakes.note(place, format!("{path}: {odd}"));
+        let content = files::resolve_reference(path, format, name, directory)?;
+        if let Some(warning) = content.warning {
+            self.mistakes.add_note(place, format!("{path}: {warning}"));
         }
         Ok(content.text.into())
     }
 
-    fn wrong(&mut self, node: &Node, path: &str, wanted: &str) -> Option<Value> {
+    fn report_wrong_type(&mut self, node: &YamlNode, path: &str, wanted: &str) -> Option<Value> {
         let path = if path.is_empty() { "the file" } else { path };
-        self.mistakes.add(node.place, format!("{path} needs {wanted}, found {}", node.what()));
+        self.mistakes.add_mistake(node.place, format!("{path} needs {wanted}, found {}", node.describe_kind()));
         None
     }
 }
 
-/// A dotted path; an empty part adds nothing.
-pub fn join(path: &str, step: &str) -> String {
+/// Joins two parts of a dotted key path; either may be empty.
+pub fn join_key_path(path: &str, step: &str) -> String {
     if path.is_empty() || step.is_empty() { format!("{path}{step}") } else { format!("{path}.{step}") }
 }
 
-fn type_of(schema: &Value) -> &str {
+fn schema_type(schema: &Value) -> &str {
     match &schema["type"] {
         Value::String(kind) => kind,
-        Value::Array(kinds) => {
-            kinds.iter().filter_map(Value::as_str).find(|k| *k != "null").unwrap_or("string")
-        }
+        Value::Array(kinds) => kinds.iter().filter_map(Value::as_str).find(|k| *k != "null").unwrap_or("string"),
         _ => "string",
     }
 }
 
-/// The words of an enumeration, in either of the forms in which it is described.
-fn choices(schema: &Value) -> Option<Vec<&str>> {
+/// The allowed values of an enumeration, whether the schema uses `enum` or `oneOf`.
+fn enum_values(schema: &Value) -> Option<Vec<&str>> {
     if let Some(words) = schema["enum"].as_array() {
         return Some(words.iter().filter_map(Value::as_str).collect());
     }
     let variants = schema["oneOf"].as_array()?;
-    let of = |variant| match choices(variant) {
+    let of = |variant| match enum_values(variant) {
         Some(words) => words,
         None => variant["const"].as_str().into_iter().collect(),
     };
     Some(variants.iter().flat_map(of).collect())
 }
 
-fn bounds(schema: &Value, value: &Value) -> Result<(), String> {
+fn check_bounds(schema: &Value, value: &Value) -> Result<(), String> {
     let Some(n) = value.as_f64() else { return Ok(()) };
     let (min, max) = (schema["minimum"].as_f64(), schema["maximum"].as_f64());
     let above = schema["exclusiveMinimum"].as_f64();
@@ -347,16 +357,15 @@ fn bounds(schema: &Value, value: &Value) -> Result<(), String> {
     };
     let max = max.unwrap_or(f64::INFINITY).min(width);
     if above.is_some_and(|above| n <= above) || n < min.unwrap_or(f64::NEG_INFINITY) || n > max {
-        let low = min
-            .map_or_else(|| format!("more than {}", above.unwrap_or_default()), |m| format!("{m} or more"));
+        let low = min.map_or_else(|| format!("more than {}", above.unwrap_or_default()), |m| format!("{m} or more"));
         let high = if max.is_finite() { format!(", at most {max}") } else { String::new() };
         return Err(format!("{value} is out of range; write {low}{high}"));
     }
     Ok(())
 }
 
-fn example(schema: &Value) -> String {
-    if let Some(words) = choices(schema) {
+fn example_hint(schema: &Value) -> String {
+    if let Some(words) = enum_values(schema) {
         return format!("; write one of: {}", words.join(", "));
     }
     schema["examples"][0].as_str().map(|e| format!("; write for example {e}")).unwrap_or_default()

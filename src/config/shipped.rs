@@ -1,7 +1,7 @@
-//! The policies, calendars and templates that come with the program, and their tests: each with its name and its text.
+//! The policies and calendars that are built into the program, and their tests, each as a file name and its text.
 
-pub use super::notice_template::SHIPPED as NOTICES;
-pub use super::ticket_template::SHIPPED as TICKETS;
+pub use super::notice_template::SHIPPED_NOTICE_TEMPLATES;
+pub use super::ticket_template::SHIPPED_TICKET_TEMPLATES;
 
 macro_rules! files {
     ($ending:literal: $($name:literal),+ $(,)?) => {
@@ -9,7 +9,7 @@ macro_rules! files {
     };
 }
 
-/// Used where no directory is configured, in this order.
+/// The policies that apply if no directory is configured, in matching order.
 pub const POLICIES: [(&str, &str); 12] = files!(
     ".yaml": "bmc", "disk", "ecc-correctable", "ecc", "fan", "manual", "nic", "node-down", "psu", "room",
     "storage-controller", "temperature"
@@ -24,8 +24,7 @@ pub const CALENDARS: [(&str, &str); 2] = files!(".calendar.yaml": "nights", "sta
 
 pub const CALENDAR_TESTS: [(&str, &str); 2] = files!(".calendar.test.yaml": "nights", "staffed-hours");
 
-/// The text of a policy that comes with the program.
-pub fn policy(name: &str) -> Option<&'static str> {
+pub fn shipped_policy_text(name: &str) -> Option<&'static str> {
     let file = format!("policies/{name}.yaml");
     POLICIES.iter().find(|(path, _)| *path == file).map(|(_, text)| *text)
 }

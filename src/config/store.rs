@@ -1,4 +1,4 @@
-//! `store`: where pitlane remembers, for how long, and the copies that it makes by itself.
+//! The section `store`: where the state is stored, how long it is kept, and its automatic backups.
 
 use std::path::{Path, PathBuf};
 
@@ -8,11 +8,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{self, Pem, Secret};
-use super::formats::{Sha256, cluster_name};
-use super::section::Section;
+use super::formats::{Sha256, validate_cluster_name};
+use super::section::SectionChecker;
 
-/// Where the state is, unless the file says another directory.
-pub fn state_dir() -> PathBuf {
+pub fn default_state_dir() -> PathBuf {
     "/var/lib/pitlane".into()
 }
 
@@ -21,18 +20,19 @@ pub fn state_dir() -> PathBuf {
 #[serde(deny_unknown_fields)]
 pub struct StoreSettings {
     /// A database that several instances share, instead of a file. State that is there already: `pitlane store migrate`.
-    pub postgres: Option<Database>,
+    pub postgres: Option<PostgresSettings>,
     /// Copies that the service makes by itself.
-    pub backup: Option<Backup>,
+    pub backup: Option<StoreBackupSettings>,
     /// How long what is over is kept. Take it out before it goes: `pitlane audit export`.
     #[serde(default)]
-    pub keep: Keep,
+    pub keep: RetentionSettings,
 }
 
 /// For ever, where nothing is said. At least 400 days: so far back decisions look.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Keep {
+#[schemars(rename = "Keep")]
+pub struct RetentionSettings {
     /// Since a case was closed, with its steps and work orders.
     #[schemars(extend("formatMinimum" = "400d", "examples" = ["400d"]))]
     pub closed_cases: Option<Period>,
@@ -44,32 +44,34 @@ pub struct Keep {
 /// Each copy is inspected before it gets its name, `pitlane-20260101T120000Z.db`; only such files are ever removed.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Backup {
+#[schemars(rename = "Backup")]
+pub struct StoreBackupSettings {
     /// Where copies go: best another disk. Made for its owner alone if it is not there and its parent is.
     #[schemars(extend("format" = "path"))]
     pub dir: PathBuf,
     /// How far apart; from ten minutes to 31 days.
-    #[serde(default = "daily")]
+    #[serde(default = "default_backup_interval")]
     #[schemars(extend("formatMinimum" = "10m", "formatMaximum" = "31d"))]
     pub every: Period,
     /// So many are kept, the newest.
-    #[serde(default = "fortnight")]
+    #[serde(default = "default_backups_kept")]
     #[schemars(range(min = 1, max = 1000))]
     pub keep: u16,
 }
 
-fn daily() -> Period {
+fn default_backup_interval() -> Period {
     Period::hours(24)
 }
 
-fn fortnight() -> u16 {
+fn default_backups_kept() -> u16 {
     14
 }
 
 /// Several instances look after the same clusters, and each cluster has one of them at a time that decides.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Database {
+#[schemars(rename = "Database")]
+pub struct PostgresSettings {
     /// Where it is, without a password; several hosts with commas between them. Beyond this machine always with TLS. `sslmode`,
     /// `sslrootcert`, `sslcert` and `sslkey` mean what they mean to libpq.
     #[schemars(extend("examples" = ["postgres://pitlane@db.example.org:5432/pitlane"]))]
@@ -92,74 +94,74 @@ pub struct Database {
     pub key: Option<Secret>,
     /// An instance that dies is replaced after a lease and a quarter at most; from six seconds (a shorter one is lost to a short
     /// pause of the database) to five minutes.
-    #[serde(default = "lease")]
+    #[serde(default = "default_instance_lease")]
     #[schemars(extend("formatMinimum" = "6s", "formatMaximum" = "5m"))]
     pub lease: Period,
 }
 
-fn lease() -> Period {
+fn default_instance_lease() -> Period {
     Period::secs(15)
 }
 
-/// What the section may not say.
-pub fn check(file: &mut Section) {
-    let state = file.text("state").map_or_else(state_dir, PathBuf::from);
-    if let Some(dir) = file.text("store.backup.dir").map(Path::new) {
+/// Checks the rules that span several keys of `store`.
+pub fn check_store_section(file: &mut SectionChecker) {
+    let state = file.get_str("state").map_or_else(default_state_dir, PathBuf::from);
+    if let Some(dir) = file.get_str("store.backup.dir").map(Path::new) {
         if dir == state {
-            file.wrong(
+            file.report_mistake(
                 "store.backup.dir",
                 "this is the state directory itself; name another, best on another disk",
             );
         } else if dir.exists() && !dir.is_dir() {
-            file.wrong("store.backup.dir", format!("{} is a file; name a directory", dir.display()));
+            file.report_mistake("store.backup.dir", format!("{} is a file; name a directory", dir.display()));
         }
     }
     check_database(file);
 }
 
-/// What `store.postgres` may not say, as far as it can be told before the database is asked.
-pub fn check_database(file: &mut Section) {
-    if !file.has("store.postgres") {
+/// Checks `store.postgres` as far as possible without connecting to the database.
+pub fn check_database(file: &mut SectionChecker) {
+    if !file.has_valid("store.postgres") {
         return;
     }
-    if let Some(Err(why)) = file.text("store.postgres.url").map(sound) {
-        file.wrong("store.postgres.url", why);
+    if let Some(Err(why)) = file.get_str("store.postgres.url").map(validate_postgres_url) {
+        file.report_mistake("store.postgres.url", why);
     }
-    if let Some(mut database) = file.within("store.postgres") {
-        database.not_both("ca_file", "fingerprint");
-        database.own_certificate();
+    if let Some(mut database) = file.subsection("store.postgres") {
+        database.forbid_both("ca_file", "fingerprint");
+        database.check_client_certificate();
     }
-    if file.has("store.backup") {
+    if file.has_valid("store.backup") {
         let text = "it copies a file, and here is a database: take it out, and back the database up by its own tools (pg_dump, \
                     archived logs)";
-        file.wrong("store.backup", text);
+        file.report_mistake("store.backup", text);
     }
-    let named = file.text("name").is_some_and(|name| cluster_name(name).is_ok());
-    if !named && !file.written("clusters") {
-        let text = "several clusters may lie in one database, so each needs a name of letters, digits, - and _; write name: …";
-        file.wrong("store.postgres", text);
+    let named = file.get_str("name").is_some_and(|name| validate_cluster_name(name).is_ok());
+    if !named && !file.is_written("clusters") {
+        let text =
+            "several clusters may lie in one database, so each needs a name of letters, digits, - and _; write name: …";
+        file.report_mistake("store.postgres", text);
     }
 }
 
-fn sound(url: &str) -> Result<(), String> {
-    const WRITE: &str = "it is no address of a database; write postgres://USER@HOST:5432/DATABASE";
-    let rest = url.strip_prefix("postgres://").or_else(|| url.strip_prefix("postgresql://")).ok_or(WRITE)?;
-    let (before, database) = rest.split_once('/').ok_or(WRITE)?;
+fn validate_postgres_url(url: &str) -> Result<(), String> {
+    const INVALID_URL: &str = "it is no address of a database; write postgres://USER@HOST:5432/DATABASE";
+    let rest = url.strip_prefix("postgres://").or_else(|| url.strip_prefix("postgresql://")).ok_or(INVALID_URL)?;
+    let (before, database) = rest.split_once('/').ok_or(INVALID_URL)?;
     let host = before.rsplit('@').next().unwrap_or_default();
     if database.split('?').next().is_none_or(str::is_empty) || host.is_empty() {
-        return Err(WRITE.to_owned());
+        return Err(INVALID_URL.to_owned());
     }
     let secret = before.rsplit_once('@').is_some_and(|(user, _)| user.contains(':'));
     if secret || url.contains("password=") {
         return Err(
-            "the password does not belong into it; put it into a file and name that as password_file"
-                .to_owned(),
+            "the password does not belong into it; put it into a file and name that as password_file".to_owned()
         );
     }
-    for (word, path) in DatabaseAddress::parse(url)?.files() {
+    for (word, path) in DatabaseAddress::parse(url)?.tls_files() {
         let format = if word == "sslkey" { "key-file" } else { "certificate-file" };
         let path = path.to_string_lossy();
-        files::behind(word, format, &path, Path::new("/")).map_err(|why| format!("{word}: {why}"))?;
+        files::resolve_reference(word, format, &path, Path::new("/")).map_err(|why| format!("{word}: {why}"))?;
     }
     Ok(())
 }

@@ -1,16 +1,16 @@
-//! Whether a ticket template's texts can be filled: each is filled once with stand-ins, so that a name that is not there,
-//! a slip of the pen or a body that is no JSON is told with its place when the file is read, not when a node is out.
+//! Checks a ticket template by rendering each text with sample values. An unknown variable, a typo or an invalid JSON
+//! body is thus reported when the file is read, and not during maintenance.
 
 use std::collections::BTreeMap;
 
 use minijinja::Value;
 use pitlane_model::ticket_template::{MethodName, RequestTemplate, TicketTemplate};
 
-use super::section::Section;
-use super::template_text::{Form, shipped, try_out};
+use super::section::SectionChecker;
+use super::template_text::{RenderFormat, check_renders, shipped};
 
-/// Name and text.
-pub const SHIPPED: [(&str, &str); 9] = shipped!(
+/// The name and text of each shipped ticket template.
+pub const SHIPPED_TICKET_TEMPLATES: [(&str, &str); 9] = shipped!(
     "tickets":
     "freshservice",
     "gitlab",
@@ -23,22 +23,27 @@ pub const SHIPPED: [(&str, &str); 9] = shipped!(
     "znuny",
 );
 
-/// `values` and `secrets`: the names that the configuration gives to the template.
-pub fn check(template: &TicketTemplate, values: &[String], secrets: &[String], file: &mut Section) {
+/// `values` and `secrets` are the variable names that the configuration provides to the template.
+pub fn check_ticket_template(
+    template: &TicketTemplate,
+    values: &[String],
+    secrets: &[String],
+    file: &mut SectionChecker,
+) {
     let stand_ins = |names: &[String]| -> Value {
         names.iter().map(|name| (name.clone(), "x".to_owned())).collect::<BTreeMap<_, _>>().into()
     };
-    let given = BTreeMap::from([("values", stand_ins(values)), ("secrets", stand_ins(secrets))]);
-    let mut check = Check { file, given };
+    let variables = BTreeMap::from([("values", stand_ins(values)), ("secrets", stand_ins(secrets))]);
+    let mut check = TemplateChecker { file, variables };
     if let Some(session) = &template.session {
-        check.request("session.open", &session.open, &[]);
-        check.given.insert("session", Value::from("x"));
-        check.request("session.close", &session.close, &[]);
+        check.check_request("session.open", &session.open, &[]);
+        check.variables.insert("session", Value::from("x"));
+        check.check_request("session.close", &session.close, &[]);
     }
     for (name, text) in &template.headers {
-        check.fill(&format!("headers.{name}"), text, &[], Form::Plain);
+        check.check_text(&format!("headers.{name}"), text, &[], RenderFormat::Plain);
     }
-    // What each request may use beside `values` and `secrets`.
+    // The variables that each request may use in addition to `values` and `secrets`.
     let (on_ticket, change) = (&["ticket"][..], &["ticket", "text"][..]);
     for (path, request, names) in [
         ("find.request", Some(&template.find.request), &["id"][..]),
@@ -52,54 +57,52 @@ pub fn check(template: &TicketTemplate, values: &[String], secrets: &[String], f
         ("cancel", Some(&template.cancel), change),
     ] {
         if let Some(request) = request {
-            check.request(path, request, names);
+            check.check_request(path, request, names);
         }
     }
     for (i, request) in template.check.iter().enumerate() {
-        check.request(&format!("check.{i}"), request, &[]);
+        check.check_request(&format!("check.{i}"), request, &[]);
     }
     if let Some(page) = &template.page {
-        check.fill("page", page, on_ticket, Form::Plain);
+        check.check_text("page", page, on_ticket, RenderFormat::Plain);
     }
     if !template.comment.body.as_deref().unwrap_or_default().contains("receipt") {
-        check
-            .file
-            .wrong("comment.body", "it must use receipt, by which a comment is known to have been said");
+        check.file.report_mistake("comment.body", "it must use receipt, by which a comment is known to have been said");
     }
 }
 
-struct Check<'f, 'd> {
-    file: &'f mut Section<'d>,
-    given: BTreeMap<&'static str, Value>,
+struct TemplateChecker<'f, 'd> {
+    file: &'f mut SectionChecker<'d>,
+    variables: BTreeMap<&'static str, Value>,
 }
 
-impl Check<'_, '_> {
-    fn request(&mut self, path: &str, request: &RequestTemplate, names: &[&'static str]) {
+impl TemplateChecker<'_, '_> {
+    fn check_request(&mut self, path: &str, request: &RequestTemplate, names: &[&'static str]) {
         if request.method == MethodName::DELETE && path != "session.close" {
             let text = "pitlane deletes nothing in a ticket system; DELETE may stand in session.close alone";
-            self.file.wrong(&format!("{path}.method"), text);
+            self.file.report_mistake(&format!("{path}.method"), text);
         }
         let mut names = names.to_vec();
         if let Some(first) = &request.first {
-            self.fill(&format!("{path}.first.path"), &first.path, &names, Form::Plain);
-            self.fill(&format!("{path}.first.is"), &first.is, &names, Form::Plain);
+            self.check_text(&format!("{path}.first.path"), &first.path, &names, RenderFormat::Plain);
+            self.check_text(&format!("{path}.first.is"), &first.is, &names, RenderFormat::Plain);
             names.push("found");
         }
-        self.fill(&format!("{path}.path"), &request.path, &names, Form::Plain);
+        self.check_text(&format!("{path}.path"), &request.path, &names, RenderFormat::Plain);
         for (name, text) in &request.headers {
-            self.fill(&format!("{path}.headers.{name}"), text, &names, Form::Plain);
+            self.check_text(&format!("{path}.headers.{name}"), text, &names, RenderFormat::Plain);
         }
         if let Some(body) = &request.body {
-            self.fill(&format!("{path}.body"), body, &names, Form::Json);
+            self.check_text(&format!("{path}.body"), body, &names, RenderFormat::Json);
         }
     }
 
-    fn fill(&mut self, path: &str, text: &str, names: &[&'static str], form: Form) {
-        let mut given = self.given.clone();
+    fn check_text(&mut self, path: &str, text: &str, names: &[&'static str], form: RenderFormat) {
+        let mut given = self.variables.clone();
         given.extend(names.iter().map(|name| (*name, Value::from("x"))));
         if names.contains(&"body") {
             given.insert("checklist", Value::from(vec!["x"]));
         }
-        try_out(self.file, path, text, &given, form);
+        check_renders(self.file, path, text, &given, form);
     }
 }

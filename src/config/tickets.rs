@@ -1,10 +1,10 @@
-//! `tickets`: where work orders go beside the built-in board, and the template that the section may name.
+//! The section `tickets`: the ticket system that gets work orders in addition to the built-in board, and its template.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use pitlane_model::ticket_template::TicketTemplate;
-use pitlane_model::tickets::StatusWords;
+use pitlane_model::tickets::TicketStatusNames;
 use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,11 +13,11 @@ use serde_json::Value;
 use super::files::{self, Pem, Secret};
 use super::formats::Sha256;
 use super::mail::{self, MailSettings};
-use super::mistakes::{Mistakes, Place};
-use super::reader::{Document, read};
-use super::section::Section;
-use super::template_text::{names, no_template, text_of};
-use super::ticket_template::{self, SHIPPED};
+use super::mistakes::{Mistakes, SourcePosition};
+use super::reader::{CheckedDocument, parse_document};
+use super::section::SectionChecker;
+use super::template_text::{find_shipped_template, unknown_template_message, used_variables};
+use super::ticket_template::{self, SHIPPED_TICKET_TEMPLATES};
 
 /// Where work orders go beside the built-in board, which always has them.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -50,13 +50,13 @@ pub struct TicketSettings {
     #[schemars(extend("examples" = ["Hardware"]))]
     pub queue: String,
     /// kind rt: the custom field that holds the correlation id.
-    #[serde(default = "correlation_field")]
+    #[serde(default = "default_correlation_field")]
     pub field: String,
     /// kind rt: whom the system mails as requestor. Nobody if not given.
     pub requestor: Option<String>,
     /// kind rt: what the words of its lifecycle mean.
-    #[serde(default = "StatusWords::request_tracker")]
-    pub statuses: StatusWords,
+    #[serde(default = "TicketStatusNames::request_tracker_defaults")]
+    pub statuses: TicketStatusNames,
     /// kind http: how the system is asked. One of freshservice, gitlab, glpi, jira, otobo, redmine, servicenow, zammad, znuny, or a
     /// file of your own.
     #[schemars(with = "Option<PathBuf>", extend("format" = "path", "examples" = ["jira", "./desk.yaml"]))]
@@ -70,18 +70,18 @@ pub struct TicketSettings {
     /// kind mail: the server, and the mailboxes that get the work orders.
     pub smtp: Option<MailSettings>,
     /// How long an answer is good; a hook makes it sooner.
-    #[serde(default = "minute")]
+    #[serde(default = "default_poll_interval")]
     pub poll: Period,
     /// A file with the secret of `/tickets/hook/SECRET`. Without it there is no hook.
     #[serde(rename = "hook_secret_file")]
     pub hook_secret: Option<Secret>,
 }
 
-fn correlation_field() -> String {
+fn default_correlation_field() -> String {
     "CorrelationId".to_owned()
 }
 
-fn minute() -> Period {
+fn default_poll_interval() -> Period {
     Period::secs(60)
 }
 
@@ -99,8 +99,9 @@ pub enum TicketKind {
     Mail,
 }
 
-/// What each kind needs, and what it may have. Other keys would be believed to do something.
-const KINDS: [(&str, &[&str], &[&str]); 4] = [
+/// The required and the optional keys of each kind. Any other key is a mistake, because the operator would expect it to
+/// have an effect.
+const KEYS_BY_KIND: [(&str, &[&str], &[&str]); 4] = [
     ("board", &[], &[]),
     (
         "rt",
@@ -120,129 +121,116 @@ const KINDS: [(&str, &[&str], &[&str]); 4] = [
     (
         "http",
         &["url", "template"],
-        &[
-            "ca_file",
-            "fingerprint",
-            "cert_file",
-            "key_file",
-            "poll",
-            "hook_secret_file",
-            "values",
-            "secret_files",
-        ],
+        &["ca_file", "fingerprint", "cert_file", "key_file", "poll", "hook_secret_file", "values", "secret_files"],
     ),
     ("mail", &["smtp"], &[]),
 ];
 
-/// What the section may not say.
-pub fn check(tickets: &mut Section) {
-    if tickets.written("kind") && !tickets.has("kind") {
-        // What it should have been cannot be known.
+/// Checks the rules that span several keys of `tickets`.
+pub fn check_tickets_section(tickets: &mut SectionChecker) {
+    if tickets.is_written("kind") && !tickets.has_valid("kind") {
+        // With an invalid `kind`, the other keys cannot be checked.
         return;
     }
-    let kind = tickets.text("kind").unwrap_or("board");
-    for (_, needs, may) in KINDS.iter().filter(|(name, ..)| *name == kind) {
-        for key in needs.iter().filter(|key| !tickets.written(key)).collect::<Vec<_>>() {
-            tickets.wrong(key, format!("kind {kind} needs it"));
+    let kind = tickets.get_str("kind").unwrap_or("board");
+    for (_, needs, may) in KEYS_BY_KIND.iter().filter(|(name, ..)| *name == kind) {
+        for key in needs.iter().filter(|key| !tickets.is_written(key)).collect::<Vec<_>>() {
+            tickets.report_mistake(key, format!("kind {kind} needs it"));
         }
-        for key in tickets.keys("") {
+        for key in tickets.child_keys("") {
             if key != "kind" && !needs.contains(&key) && !may.contains(&key) {
-                let reads =
-                    |(_, needs, may): &&(&str, &[&str], &[&str])| needs.contains(&key) || may.contains(&key);
-                let others: Vec<&str> = KINDS.iter().filter(reads).map(|(name, ..)| *name).collect();
-                let text = format!(
-                    "it says nothing for kind {kind}; take it out, or write kind: {}",
-                    others.join(" or ")
-                );
-                tickets.wrong(key, text);
+                let reads = |(_, needs, may): &&(&str, &[&str], &[&str])| needs.contains(&key) || may.contains(&key);
+                let others: Vec<&str> = KEYS_BY_KIND.iter().filter(reads).map(|(name, ..)| *name).collect();
+                let text =
+                    format!("it says nothing for kind {kind}; take it out, or write kind: {}", others.join(" or "));
+                tickets.report_mistake(key, text);
             }
         }
     }
-    tickets.own_certificate();
-    tickets.not_both("ca_file", "fingerprint");
-    tickets.encrypted("url", &["token_file", "secret_files"]);
-    if let Some(own) = tickets.text("url").filter(|_| kind == "rt").and_then(without_rest) {
-        tickets.wrong(
+    tickets.check_client_certificate();
+    tickets.forbid_both("ca_file", "fingerprint");
+    tickets.require_https_for_secrets("url", &["token_file", "secret_files"]);
+    if let Some(own) = tickets.get_str("url").filter(|_| kind == "rt").and_then(strip_rest_path) {
+        tickets.report_mistake(
             "url",
             format!("pitlane adds REST/2.0 itself; write the address of Request Tracker, {own}"),
         );
     }
-    if let Some(secret) = tickets.text("hook_secret_file") {
+    if let Some(secret) = tickets.get_str("hook_secret_file") {
         let plain = secret.bytes().all(|b| b.is_ascii_alphanumeric() || b"._~-".contains(&b));
         if secret.len() < 16 || !plain {
-            let text =
-                "the secret stands in a URL; write 16 or more letters, digits, ., _, ~ or - into the file";
-            tickets.wrong("hook_secret_file", text);
+            let text = "the secret stands in a URL; write 16 or more letters, digits, ., _, ~ or - into the file";
+            tickets.report_mistake("hook_secret_file", text);
         }
     }
-    if let Some(mut smtp) = tickets.within("smtp") {
-        mail::check(&mut smtp);
+    if let Some(mut smtp) = tickets.subsection("smtp") {
+        mail::check_smtp_section(&mut smtp);
     }
-    one_meaning(tickets);
+    check_unique_status_words(tickets);
 }
 
-/// The address up to Request Tracker's own REST path, where somebody wrote that, too.
-fn without_rest(url: &str) -> Option<&str> {
+/// Returns the part of `url` before Request Tracker's REST path, or `None` if it has no such path.
+fn strip_rest_path(url: &str) -> Option<&str> {
     let at = url.to_ascii_lowercase().find("/rest/")?;
     Some(&url[..=at])
 }
 
-/// A word that stands for two statuses would make the answer depend on their order.
-fn one_meaning(file: &mut Section) {
-    if let Some(word) = file.get::<StatusWords>("statuses").as_ref().and_then(StatusWords::twice) {
-        file.wrong("statuses", format!("{word:?} stands there twice; a word means one thing"));
+/// Reports a word that is listed for two statuses, because its meaning would depend on their order.
+fn check_unique_status_words(file: &mut SectionChecker) {
+    if let Some(word) = file.get::<TicketStatusNames>("statuses").as_ref().and_then(TicketStatusNames::find_duplicate) {
+        file.report_mistake("statuses", format!("{word:?} stands there twice; a word means one thing"));
     }
 }
 
-/// The template takes the place of its name; nothing does if something is wrong with it, or if no template is needed.
-pub fn read_template(document: &mut Document, mistakes: &mut Mistakes) {
-    let mut file = Section::of(document, mistakes);
-    let Some(mut tickets) = file.within("tickets").filter(|tickets| tickets.has("template")) else { return };
-    let read = if tickets.text("kind") == Some("http") { named_template(&mut tickets) } else { None };
+/// Replaces the template's name with the parsed template, or with null if it is invalid or not needed.
+pub fn resolve_ticket_template(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
+    let mut file = SectionChecker::for_document(document, mistakes);
+    let Some(mut tickets) = file.subsection("tickets").filter(|tickets| tickets.has_valid("template")) else { return };
+    let read = if tickets.get_str("kind") == Some("http") { load_named_template(&mut tickets) } else { None };
     document.json["tickets"]["template"] = read.unwrap_or_default();
 }
 
-fn named_template(tickets: &mut Section) -> Option<Value> {
-    let path = PathBuf::from(tickets.text("template")?);
-    let written = tickets.as_written("template")?;
-    let keys = |key: &str| tickets.keys(key).into_iter().map(str::to_owned).collect::<Vec<_>>();
+fn load_named_template(tickets: &mut SectionChecker) -> Option<Value> {
+    let path = PathBuf::from(tickets.get_str("template")?);
+    let written = tickets.raw_text("template")?;
+    let keys = |key: &str| tickets.child_keys(key).into_iter().map(str::to_owned).collect::<Vec<_>>();
     let (values, secrets) = (keys("values"), keys("secret_files"));
-    let shipped = text_of(written, &SHIPPED);
-    let lacks = shipped.map(|text| lacks(text, &values, &secrets)).unwrap_or_default();
+    let shipped = find_shipped_template(written, &SHIPPED_TICKET_TEMPLATES);
+    let lacks = shipped.map(|text| missing_template_keys(text, &values, &secrets)).unwrap_or_default();
     for key in &lacks {
-        tickets.wrong("template", format!("{written} needs {key} beside it"));
+        tickets.report_mistake("template", format!("{written} needs {key} beside it"));
     }
     if shipped.is_none() && !path.exists() {
         let why = format!("cannot read {}: there is no such file", path.display());
-        tickets.wrong("template", no_template(written, &why, &SHIPPED));
+        tickets.report_mistake("template", unknown_template_message(written, &why, &SHIPPED_TICKET_TEMPLATES));
         return None;
     }
-    tickets.named_file(&path, |mistakes| {
-        let before = mistakes.list().len();
+    tickets.with_file(&path, |mistakes| {
+        let before = mistakes.as_slice().len();
         let text = match shipped {
             Some(_) if !lacks.is_empty() => return None,
             Some(text) => text.to_owned(),
-            None => files::text_or_mistake(&path, Place::START, mistakes)?,
+            None => files::read_text_or_report(&path, SourcePosition::START, mistakes)?,
         };
-        template(&text, &values, &secrets, mistakes).filter(|_| mistakes.list().len() == before)
+        parse_ticket_template(&text, &values, &secrets, mistakes).filter(|_| mistakes.as_slice().len() == before)
     })
 }
 
-/// The keys that a template uses and nobody wrote.
-fn lacks(template: &str, values: &[String], secrets: &[String]) -> Vec<String> {
+/// The configuration keys that the template uses but that are not set.
+fn missing_template_keys(template: &str, values: &[String], secrets: &[String]) -> Vec<String> {
     let lacks = |name: &String| match name.split_once('.')? {
         ("values", name) if !values.iter().any(|has| has == name) => Some(format!("values.{name}")),
         ("secrets", name) if !secrets.iter().any(|has| has == name) => Some(format!("secret_files.{name}")),
         _ => None,
     };
-    names(template).iter().filter_map(lacks).collect()
+    used_variables(template).iter().filter_map(lacks).collect()
 }
 
-fn template(text: &str, values: &[String], secrets: &[String], mistakes: &mut Mistakes) -> Option<Value> {
-    let document = read::<TicketTemplate>(text, mistakes)?;
-    let template: Option<TicketTemplate> = document.value(mistakes);
-    let file = &mut Section::of(&document, mistakes);
-    one_meaning(file);
-    ticket_template::check(&template?, values, secrets, file);
+fn parse_ticket_template(text: &str, values: &[String], secrets: &[String], mistakes: &mut Mistakes) -> Option<Value> {
+    let document = parse_document::<TicketTemplate>(text, mistakes)?;
+    let template: Option<TicketTemplate> = document.deserialize_if_valid(mistakes);
+    let file = &mut SectionChecker::for_document(&document, mistakes);
+    check_unique_status_words(file);
+    ticket_template::check_ticket_template(&template?, values, secrets, file);
     Some(document.json)
 }

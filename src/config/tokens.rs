@@ -1,4 +1,4 @@
-//! The tokens file: who may ask what, each known by the SHA-256 of a token.
+//! The tokens file, which gives each API token a name and a role. Tokens are identified by their SHA-256.
 
 use std::collections::BTreeSet;
 
@@ -10,20 +10,21 @@ use sha2::{Digest, Sha256};
 
 use super::formats;
 use super::mistakes::Mistakes;
-use super::reader::read;
-use super::section::Section;
+use super::reader::parse_document;
+use super::section::SectionChecker;
 
 /// Who may ask what: a file of its own, readable by the service alone.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(title = "pitlane tokens")]
 pub struct TokensFile {
-    tokens: Vec<Token>,
+    tokens: Vec<TokenEntry>,
 }
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Token {
+#[schemars(rename = "Token")]
+struct TokenEntry {
     /// Shown in the journal as the person who asked.
     name: String,
     role: Role,
@@ -35,28 +36,27 @@ struct Token {
     clusters: Option<Vec<ClusterName>>,
 }
 
-/// What a shell hashes when the program that should have made the token is missing or the variable is misspelt.
-const NOTHING: [&str; 5] = ["", "\n", "\r\n", " ", " \n"];
+/// What a shell ends up hashing if the token generator is missing or the variable is misspelt.
+const EMPTY_TOKENS: [&str; 5] = ["", "\n", "\r\n", " ", " \n"];
 
-/// Reads a tokens file.
-pub fn read_tokens(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken> {
-    let Some(document) = read::<TokensFile>(text, mistakes) else { return Vec::new() };
-    let all = document.value::<TokensFile>(mistakes).map(|file| file.tokens).unwrap_or_default();
-    let mut file = Section::of(&document, mistakes);
-    let nothing = NOTHING.map(|text| <[u8; 32]>::from(Sha256::digest(text)));
+pub fn parse_tokens_file(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken> {
+    let Some(document) = parse_document::<TokensFile>(text, mistakes) else { return Vec::new() };
+    let all = document.deserialize_if_valid::<TokensFile>(mistakes).map(|file| file.tokens).unwrap_or_default();
+    let mut file = SectionChecker::for_document(&document, mistakes);
+    let nothing = EMPTY_TOKENS.map(|text| <[u8; 32]>::from(Sha256::digest(text)));
     let mut known: Vec<KnownToken> = Vec::new();
     let mut seen = BTreeSet::new();
     for (i, token) in all.into_iter().enumerate() {
-        let Some(sha256) = bytes_of(&token.sha256) else { continue };
+        let Some(sha256) = decode_sha256_hex(&token.sha256) else { continue };
         let key = format!("tokens.{i}.sha256");
         if nothing.contains(&sha256) {
             let text = "this is the SHA-256 of an empty token, with which everybody would be this person; make a token, see that \
                         `echo \"$TOKEN\"` shows it, and hash it again: printf %s \"$TOKEN\" | sha256sum";
-            file.wrong(&key, text);
+            file.report_mistake(&key, text);
             continue;
         }
         if !seen.insert(sha256) {
-            file.wrong(&key, "this token is there twice; give each person a token of their own");
+            file.report_mistake(&key, "this token is there twice; give each person a token of their own");
         }
         let clusters = token.clusters.map(|all| all.into_iter().collect());
         known.push(KnownToken { name: token.name, role: token.role, sha256, clusters });
@@ -64,7 +64,7 @@ pub fn read_tokens(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken> {
     known
 }
 
-fn bytes_of(digits: &str) -> Option<[u8; 32]> {
+fn decode_sha256_hex(digits: &str) -> Option<[u8; 32]> {
     let mut bytes = [0; 32];
     for (i, byte) in bytes.iter_mut().enumerate() {
         *byte = u8::from_str_radix(digits.get(2 * i..2 * i + 2)?, 16).ok()?;
@@ -77,16 +77,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hash_of_nothing_is_nobody_and_is_told_with_its_place() {
-        // As `TOKEN=$(missing-program); printf %s "$TOKEN" | sha256sum` prints it, and as `echo` does.
+    fn the_hash_of_an_empty_token_is_refused_with_its_position() {
+        // The hashes that `TOKEN=$(missing-program); printf %s "$TOKEN" | sha256sum` prints, and the same with `echo`.
         for hash in [
             "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
             "E3:B0:C4:42:98:FC:1C:14:9A:FB:F4:C8:99:6F:B9:24:27:AE:41:E4:64:9B:93:4C:A4:95:99:1B:78:52:B8:55",
             "01ba4719c80b6fe911b091a7c05124b64eeece964e09c058ef8f9805daca546b",
         ] {
-            let mut mistakes = Mistakes::of("tokens.yaml");
+            let mut mistakes = Mistakes::for_file("tokens.yaml");
             let text = format!("tokens:\n  - {{name: alice, role: operate, sha256: \"{hash}\"}}\n");
-            assert!(read_tokens(&text, &mut mistakes).is_empty(), "{hash}");
+            assert!(parse_tokens_file(&text, &mut mistakes).is_empty(), "{hash}");
             let said = mistakes.to_string();
             assert!(said.starts_with("tokens.yaml:2:"), "{said}");
             assert!(said.contains("empty token") && said.contains("printf %s"), "{said}");

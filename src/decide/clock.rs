@@ -2,25 +2,24 @@
 //! ([`pitlane_model::clock`]).
 
 use pitlane_model::case::Case;
-use pitlane_model::maintenance::Stage;
+use pitlane_model::maintenance::MaintenanceStage;
 use pitlane_model::schedule::WorkDate;
 use pitlane_model::wait::Wait;
 
-use super::time_box::clock_agrees;
-use super::view::View;
+use super::time_box::is_clock_trusted;
+use super::view::DecisionView;
 
-/// The process began while the cluster could not be seen, and nothing has confirmed the machine's clock since.
-pub(super) fn is_time_unknown(view: &View) -> bool {
+/// Whether the process started while the cluster was unreachable, and nothing has confirmed the machine's clock since.
+pub(super) fn is_time_unknown(view: &DecisionView) -> bool {
     view.seen.clock.unconfirmed && view.cluster().is_err()
 }
 
-/// While the clocks disagree, the last judgement stands.
-pub(super) fn is_date_missed(date: WorkDate, case: &Case, view: &View) -> bool {
-    if clock_agrees(view) && !is_time_unknown(view) {
-        return date.missed(view.now);
+/// Whether the work has missed its date. While the time is in doubt, the last result is kept.
+pub(super) fn is_date_missed(date: WorkDate, case: &Case, view: &DecisionView) -> bool {
+    if is_clock_trusted(view) && !is_time_unknown(view) {
+        return date.is_missed(view.now);
     }
-    let published =
-        view.state.maintenances.iter().find(|known| known.case == case.id).map(|known| known.latest);
+    let published = view.state.maintenances.iter().find(|known| known.case == case.id).map(|known| known.latest);
     matches!(case.wait, Some(Wait::DateMissed { begins, .. }) if begins == date.begins)
-        || published.is_some_and(|update| update.stage == Stage::Postponed && update.begins == date.begins)
+        || published.is_some_and(|update| update.stage == MaintenanceStage::Postponed && update.begins == date.begins)
 }

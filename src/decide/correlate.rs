@@ -1,7 +1,7 @@
-//! Many nodes with one class of fault at once are not so many broken parts: a room that gets warm, a feed that is lost,
-//! a rule that is wrong. Draining them would move guests from one sick node to the next.
+//! Detects alarm storms. The same class of fault on many nodes at once points to a common cause, such as a warm room, a
+//! lost power feed or a wrong alert rule. Draining would only move guests from one affected node to the next.
 //!
-//! It only ever stops a beginning. What holds a node goes on, and giving back is never its business.
+//! A storm only prevents drains from starting. It never affects a case that already holds a node or is restoring one.
 
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
@@ -10,130 +10,136 @@ use std::time::Duration;
 
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{NodeName, PolicyName};
-use pitlane_model::rules::{Correlate, Policy, Rules, Scope};
-use pitlane_model::time::{Time, after, age};
+use pitlane_model::rules::{CorrelationRule, CorrelationScope, Policy, Rules};
+use pitlane_model::time::{Time, age_at, time_after};
 
-use super::faults::believed;
+use super::faults::fault_confirmation;
 
-/// Faults that belong together.
+/// Faults of one class on several nodes that probably have a common cause.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Storm {
+pub struct AlarmStorm {
     pub class: String,
     /// The failure domain; `None`: the whole cluster.
     pub domain: Option<String>,
-    /// Every node that it has reached, also those that are well again.
+    /// Every node that the storm has affected, including those that have recovered.
     pub nodes: BTreeSet<NodeName>,
-    /// Those whose present spell belongs to it.
+    /// The faults whose latest period belongs to the storm.
     pub faults: BTreeSet<FaultKey>,
-    /// Of the first of them.
+    /// The policy of the storm's first fault.
     pub policy: PolicyName,
-    /// When the first of them began: it names the storm, for as long as there is one.
+    /// When the first fault began. This time identifies the storm for as long as it lasts.
     pub since: Time,
-    /// At least one of them is believed, so it is no blink of the sensors' network.
-    pub believed: bool,
+    /// At least one fault is confirmed, so the storm is not a short failure of the sensors' network.
+    pub confirmed: bool,
 }
 
-/// One spell of a fault: from the first firing after it was quiet for `clears_after` until it is so again.
+/// One period of a fault: it begins with the first firing after `clears_after` of quiet, and ends before the next such
+/// quiet.
 #[derive(Clone, Copy)]
-struct FaultSpell {
+struct FaultPeriod {
     began: Time,
-    /// The last end heard; `None`: it fires.
+    /// The latest reported end; `None` while the alert fires.
     ended: Option<Time>,
 }
 
-/// A spell with its fault and the policy that wants it.
-struct PolicySpell<'a> {
-    spell: FaultSpell,
+/// A fault period, together with its fault and the matching policy.
+struct PolicyPeriod<'a> {
+    period: FaultPeriod,
     fault: &'a Fault,
     policy: &'a Policy,
-    correlate: &'a Correlate,
-    /// The fault's last one.
-    present: bool,
+    correlate: &'a CorrelationRule,
+    /// Whether this is the fault's latest period.
+    is_latest: bool,
 }
 
-/// All storms of this moment. `faults`: every known one, also those of cases that are closed: the first that is
-/// found to be well takes nothing away from what the others are.
-pub fn storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<Storm> {
-    let mut groups: BTreeMap<(&str, Option<&String>), Vec<PolicySpell>> = BTreeMap::new();
+/// Finds all current storms. `faults` must include those of closed cases, so that one node's recovery does not dissolve
+/// the storm for the others.
+pub fn find_storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<AlarmStorm> {
+    let mut groups: BTreeMap<(&str, Option<&String>), Vec<PolicyPeriod>> = BTreeMap::new();
     for fault in faults {
-        let Some(policy) = rules.policy(&fault.policy) else { continue };
+        let Some(policy) = rules.find_policy(&fault.policy) else { continue };
         let Some(correlate) = &policy.correlate else { continue };
         let domain = match correlate.scope {
-            Scope::Cluster => None,
-            // A node without a configured domain shares no feed that we know of.
-            Scope::Domain => match rules.budgets.domains.get(&fault.key.node) {
+            CorrelationScope::Cluster => None,
+            // A node without a configured failure domain is not known to share anything with others.
+            CorrelationScope::Domain => match rules.budgets.domains.get(&fault.key.node) {
                 None => continue,
                 domain => domain,
             },
         };
-        let spells = spells(fault, policy, now);
-        let last = spells.len().saturating_sub(1);
+        let periods = fault_periods(fault, policy, now);
+        let last = periods.len().saturating_sub(1);
         let group = groups.entry((fault.key.class.as_str(), domain)).or_default();
-        let spelled = |(n, spell)| PolicySpell { spell, fault, policy, correlate, present: n == last };
-        group.extend(spells.into_iter().enumerate().map(spelled));
+        let with_policy = |(n, period)| PolicyPeriod { period, fault, policy, correlate, is_latest: n == last };
+        group.extend(periods.into_iter().enumerate().map(with_policy));
     }
-    groups.into_iter().flat_map(|((class, domain), all)| storms_of(class, domain, all, now)).collect()
+    groups.into_iter().flat_map(|((class, domain), all)| find_storms_in_group(class, domain, all, now)).collect()
 }
 
-/// Neighbours in time are one storm, however long it takes until the last rack is warm. A node that is well again stays a
-/// link between those before and after.
-fn storms_of(class: &str, domain: Option<&String>, mut all: Vec<PolicySpell>, now: Time) -> Vec<Storm> {
-    all.sort_by_key(|one| (one.spell.began, &one.fault.key));
-    let mut chains: Vec<Vec<PolicySpell>> = Vec::new();
+/// Chains periods that began close together into one storm, however long the whole chain takes. A recovered node still
+/// links the periods before and after its own.
+fn find_storms_in_group(
+    class: &str,
+    domain: Option<&String>,
+    mut all: Vec<PolicyPeriod>,
+    now: Time,
+) -> Vec<AlarmStorm> {
+    all.sort_by_key(|one| (one.period.began, &one.fault.key));
+    let mut chains: Vec<Vec<PolicyPeriod>> = Vec::new();
     for next in all {
-        let near = |last: &PolicySpell| age(next.spell.began, last.spell.began) <= next.correlate.within.0;
+        let near = |last: &PolicyPeriod| age_at(next.period.began, last.period.began) <= next.correlate.within.0;
         match chains.last_mut() {
             Some(chain) if chain.last().is_some_and(near) => chain.push(next),
             _ => chains.push(vec![next]),
         }
     }
-    let storm = |chain: Vec<PolicySpell>| {
+    let storm = |chain: Vec<PolicyPeriod>| {
         let first = chain.first()?;
-        if !holds(&chain, now) {
+        if !is_storm_active(&chain, now) {
             return None;
         }
-        let ours = |one: &&PolicySpell| one.present;
-        Some(Storm {
+        let ours = |one: &&PolicyPeriod| one.is_latest;
+        Some(AlarmStorm {
             class: class.to_owned(),
             domain: domain.cloned(),
             nodes: chain.iter().map(|one| one.fault.key.node.clone()).collect(),
             faults: chain.iter().filter(ours).map(|one| one.fault.key.clone()).collect(),
             policy: first.fault.policy.clone(),
-            since: first.spell.began,
-            believed: chain
+            since: first.period.began,
+            confirmed: chain
                 .iter()
                 .filter(ours)
-                .any(|one| !over(one, now) && believed(one.fault, one.policy, now).is_some()),
+                .any(|one| !is_over(one, now) && fault_confirmation(one.fault, one.policy, now).is_some()),
         })
     };
     chains.into_iter().filter_map(storm).collect()
 }
 
-/// It takes as many nodes as the policy says to be a storm. What was one once is one until a single node at most is
-/// left in it: that one may have a broken part after all.
-fn holds(chain: &[PolicySpell], now: Time) -> bool {
+/// A storm begins when the policy's number of nodes is reached. It lasts until at most one node is left, which may have
+/// a broken part after all.
+fn is_storm_active(chain: &[PolicyPeriod], now: Time) -> bool {
     let left: BTreeSet<&NodeName> =
-        chain.iter().filter(|one| !over(one, now)).map(|one| &one.fault.key.node).collect();
-    left.len() > 1 && was_one(chain)
+        chain.iter().filter(|one| !is_over(one, now)).map(|one| &one.fault.key.node).collect();
+    left.len() > 1 && has_reached_threshold(chain)
 }
 
-/// Were there ever as many nodes at once? By one walk through the chain: a wrong rule makes a hundred thousand of them.
-fn was_one(chain: &[PolicySpell]) -> bool {
+/// Whether the policy's number of nodes was ever affected at once. Uses a single pass, because a wrong alert rule can
+/// produce a hundred thousand periods.
+fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
     let mut last: BinaryHeap<Reverse<(Time, &NodeName)>> = BinaryHeap::new();
     let mut at_once: BTreeMap<&NodeName, usize> = BTreeMap::new();
     for newest in chain {
-        let (node, began) = (&newest.fault.key.node, newest.spell.began);
+        let (node, began) = (&newest.fault.key.node, newest.period.began);
         *at_once.entry(node).or_default() += 1;
-        if let Some(ended) = newest.spell.ended {
-            last.push(Reverse((after(ended, quiet_for(newest)), node)));
+        if let Some(ended) = newest.period.ended {
+            last.push(Reverse((time_after(ended, required_quiet_time(newest)), node)));
         }
-        while let Some(Reverse((_, node))) = last.peek().filter(|Reverse((over, _))| *over <= began).copied()
-        {
+        while let Some(Reverse((_, node))) = last.peek().filter(|Reverse((over, _))| *over <= began).copied() {
             last.pop();
-            if let Entry::Occupied(mut spells) = at_once.entry(node) {
-                *spells.get_mut() -= 1;
-                if *spells.get() == 0 {
-                    spells.remove();
+            if let Entry::Occupied(mut periods) = at_once.entry(node) {
+                *periods.get_mut() -= 1;
+                if *periods.get() == 0 {
+                    periods.remove();
                 }
             }
         }
@@ -144,34 +150,34 @@ fn was_one(chain: &[PolicySpell]) -> bool {
     false
 }
 
-/// Quiet at `at` for so long that whatever comes next is another thing.
-fn over(one: &PolicySpell, at: Time) -> bool {
-    one.spell.ended.is_some_and(|ended| age(at, ended) >= quiet_for(one))
+/// Whether the period has been quiet for so long at `at` that a later firing is unrelated to it.
+fn is_over(one: &PolicyPeriod, at: Time) -> bool {
+    one.period.ended.is_some_and(|ended| age_at(at, ended) >= required_quiet_time(one))
 }
 
-fn quiet_for(one: &PolicySpell) -> Duration {
+fn required_quiet_time(one: &PolicyPeriod) -> Duration {
     one.policy.confirm.clears_after.max(one.correlate.within).0
 }
 
-/// A fault's spells, oldest first.
-fn spells(fault: &Fault, policy: &Policy, now: Time) -> Vec<FaultSpell> {
-    let mut spells: Vec<FaultSpell> = Vec::new();
+/// A fault's periods, oldest first.
+fn fault_periods(fault: &Fault, policy: &Policy, now: Time) -> Vec<FaultPeriod> {
+    let mut periods: Vec<FaultPeriod> = Vec::new();
     for episode in &fault.episodes {
-        let (began, ended) = (episode.began(now), episode.ends_at);
-        match spells.last_mut() {
-            // An end that is not known, of either of them, is later than every other.
-            Some(last) if last.ended.is_none_or(|end| age(began, end) < policy.confirm.clears_after.0) => {
+        let (began, ended) = (episode.effective_start(now), episode.ends_at);
+        match periods.last_mut() {
+            // If either episode has no known end, the merged period has none.
+            Some(last) if last.ended.is_none_or(|end| age_at(began, end) < policy.confirm.clears_after.0) => {
                 last.ended = last.ended.zip(ended).map(|(a, b)| a.max(b));
             }
-            _ => spells.push(FaultSpell { began, ended }),
+            _ => periods.push(FaultPeriod { began, ended }),
         }
     }
-    spells
+    periods
 }
 
-/// When the fault's present spell began: the first firing after it was quiet for `clears_after`.
-pub fn spell(fault: &Fault, policy: &Policy, now: Time) -> Time {
-    spells(fault, policy, now).last().map_or(now, |spell| spell.began)
+/// When the fault's latest period began: the first firing after it was quiet for `clears_after`.
+pub fn latest_period_start(fault: &Fault, policy: &Policy, now: Time) -> Time {
+    fault_periods(fault, policy, now).last().map_or(now, |spell| spell.began)
 }
 
 #[cfg(test)]

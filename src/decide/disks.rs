@@ -1,25 +1,25 @@
-//! From the part that an alert names to the disk, and to the OSDs on it. Exporters call one disk `sdb`, `/dev/sdb`,
-//! `nvme1` or by its serial, and Ceph's own alerts name the daemon.
+//! Maps the component that an alert names to a disk and its OSDs. Exporters name a disk `sdb`, `/dev/sdb`, `nvme1` or
+//! by its serial number, and Ceph's own alerts name the daemon.
 //!
-//! It must never take a near miss: two disks that fit are none, and a disk without an OSD is reported as such.
+//! The match must be exact: if two disks fit, neither is taken, and a disk without an OSD is reported as such.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
-use pitlane_model::observed::{Inventory, Part, PartKind};
+use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
 use pitlane_model::wait::{Source, Wait};
 
-use super::view::View;
+use super::view::DecisionView;
 
-/// The list of parts is read once a minute; a machine's disks do not change names while it runs.
-const LISTED_MAX: Duration = Duration::from_secs(150);
+/// How old the parts list may be. It is read once a minute, and disks keep their names while the machine runs.
+const INVENTORY_AGE_MAX: Duration = Duration::from_secs(150);
 
-/// A disk that was found, and what it carries.
+/// An identified disk and the OSDs on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Disk {
+pub struct OsdDisk {
     /// Never empty.
     pub osds: BTreeSet<OsdId>,
     /// For the technician: name, bay, model, serial, as far as they are known.
@@ -29,51 +29,51 @@ pub struct Disk {
 /// The disk that the fault is about.
 ///
 /// # Errors
-/// It cannot be seen or identified, it carries no OSD, or its OSD is another host's.
-pub fn find(key: &FaultKey, view: &View) -> Result<Disk, Wait> {
-    match OsdId::of_daemon(&key.component) {
-        Some(osd) => of_daemon(key, osd, view),
-        None => of_name(key, view),
+/// The disk is not observed or cannot be identified, it has no OSD, or its OSD belongs to another host.
+pub fn find_faulty_disk(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
+    match OsdId::from_daemon_name(&key.component) {
+        Some(osd) => find_disk_by_osd(key, osd, view),
+        None => find_disk_by_name(key, view),
     }
 }
 
-/// Every OSD of the disk is up and in: a disk that died for good is quiet, too.
+/// Checks that every OSD of the disk is up and in, because a disk that has died completely raises no alerts either.
 ///
 /// # Errors
-/// It cannot be seen, or these are down.
-pub fn at_work(disk: &Disk, view: &View) -> Result<(), Wait> {
-    let ceph = view.ceph()?;
-    let works = |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.up && osd.r#in);
-    let down: Vec<OsdId> = disk.osds.iter().filter(|id| !works(id)).copied().collect();
+/// Ceph is not observed, or some of the OSDs are down.
+pub fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), Wait> {
+    let ceph = view.ceph_status()?;
+    let is_up_and_in = |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.up && osd.r#in);
+    let down: Vec<OsdId> = disk.osds.iter().filter(|id| !is_up_and_in(id)).copied().collect();
     if down.is_empty() { Ok(()) } else { Err(Wait::OsdsDown { osds: down }) }
 }
 
-/// The running system knows which OSDs are on which disk.
-fn of_name(key: &FaultKey, view: &View) -> Result<Disk, Wait> {
+/// Finds the disk in the running system's parts list, which says which OSDs are on which disk.
+fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
     let unknown = || Wait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() };
     let listed = match view.seen.inventory.get(&key.node) {
         Some(lists) => &lists.proxmox,
         None => &Seen::NotAsked,
     };
-    let blind = |why| Wait::CannotSee { source: Source::Inventory, why };
-    let parts = listed.fresh(view.now, LISTED_MAX).map_err(blind)?;
-    let (serial, part) = named(parts, &key.component).ok_or_else(unknown)?;
+    let cannot_see = |why| Wait::CannotSee { source: Source::Inventory, why };
+    let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
+    let (serial, part) = find_in_inventory(parts, &key.component).ok_or_else(unknown)?;
     if part.osds.is_empty() {
         return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
     }
-    // Ceph has the last word on whose they are.
+    // Ceph decides which host the OSDs belong to.
     for osd in &part.osds {
-        of_daemon(key, *osd, view)?;
+        find_disk_by_osd(key, *osd, view)?;
     }
     let path = part.path.as_deref().unwrap_or(&key.component);
     let known = [part.model.clone(), format!("serial {serial}")];
     let known = known.into_iter().filter(|word| !word.is_empty());
-    Ok(Disk { osds: part.osds.clone(), text: format!("{path} ({})", known.collect::<Vec<_>>().join(", ")) })
+    Ok(OsdDisk { osds: part.osds.clone(), text: format!("{path} ({})", known.collect::<Vec<_>>().join(", ")) })
 }
 
-/// By path, name or serial; or, as some exporters name an NVMe drive, by its controller.
-fn named<'a>(parts: &'a Inventory, name: &str) -> Option<(&'a str, &'a Part)> {
-    if let Some((key, part)) = parts.disk(name) {
+/// Finds a disk by path, name or serial number, or by its controller, which is how some exporters name an NVMe drive.
+fn find_in_inventory<'a>(parts: &'a PartInventory, name: &str) -> Option<(&'a str, &'a HardwarePart)> {
+    if let Some((key, part)) = parts.find_disk(name) {
         return Some((&key.slot, part));
     }
     let controller = name.strip_prefix("/dev/").unwrap_or(name);
@@ -91,13 +91,13 @@ fn named<'a>(parts: &'a Inventory, name: &str) -> Option<(&'a str, &'a Part)> {
     }
 }
 
-/// Ceph knows whose it is, also when its disk can no longer be read.
-fn of_daemon(key: &FaultKey, osd: OsdId, view: &View) -> Result<Disk, Wait> {
+/// Finds the disk by its OSD. Ceph knows the OSD's host even if the disk has become unreadable.
+fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<OsdDisk, Wait> {
     let unknown = || Wait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() };
-    let host = view.host(&key.node)?.ok_or_else(unknown)?;
-    let shown = view.ceph()?.osds.get(&osd).ok_or_else(unknown)?;
-    if &shown.host != host {
-        return Err(Wait::DiskElsewhere { osd, host: shown.host.clone() });
+    let host = view.crush_host(&key.node)?.ok_or_else(unknown)?;
+    let osd_row = view.ceph_status()?.osds.get(&osd).ok_or_else(unknown)?;
+    if &osd_row.host != host {
+        return Err(Wait::DiskElsewhere { osd, host: osd_row.host.clone() });
     }
-    Ok(Disk { osds: [osd].into(), text: format!("the disk of OSD {osd}") })
+    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}") })
 }

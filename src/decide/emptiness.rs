@@ -1,77 +1,76 @@
-//! Is no guest aboard? From the cluster's list, read from two members; from the node itself; from HA; from the tasks.
-//! One "yes" too many costs a customer, one too few costs a minute.
+//! Checks that no guest runs on a node. The sources are the cluster's list as two members report it, the node itself,
+//! HA and the tasks. A wrong "empty" takes a customer's guest down, while a wrong "not empty" costs a minute.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Opinion, Power};
-use pitlane_model::owed::Whereabouts;
-use pitlane_model::proof::EmptyRead;
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::proof::EmptyObservation;
 use pitlane_model::wait::Wait;
 
-use super::view::View;
+use super::view::DecisionView;
 
-/// Looks once.
+/// Makes one observation that the node is empty.
 ///
 /// # Errors
-/// A guest is aboard, or it cannot be seen whether.
-pub fn look(node: &NodeName, view: &View) -> Result<EmptyRead, Wait> {
+/// A guest is on the node, or that cannot be determined.
+pub fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
     let cluster = view.cluster()?;
-    view.sees_guests()?;
-    let second = view.second(node)?;
-    let mut aboard = aboard(cluster, node);
+    view.ensure_guests_visible()?;
+    let second = view.second_snapshot(node)?;
+    let mut on_node = active_guests_on(cluster, node);
     let mut members: BTreeSet<NodeName> = [cluster.member.clone()].into();
     if let Some(second) = second {
-        aboard.extend(self::aboard(second, node));
+        on_node.extend(self::active_guests_on(second, node));
         members.insert(second.member.clone());
     }
-    if cluster.online(node) {
-        let detail = view.node(node)?;
-        aboard.extend(detail.live.iter().filter(|(_, power)| **power != Power::Stopped).map(|(id, _)| *id));
-        aboard.extend(
+    if cluster.is_online(node) {
+        let detail = view.node_detail(node)?;
+        on_node.extend(detail.live.iter().filter(|(_, power)| **power != PowerState::Stopped).map(|(id, _)| *id));
+        on_node.extend(
             detail
                 .tasks
                 .iter()
-                .filter(|task| task.runs())
-                .filter_map(|task| task.guest.filter(|guest| task.moves(*guest))),
+                .filter(|task| task.is_running())
+                .filter_map(|task| task.guest.filter(|guest| task.is_migration_of(*guest))),
         );
     }
-    let ha = view.ha()?;
+    let ha = view.ha_status()?;
     let by_ha = ha.services.iter().filter(|(_, s)| {
-        s.target.as_ref() == Some(node)
-            || &s.node == node && !matches!(s.state.as_str(), "stopped" | "ignored")
+        s.target.as_ref() == Some(node) || &s.node == node && !matches!(s.state.as_str(), "stopped" | "ignored")
     });
-    aboard.extend(by_ha.map(|(id, _)| *id));
-    // Ours on the way back to it: their migrations are listed on the nodes that they leave.
+    on_node.extend(by_ha.map(|(id, _)| *id));
+    // Count returning guests too: their migrations are listed only on the nodes that they leave.
     let owed = view.state.cases.iter().flat_map(|case| &case.owed.guests);
-    let coming = owed.filter(|(_, d)| &d.home == node && matches!(d.at, Whereabouts::Returning { .. }));
-    aboard.extend(coming.map(|(id, _)| *id));
-    if aboard.is_empty() {
-        Ok(EmptyRead { at: view.now, members })
+    let coming = owed.filter(|(_, d)| &d.home == node && matches!(d.at, GuestLocation::Returning { .. }));
+    on_node.extend(coming.map(|(id, _)| *id));
+    if on_node.is_empty() {
+        Ok(EmptyObservation { at: view.now, members })
     } else {
-        Err(Wait::GuestsAboard { guests: aboard.into_iter().collect() })
+        Err(Wait::GuestsAboard { guests: on_node.into_iter().collect() })
     }
 }
 
-/// Guests that a member puts on the node and does not show as stopped.
-pub fn aboard(opinion: &Opinion, node: &NodeName) -> BTreeSet<GuestId> {
-    opinion
+/// The guests that a member lists on the node and does not show as stopped.
+pub fn active_guests_on(snapshot: &ClusterSnapshot, node: &NodeName) -> BTreeSet<GuestId> {
+    snapshot
         .guests_on(node)
-        .filter(|(_, guest)| guest.power != Power::Stopped && !guest.template)
+        .filter(|(_, guest)| guest.power != PowerState::Stopped && !guest.template)
         .map(|(id, _)| *id)
         .collect()
 }
 
-/// Who went down with the case's node. One that shuts itself down in good order shows its guests as stopped: those that ran count
-/// as well, unless they were stopped before, by us or by their owner.
-pub fn stranded(opinion: &Opinion, case: &Case) -> BTreeSet<GuestId> {
-    let there = |id: &GuestId| opinion.guests.get(id).is_some_and(|guest| guest.node == case.node);
+/// The guests that went down with the case's node. After an orderly shutdown they are shown as stopped, so guests that
+/// were running count too, unless pitlane or their owner had stopped them.
+pub fn stranded_guests(snapshot: &ClusterSnapshot, case: &Case) -> BTreeSet<GuestId> {
+    let there = |id: &GuestId| snapshot.guests.get(id).is_some_and(|guest| guest.node == case.node);
     let ran = case.owed.guests.iter().filter(|(id, debt)| {
-        let meant = matches!(debt.at, Whereabouts::ShutDown | Whereabouts::Leaving { to: None, .. });
-        debt.was == Power::Running && !debt.paid() && !meant && there(id)
+        let stopped_by_us = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
+        debt.was == PowerState::Running && !debt.is_settled() && !stopped_by_us && there(id)
     });
-    let mut all = aboard(opinion, &case.node);
+    let mut all = active_guests_on(snapshot, &case.node);
     all.extend(ran.map(|(id, _)| *id));
     all
 }

@@ -1,43 +1,43 @@
-//! A small world for the tests of single decisions: four nodes with nothing on them, all seen just now.
+//! A small cluster for tests of single decisions: four empty nodes, all freshly observed.
 
 use std::collections::BTreeMap;
 
-use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::observed::{
-    Capacity, Guest, GuestKind, HaRules, HaView, Maintained, NodeDetail, NodeRow, Observed, Opinion, Power,
-    Privileges, Task, TaskEnd,
+    ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapacity, NodeDetail, NodeStatus, Observed, PowerState,
+    PveTask, ShutdownState, TaskEnd, TokenPrivileges,
 };
 use pitlane_model::plan::Plan;
-use pitlane_model::proof::Clearance;
+use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{
-    CephSetup, Confirm, ContainerPolicy, Correlate, ImmovablePolicy, Mode, OwnHome, Policy, Prove, Respond,
-    Response, Rules, Scope, WorkOrderText,
+    AutomationMode, CephSetup, ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse,
+    ImmovablePolicy, OwnLocation, Policy, ProofRule, ResponseRule, Rules, WorkOrderText,
 };
 use pitlane_model::seen::Seen;
-use pitlane_model::time::{Period, Time, after};
-use pitlane_model::verdict::{Answer, Check, CheckName, Verdict};
+use pitlane_model::time::{Period, Time, time_after};
+use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 
-/// So many seconds after noon.
-pub fn at(secs: u64) -> Time {
+pub fn secs_after_noon(secs: u64) -> Time {
     let noon: Time = "2026-03-01T12:00:00Z".parse().expect("an instant");
-    after(noon, std::time::Duration::from_secs(secs))
+    time_after(noon, std::time::Duration::from_secs(secs))
 }
 
-/// Now, in all of these tests.
+/// The current time in all these tests, in seconds after noon.
 pub const NOW: u64 = 100_000;
 
-/// Power supplies: three nodes within ten minutes, quiet for an hour is over.
-pub fn rules() -> Rules {
-    let confirm = Confirm {
+/// Rules with one policy, for power supplies. Three nodes within ten minutes are a storm, and a fault clears after an
+/// hour of quiet.
+pub fn test_rules() -> Rules {
+    let confirm = ConfirmRule {
         steady_for: Period::mins(5),
         or_episodes: 3,
         within: Period::hours(2),
         clears_after: Period::hours(1),
     };
-    let respond = Respond {
-        action: Response::Drain,
-        mode: Mode::Act,
+    let respond = ResponseRule {
+        action: FaultResponse::Drain,
+        mode: AutomationMode::Act,
         when: None,
         time_box: Period::hours(4),
         locate: false,
@@ -58,15 +58,15 @@ pub fn rules() -> Rules {
         confirm,
         respond,
         work_order: WorkOrderText { title: String::new(), checklist: Vec::new() },
-        prove: Prove { soak: Period::hours(2), checks: Vec::new() },
+        prove: ProofRule { soak: Period::hours(2), checks: Vec::new() },
         sensor: None,
         notify: Default::default(),
         memory: Default::default(),
         customers: None,
-        correlate: Some(Correlate { nodes: 3, within: Period::mins(10), scope: Scope::Cluster }),
+        correlate: Some(CorrelationRule { nodes: 3, within: Period::mins(10), scope: CorrelationScope::Cluster }),
     };
     Rules {
-        mode: Mode::Act,
+        mode: AutomationMode::Act,
         policies: vec![psu],
         mapping: Default::default(),
         ceph: CephSetup::None,
@@ -76,7 +76,7 @@ pub fn rules() -> Rules {
         limits: Default::default(),
         notify: Default::default(),
         packing: Default::default(),
-        own: OwnHome::outside(),
+        own: OwnLocation::outside_cluster(),
         silences: Default::default(),
         shared: None,
         public: false,
@@ -86,13 +86,13 @@ pub fn rules() -> Rules {
     }
 }
 
-/// `pve1` to `pve4`, of 100 GiB each.
-pub fn world() -> Observed {
-    let now = at(NOW);
-    let capacity = Capacity { cores: 32, memory: 100 << 30, memory_used: 0, uptime: NOW };
-    let row = NodeRow { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
+/// The nodes `pve1` to `pve4`, with 100 GiB of memory each.
+pub fn observed_cluster() -> Observed {
+    let now = secs_after_noon(NOW);
+    let capacity = NodeCapacity { cores: 32, memory: 100 << 30, memory_used: 0, uptime: NOW };
+    let row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
     let nodes = ["pve1", "pve2", "pve3", "pve4"].map(|node| (node.into(), row.clone()));
-    let opinion = Opinion {
+    let snapshot = ClusterSnapshot {
         member: "pve1".into(),
         cluster: None,
         quorate: true,
@@ -100,67 +100,63 @@ pub fn world() -> Observed {
         guests: BTreeMap::new(),
     };
     let granted = [("/".to_owned(), ["VM.Audit".to_owned()].into())].into();
-    let mut seen = Observed::nothing(now);
-    seen.watching_since = at(0);
-    seen.pve.first = Seen::known(opinion.clone(), now);
-    seen.pve.second = Seen::known(Opinion { member: "pve3".into(), ..opinion }, now);
+    let mut seen = Observed::empty_at(now);
+    seen.watching_since = secs_after_noon(0);
+    seen.pve.first = Seen::known(snapshot.clone(), now);
+    seen.pve.second = Seen::known(ClusterSnapshot { member: "pve3".into(), ..snapshot }, now);
     seen.pve.ha = Seen::known(HaView { armed: true, ..HaView::default() }, now);
     seen.pve.ha_rules = Seen::known(HaRules::default(), now);
-    seen.pve.privileges = Seen::known(Privileges { granted }, now);
+    seen.pve.privileges = Seen::known(TokenPrivileges { granted }, now);
     for node in ["pve1", "pve2", "pve3", "pve4"] {
-        seen.pve.nodes.insert(node.into(), Seen::known(detail(Vec::new()), now));
+        seen.pve.nodes.insert(node.into(), Seen::known(node_detail_with(Vec::new()), now));
     }
     seen
 }
 
-/// Changes what both members say of the cluster.
-pub fn change_members(seen: &mut Observed, change: impl Fn(&mut Opinion)) {
-    for opinion in [&mut seen.pve.first, &mut seen.pve.second] {
-        if let Seen::Known { value, .. } = opinion {
+/// Applies `change` to both members' snapshots of the cluster.
+pub fn change_snapshots(seen: &mut Observed, change: impl Fn(&mut ClusterSnapshot)) {
+    for snapshot in [&mut seen.pve.first, &mut seen.pve.second] {
+        if let Seen::Known { value, .. } = snapshot {
             change(value);
         }
     }
 }
 
-/// These nodes are off.
-pub fn off(seen: &mut Observed, nodes: &[&str]) {
-    let off = |row: &mut NodeRow| row.online = false;
-    change_members(seen, |opinion| {
-        nodes.iter().for_each(|node| opinion.nodes.get_mut(*node).map_or((), off))
-    });
+pub fn set_nodes_offline(seen: &mut Observed, nodes: &[&str]) {
+    let off = |row: &mut NodeStatus| row.online = false;
+    change_snapshots(seen, |snapshot| nodes.iter().for_each(|node| snapshot.nodes.get_mut(*node).map_or((), off)));
 }
 
-/// What a node tells of itself.
-pub fn detail(tasks: Vec<Task>) -> NodeDetail {
+pub fn node_detail_with(tasks: Vec<PveTask>) -> NodeDetail {
     NodeDetail {
         live: BTreeMap::new(),
         tasks,
         services: BTreeMap::new(),
         clock_ahead: 0,
         version: "9.1".into(),
-        maintained: Maintained::No,
+        maintained: ShutdownState::No,
     }
 }
 
-/// A migration of guest 7 off `pve2` that began then, and how it ended.
-pub fn migration(started: u64, ended: Option<(u64, &str)>) -> Task {
-    Task {
+/// A task that migrates guest 7 off `pve2`. `ended` holds its end time and exit status.
+pub fn migration_task(started: u64, ended: Option<(u64, &str)>) -> PveTask {
+    PveTask {
         upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started}")),
         node: "pve2".into(),
         kind: "qmigrate".into(),
         guest: Some(pitlane_model::ids::GuestId(7)),
-        started: at(started),
-        ended: ended.map(|(ended, status)| TaskEnd { at: at(ended), status: status.to_owned() }),
+        started: secs_after_noon(started),
+        ended: ended.map(|(ended, status)| TaskEnd { at: secs_after_noon(ended), status: status.to_owned() }),
     }
 }
 
-/// A virtual machine of 1 GiB that runs.
-pub fn guest(node: &str) -> Guest {
+/// A running virtual machine with 1 GiB of memory.
+pub fn running_vm_on(node: &str) -> Guest {
     Guest {
         name: "c".into(),
         kind: GuestKind::Qemu,
         node: node.into(),
-        power: Power::Running,
+        power: PowerState::Running,
         template: false,
         memory: 1 << 30,
         memory_used: 1 << 30,
@@ -172,15 +168,15 @@ pub fn guest(node: &str) -> Guest {
     }
 }
 
-/// Case 1, of `pve2`, opened at noon.
-pub fn case(phase: Phase) -> Case {
-    let origin = Origin::Person { by: "alice".into(), reason: "fan".into(), yes: true };
+/// Case 1, for `pve2`, opened at noon.
+pub fn case_in_phase(phase: Phase) -> Case {
+    let origin = CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: true };
     Case {
         id: CaseId(1),
         node: "pve2".into(),
         policy: "psu".into(),
         origin,
-        opened_at: at(0),
+        opened_at: secs_after_noon(0),
         faults: Default::default(),
         phase,
         in_place: None,
@@ -197,18 +193,18 @@ pub fn case(phase: Phase) -> Case {
     }
 }
 
-/// Of `pve2`, where nothing is to be done.
-pub fn plan() -> Plan {
-    super::plan::empty(&"pve2".into())
+/// A plan for `pve2` without any moves.
+pub fn empty_test_plan() -> Plan {
+    super::plan::empty_plan(&"pve2".into())
 }
 
-/// It leaves since then, by this plan.
-pub fn draining(since: u64, plan: Plan) -> Phase {
-    let answer = Answer::Pass;
-    let pass =
-        Check { name: CheckName::Quorum, answer, reading: String::new(), age: None, reasons: Vec::new() };
-    let verdict = Verdict { node: plan.node.clone(), at: at(since), checks: vec![pass], cards: Vec::new() };
-    let clearance = Clearance::of(&verdict, plan, None).expect("nothing stands in the way");
+/// The phase of a drain that began at `since` with this plan.
+pub fn draining_phase(since: u64, plan: Plan) -> Phase {
+    let answer = CheckAnswer::Pass;
+    let pass = VerdictCheck { name: CheckName::Quorum, answer, reading: String::new(), age: None, reasons: Vec::new() };
+    let verdict =
+        Verdict { node: plan.node.clone(), at: secs_after_noon(since), checks: vec![pass], cards: Vec::new() };
+    let clearance = DrainClearance::from_verdict(&verdict, plan, None).expect("nothing stands in the way");
     let (course, failed_at) = (Vec::new(), BTreeMap::new());
-    Phase::Draining { since: at(since), clearance, empty: None, course, failed_at }
+    Phase::Draining { since: secs_after_noon(since), clearance, empty: None, course, failed_at }
 }

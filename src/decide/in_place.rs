@@ -1,53 +1,56 @@
-//! Service in place: a broken disk is changed while its node works on. What of the node is meant, and when it is the
-//! whole node after all.
+//! Service in place: a broken disk is replaced while its node keeps running. This module identifies the disks, and
+//! turns the case into a drain if the whole node is needed.
 //!
-//! It must never guess: a disk that cannot be identified, or that carries no OSD, is a person's; and a fault that wants the
-//! whole node is never served in place.
+//! It never guesses. A disk that cannot be identified or has no OSD is left to a person, and a fault that needs the
+//! whole node is never repaired in place.
 //!
-//! noout is held for the host, not for one OSD: the helper and the narrow key can do no less, and a technician may
-//! touch another cable. The OSD is not taken out first: that needs rights that pitlane lacks, and hours that a
-//! failing disk may not have.
+//! noout is set for the whole host, because the helper and the restricted Ceph key cannot set it for one OSD, and a
+//! technician may touch another cable. The OSD is not marked out first: that needs rights that pitlane lacks, and hours
+//! that a failing disk may not have.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, Handover, InPlace, Phase};
+use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
 use pitlane_model::note::Noted;
-use pitlane_model::rules::{Policy, Response};
+use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::wait::Wait;
 
 use super::disks;
-use super::faults::believed;
-use super::turn::Turn;
-use super::view::View;
+use super::faults::fault_confirmation;
+use super::turn::CaseContext;
+use super::view::DecisionView;
 
-/// A fault of the case that is believed, and what it wants. One that wants the whole node comes first.
+/// A confirmed fault of the case, with its confirmation and policy. A fault that needs the whole node takes priority.
 ///
 /// # Errors
 /// The faults are unknown.
-pub fn belief<'a>(case: &Case, view: &View<'a>) -> Result<Option<(FaultKey, Noted, &'a Policy)>, Wait> {
-    for wanted in [Response::Drain, Response::InPlace] {
+pub fn find_confirmed_fault<'a>(
+    case: &Case,
+    view: &DecisionView<'a>,
+) -> Result<Option<(FaultKey, Noted, &'a Policy)>, Wait> {
+    for wanted in [FaultResponse::Drain, FaultResponse::InPlace] {
         for key in &case.faults {
-            let Some(fault) = view.fault(key)? else { continue };
-            let Some(policy) = view.rules.policy(&fault.policy) else { continue };
+            let Some(fault) = view.find_fault(key)? else { continue };
+            let Some(policy) = view.rules.find_policy(&fault.policy) else { continue };
             if policy.respond.action == wanted
-                && let Some(note) = believed(fault, policy, view.now)
+                && let Some(entry) = fault_confirmation(fault, policy, view.now)
             {
-                return Ok(Some((key.clone(), note, policy)));
+                return Ok(Some((key.clone(), entry, policy)));
             }
         }
     }
     Ok(None)
 }
 
-/// The kind of service that a policy wants of a case that begins.
-pub fn wanted(policy: &Policy) -> Option<InPlace> {
-    (policy.respond.action == Response::InPlace).then(InPlace::default)
+/// The initial in-place state for a new case, if its policy asks for service in place.
+pub fn initial_state(policy: &Policy) -> Option<InPlaceRepair> {
+    (policy.respond.action == FaultResponse::InPlace).then(InPlaceRepair::default)
 }
 
-/// The case is under way as a service in place.
-pub fn under_way(case: &Case) -> bool {
+/// Whether the case is in progress as a service in place.
+pub fn is_under_way(case: &Case) -> bool {
     case.in_place.is_some()
         && match &case.phase {
             Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => {
@@ -58,98 +61,98 @@ pub fn under_way(case: &Case) -> bool {
         }
 }
 
-/// A fault that wants the whole node is believed while a disk is served: from here on it is a drain, judged anew.
-/// What is held stays held.
-/// What cannot be seen is not believed now; the phase goes on, and refuses by itself what it cannot see.
-pub fn turn_into_drain(turn: &mut Turn) {
-    if !under_way(&turn.case) {
+/// Turns a service in place into a drain, with a new verdict, if a fault that needs the whole node is confirmed. Flags
+/// that are set stay set. If the faults are unknown nothing changes; the phase makes its own checks.
+pub fn turn_into_drain(turn: &mut CaseContext) {
+    if !is_under_way(&turn.case) {
         return;
     }
-    let Ok(Some((fault, note, policy))) = belief(&turn.case, turn.view) else { return };
-    if policy.respond.action != Response::Drain {
+    let Ok(Some((fault, entry, policy))) = find_confirmed_fault(&turn.case, turn.view) else { return };
+    if policy.respond.action != FaultResponse::Drain {
         return;
     }
-    turn.note(note);
-    turn.note(Noted::WantsWholeNode { fault: fault.clone() });
+    turn.record_event(entry);
+    turn.record_event(Noted::WantsWholeNode { fault: fault.clone() });
     turn.case.policy = policy.name.clone();
     take_the_whole_node(turn, &format!("{fault} wants the whole node"));
 }
 
-/// The same, for a request or a fault. A work order that was written speaks of the disk alone: it gets another round.
-pub fn take_the_whole_node(turn: &mut Turn, why: &str) {
+/// Turns a service in place into a drain, because of a request or a fault. An existing work order mentions only the
+/// disk, so it is reopened.
+pub fn take_the_whole_node(turn: &mut CaseContext, why: &str) {
     turn.case.in_place = None;
-    // A person who let Ceph heal around one disk did not choose to go without noout for the whole host.
+    // Letting Ceph heal around one disk does not mean that the whole host should go down without noout.
     turn.case.heal = false;
-    turn.case.phase = Phase::preparing(turn.view.now);
+    turn.case.phase = Phase::new_preparing(turn.view.now);
     if let Some(order) = &mut turn.case.owed.work_order {
-        order.again(&format!("{why}; before you switch it off, ask: pitlane show {}", turn.case.id));
+        order.record_reopening(&format!("{why}; before you switch it off, ask: pitlane show {}", turn.case.id));
     }
 }
 
-/// The disks and OSDs that are meant, as far as they are known now, with those known before.
+/// The disks and OSDs to be serviced: those identified in this turn and those known from before.
 ///
 /// # Errors
-/// A disk cannot be identified, or carries no OSD.
-pub fn find(case: &Case, view: &View) -> Result<InPlace, Wait> {
+/// A disk cannot be identified, or has no OSD.
+pub fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<InPlaceRepair, Wait> {
     let known = case.in_place.clone().unwrap_or_default();
     let mut found = known.clone();
-    for key in meant(case, &known, view)? {
-        match disks::find(&key, view) {
+    for key in faults_to_service(case, &known, view)? {
+        match disks::find_faulty_disk(&key, view) {
             Ok(disk) => {
                 found.osds.extend(disk.osds);
                 found.disks.insert(disk.text);
             }
-            // Pulled out already, so it can no longer be asked; who it was is remembered.
-            Err(Wait::DiskUnknown { .. }) if under_way(case) && !known.osds.is_empty() => {}
+            // The disk has probably been pulled already; its identity is recorded from before.
+            Err(Wait::DiskUnknown { .. }) if is_under_way(case) && !known.osds.is_empty() => {}
             Err(wait) => return Err(wait),
         }
     }
     Ok(found)
 }
 
-/// The believed ones; all of them while nothing is known.
-fn meant(case: &Case, known: &InPlace, view: &View) -> Result<BTreeSet<FaultKey>, Wait> {
+/// The case's confirmed in-place faults; or all of them, if none is confirmed and no OSD is known yet.
+fn faults_to_service(case: &Case, known: &InPlaceRepair, view: &DecisionView) -> Result<BTreeSet<FaultKey>, Wait> {
     let mut all = BTreeSet::new();
-    let mut sure = BTreeSet::new();
+    let mut confirmed = BTreeSet::new();
     for key in &case.faults {
-        let policy = view.policy_of(case, key)?;
-        if policy.respond.action != Response::InPlace {
+        let policy = view.fault_policy(case, key)?;
+        if policy.respond.action != FaultResponse::InPlace {
             continue;
         }
         all.insert(key.clone());
-        if view.fault(key)?.is_some_and(|fault| believed(fault, policy, view.now).is_some()) {
-            sure.insert(key.clone());
+        if view.find_fault(key)?.is_some_and(|fault| fault_confirmation(fault, policy, view.now).is_some()) {
+            confirmed.insert(key.clone());
         }
     }
-    Ok(if sure.is_empty() && known.osds.is_empty() { all } else { sure })
+    Ok(if confirmed.is_empty() && known.osds.is_empty() { all } else { confirmed })
 }
 
-/// Every served OSD is up and in; or it is gone and the host has as many as before, all of them up and in: a new disk
-/// may come with a new OSD. Gives those that are new.
+/// Checks that each serviced OSD is up and in. An OSD may also be gone if the host has as many as before and all are up
+/// and in, because a new disk may get a new OSD. Returns the new OSDs.
 ///
 /// # Errors
-/// It cannot be seen, or these OSDs are missing.
-pub fn back(
+/// Ceph is not observed, or OSDs are down or missing.
+pub fn check_osds_back(
     case: &Case,
     osds: &BTreeSet<OsdId>,
     beside: &BTreeSet<OsdId>,
-    view: &View,
+    view: &DecisionView,
 ) -> Result<BTreeSet<OsdId>, Wait> {
-    let Some(host) = view.host(&case.node)? else {
+    let Some(host) = view.crush_host(&case.node)? else {
         return Err(Wait::OsdMissing { osds: osds.iter().copied().collect() });
     };
-    let ceph = view.ceph()?;
-    // A served one has to work or be gone, also if Ceph had given it up before.
-    let served = ceph.osds_of(host).filter(|(id, osd)| osds.contains(id) && !(osd.up && osd.r#in));
+    let ceph = view.ceph_status()?;
+    // A serviced OSD must be up and in, or removed, even if Ceph had marked it out before the work.
+    let served = ceph.osds_on_host(host).filter(|(id, osd)| osds.contains(id) && !(osd.up && osd.r#in));
     let mut down: BTreeSet<OsdId> = served.map(|(id, _)| *id).collect();
-    down.extend(view.osds_missing(case)?);
+    down.extend(view.missing_osds(case)?);
     if !down.is_empty() {
         let down = down.into_iter().collect();
         return Err(Wait::OsdsDown { osds: down });
     }
     let gone: Vec<OsdId> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
-    if !gone.is_empty() && ceph.osds_of(host).count() < beside.len() {
+    if !gone.is_empty() && ceph.osds_on_host(host).count() < beside.len() {
         return Err(Wait::OsdMissing { osds: gone });
     }
-    Ok(ceph.osds_of(host).map(|(id, _)| *id).filter(|id| !beside.contains(id)).collect())
+    Ok(ceph.osds_on_host(host).map(|(id, _)| *id).filter(|id| !beside.contains(id)).collect())
 }

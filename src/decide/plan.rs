@@ -2,48 +2,48 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::case::{Case, Origin};
+use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Guest, GuestKind, Opinion, Power};
-use pitlane_model::owed::Whereabouts;
-use pitlane_model::plan::{Expected, How, Move, Plan};
-use pitlane_model::rates::{Forecast, Rates};
-use pitlane_model::rules::{HelperSetup, Mode, Policy, Rules};
-use pitlane_model::seen::{Blind, Trouble};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::{MoveMethod, MoveTiming, Plan, PlannedMigration};
+use pitlane_model::rates::{DrainForecast, MigrationRates};
+use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
+use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{Source, Wait};
 
 use super::ha;
-use super::live::{self, Departure, Hop, PlacementRequest};
+use super::live::{self, GuestDeparture, PlacedMove, PlacementRequest};
+use super::migratability::{Migratability, MigrationObstacle, MigrationTargets, guest_migratability};
 use super::own_guest;
-use super::promised::promised;
+use super::promised::promised_targets;
 use super::residents;
-use super::view::View;
-use super::way::{Obstacle, Targets, Way, way};
+use super::view::DecisionView;
 
-/// A plan, and what keeps it from being whole.
+/// A plan, together with the guests that it cannot move or place.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Planned {
+pub struct PlanWithProblems {
     pub plan: Plan,
-    /// Guests that no way leads off the node.
+    /// Guests that cannot leave the node by any method.
     pub stuck: Vec<Wait>,
-    /// Guests that have a way and no place to go to.
+    /// Guests that could move but have no target.
     pub unplaced: Vec<Wait>,
     /// Nodes whose loss could not be absorbed afterwards, with the guests that would find no place.
     pub fragile: Vec<(NodeName, Vec<GuestId>)>,
-    /// Guests elsewhere that might make room, and have not been read in full yet.
-    pub ask_about: BTreeSet<GuestId>,
-    /// For the person who approves.
+    /// Guests on other nodes that might make room, and whose details have not been read yet.
+    pub guests_to_read: BTreeSet<GuestId>,
+    /// Warnings for the person who approves the plan.
     pub warnings: Vec<Wait>,
 }
 
-/// Will a person read this case's plan before it is carried out?
-pub fn agreed(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
-    let person = case.is_none_or(|case| matches!(case.origin, Origin::Person { .. }));
-    person || rules.mode_of(policy) != Mode::Act
+/// Whether a person reads this case's plan before it is carried out.
+pub fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
+    let person = case.is_none_or(|case| matches!(case.origin, CaseOrigin::Person { .. }));
+    person || rules.effective_mode(policy) != AutomationMode::Act
 }
 
 /// A plan that does nothing.
-pub fn empty(node: &NodeName) -> Plan {
+pub fn empty_plan(node: &NodeName) -> Plan {
     Plan {
         node: node.clone(),
         maintenance: false,
@@ -60,140 +60,152 @@ pub fn empty(node: &NodeName) -> Plan {
     }
 }
 
-/// Makes the plan for `node` from what is seen now.
+/// Makes the plan for `node` from the current observation.
 ///
 /// # Errors
-/// Something needed for it cannot be seen.
-pub fn plan(node: &NodeName, case: Option<&Case>, policy: &Policy, view: &View) -> Result<Planned, Wait> {
-    make(node, case, policy, view, None)
+/// Something that the plan needs is not observed.
+pub fn plan_drain(
+    node: &NodeName,
+    case: Option<&Case>,
+    policy: &Policy,
+    view: &DecisionView,
+) -> Result<PlanWithProblems, Wait> {
+    build_plan(node, case, policy, view, None)
 }
 
-/// Why a guest goes elsewhere whose move failed.
+/// The reason given when a guest gets a new target after a failed move.
 pub const MOVE_FAILED: &str = "its move there failed";
 
-/// What a plan that is made on the way keeps of the one before.
+/// What replanning during a drain keeps from the previous plan.
 pub struct PriorPlan<'a> {
     pub approved: &'a Plan,
-    /// As planned last.
-    pub moves: &'a [Move],
-    /// Guests whose target does not take them any more, and why.
+    /// The moves of the most recent plan.
+    pub moves: &'a [PlannedMigration],
+    /// Guests whose target has stopped accepting them, with the reason.
     pub lost: &'a BTreeMap<GuestId, String>,
-    /// Where moves of a guest have failed: it is sent there only if that is its target already.
+    /// For each guest, the nodes at which its moves failed. Such a node is used only if it is already the guest's
+    /// target.
     pub failed_at: &'a BTreeMap<GuestId, BTreeSet<NodeName>>,
-    pub within: Within,
+    pub within: TargetScope,
 }
 
 impl PriorPlan<'_> {
-    fn approves(&self, guest: GuestId, how: How) -> bool {
+    fn approves(&self, guest: GuestId, how: MoveMethod) -> bool {
         self.approved.moves.iter().any(|m| m.guest == guest && m.how == how)
     }
 }
 
-/// Where guests may go that need another target.
+/// The nodes from which replanning may choose a new target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Within {
-    /// To any target of the approved plan: that much a person has agreed to.
+pub enum TargetScope {
+    /// Any target of the approved plan, which a person has already agreed to.
     Approved,
     Anywhere,
 }
 
-/// Plans again for a node that is being drained: finished moves stay, those under way are waited for, and all others keep
-/// their targets as far as these still work. Guests that were not approved are not planned.
+/// Replans a running drain. Finished moves stay, running ones are waited for, and the others keep their targets if
+/// those still work. Guests that were not approved are not planned.
 ///
 /// # Errors
-/// Something needed for it cannot be seen.
-pub fn again(case: &Case, policy: &Policy, view: &View, prior: &PriorPlan) -> Result<Planned, Wait> {
-    make(&case.node, Some(case), policy, view, Some(prior))
+/// Something that the plan needs is not observed.
+pub fn replan_drain(
+    case: &Case,
+    policy: &Policy,
+    view: &DecisionView,
+    prior: &PriorPlan,
+) -> Result<PlanWithProblems, Wait> {
+    build_plan(&case.node, Some(case), policy, view, Some(prior))
 }
 
-fn make(
+fn build_plan(
     node: &NodeName,
     case: Option<&Case>,
     policy: &Policy,
-    view: &View,
+    view: &DecisionView,
     prior: Option<&PriorPlan>,
-) -> Result<Planned, Wait> {
-    let agreed = agreed(case, policy, view.rules);
+) -> Result<PlanWithProblems, Wait> {
+    let agreed = is_reviewed_by_person(case, policy, view.rules);
     let cluster = view.cluster()?;
     let mut request = PlacementRequest { leaving: Some(node.clone()), ..PlacementRequest::default() };
-    // Once something has moved, the way between the nodes is known.
+    // A canary is needed only if no guest has moved yet; after that, migration is known to work.
     request.canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
-    keep_promises(&mut request, case, prior, cluster);
-    let mut plan = empty(node);
+    apply_prior_plan(&mut request, case, prior, cluster);
+    let mut plan = empty_plan(node);
     plan.maintenance = needs_maintenance(view)?;
-    plan.noout = view.one_host(node)?.cloned();
-    let predicted = ha::forecast(node, cluster, view.ha()?, view.ha_rules()?);
-    let mut departures = Departures { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
+    plan.noout = view.crush_host_unless_split(node)?.cloned();
+    let predicted = ha::forecast_ha_moves(node, cluster, view.ha_status()?, view.ha_rules()?);
+    let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
     let mut scripts: BTreeMap<&String, Vec<GuestId>> = BTreeMap::new();
     for (id, guest) in cluster.guests_on(node) {
-        sized(*id, guest)?;
-        let way = way(*id, guest, policy, agreed, view)?;
-        if matches!(way, Way::Move(how) if prior.is_some_and(|prior| !prior.approves(*id, how))) {
+        check_size_known(*id, guest)?;
+        let way = guest_migratability(*id, guest, policy, agreed, view)?;
+        if matches!(way, Migratability::Move(how) if prior.is_some_and(|prior| !prior.approves(*id, how))) {
             continue;
         }
-        let Some(departure) = departures.of(*id, guest, way)? else { continue };
-        if matches!(departure, Departure::Ours(_) | Departure::Ha(_))
-            && let Some(script) = view.guest(*id).ok().and_then(|detail| detail.hookscript.as_ref())
+        let Some(departure) = departures.plan_departure(*id, guest, way)? else { continue };
+        if matches!(departure, GuestDeparture::Ours(_) | GuestDeparture::Ha(_))
+            && let Some(script) = view.guest_detail(*id).ok().and_then(|detail| detail.hookscript.as_ref())
         {
             scripts.entry(script).or_default().push(*id);
         }
         request.going.insert(*id, departure);
     }
-    let Departures { predicted, mut plan, stuck, mut warnings, .. } = departures;
+    let DeparturePlanner { predicted, mut plan, stuck, mut warnings, .. } = departures;
     if !policy.respond.hookscripts_everywhere {
         let needed = scripts.into_iter();
-        warnings
-            .extend(needed.map(|(script, guests)| Wait::HookscriptNeeded { script: script.clone(), guests }));
+        warnings.extend(needed.map(|(script, guests)| Wait::HookscriptNeeded { script: script.clone(), guests }));
     }
     if prior.is_none() {
-        request.promised = promised(node, view);
-        request.residents = residents::that_may_move(node, policy, agreed, view)?;
+        request.promised = promised_targets(node, view);
+        request.residents = residents::movable_residents(node, policy, agreed, view)?;
     }
     let placement = live::place_guests(&request, view)?;
-    let ask_about = residents::ask_about(node, &placement, view)?;
+    let guests_to_read = residents::residents_to_read(node, &placement, view)?;
     let mut unplaced = Vec::new();
     for (guest, blockers) in placement.left {
-        let overfilled = predicted.as_ref().and_then(|predicted| overfilled(guest, predicted, &blockers));
-        unplaced.push(overfilled.unwrap_or_else(|| no_target(guest, blockers)));
+        let overfilled = predicted.as_ref().and_then(|predicted| ha_overfill_wait(guest, predicted, &blockers));
+        unplaced.push(overfilled.unwrap_or_else(|| no_target_wait(guest, blockers)));
     }
-    plan.moves = moves(&placement.hops, &request, cluster, view.rates());
-    warnings.extend(doubts(&placement.hops, node, policy, view)?);
+    plan.moves = own_moves(&placement.hops, &request, cluster, view.migration_rates());
+    warnings.extend(target_warnings(&placement.hops, node, policy, view)?);
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
-    plan.ha_expected = by_ha.map(|hop| (hop.guest, expected(hop, view.rates()))).collect();
+    plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_times(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;
     if case.is_some_and(|case| case.work.is_some()) {
-        own_guest::goes_first(&mut plan, view)?;
+        own_guest::move_own_guest_first(&mut plan, view)?;
     }
     if request.canary && plan.canary.is_none() {
         warnings.push(Wait::NoCanary);
     }
-    plan.forecast = (!placement.hops.is_empty()).then(|| Forecast {
-        secs: view.rates().promised(placement.secs),
-        stream: view.rates().stream.value.min(view.rates().nic(node, view.rules.packing.nic(node))),
-        basis: view.rates().basis(),
+    plan.forecast = (!placement.hops.is_empty()).then(|| DrainForecast {
+        secs: view.migration_rates().padded_forecast_secs(placement.secs),
+        stream: view
+            .migration_rates()
+            .stream
+            .value
+            .min(view.migration_rates().network_bandwidth(node, view.rules.packing.configured_bandwidth(node))),
+        basis: view.migration_rates().forecast_basis(),
     });
-    Ok(Planned { plan, stuck, unplaced, fragile: placement.fragile, ask_about, warnings })
+    Ok(PlanWithProblems { plan, stuck, unplaced, fragile: placement.fragile, guests_to_read, warnings })
 }
 
-/// What an earlier plan promised, and what is done of it.
-fn keep_promises(
+/// Adds the case's finished moves and the prior plan's targets to the request.
+fn apply_prior_plan(
     request: &mut PlacementRequest,
     case: Option<&Case>,
     prior: Option<&PriorPlan>,
-    cluster: &Opinion,
+    cluster: &ClusterSnapshot,
 ) {
     let owed = case.into_iter().flat_map(|case| &case.owed.guests);
-    request.done =
-        owed.filter(|(_, d)| matches!(d.at, Whereabouts::Away { .. })).map(|(id, _)| *id).collect();
+    request.done = owed.filter(|(_, d)| matches!(d.at, GuestLocation::Away { .. })).map(|(id, _)| *id).collect();
     let Some(prior) = prior else { return };
-    let home = |m: &Move| m.from.clone().unwrap_or_else(|| prior.approved.node.clone());
+    let home = |m: &PlannedMigration| m.from.clone().unwrap_or_else(|| prior.approved.node.clone());
     for m in prior.moves.iter().filter(|m| cluster.guests.get(&m.guest).is_some_and(|g| g.node == home(m))) {
         if m.from.is_some() {
             request.residents.insert(m.guest, m.how);
         }
         let failed = prior.failed_at.get(&m.guest).into_iter().flatten().filter(|node| **node != m.to);
-        let mut never: BTreeMap<NodeName, String> =
-            failed.map(|node| (node.clone(), MOVE_FAILED.to_owned())).collect();
+        let mut never: BTreeMap<NodeName, String> = failed.map(|node| (node.clone(), MOVE_FAILED.to_owned())).collect();
         match prior.lost.get(&m.guest) {
             Some(why) => drop(never.insert(m.to.clone(), why.clone())),
             None => drop(request.keep.insert(m.guest, m.to.clone())),
@@ -202,125 +214,142 @@ fn keep_promises(
             request.lost.insert(m.guest, never);
         }
     }
-    if prior.within == Within::Approved {
-        request.targets = Some(prior.approved.targets().into_iter().cloned().collect());
+    if prior.within == TargetScope::Approved {
+        request.targets = Some(prior.approved.target_nodes().into_iter().cloned().collect());
     }
 }
 
 /// Decides how each guest leaves the node, and collects what that means for the plan.
-struct Departures<'a> {
-    view: &'a View<'a>,
+struct DeparturePlanner<'a> {
+    view: &'a DecisionView<'a>,
     /// Where HA will put its guests; `None` where that cannot be predicted.
-    predicted: Option<ha::Forecast>,
+    predicted: Option<ha::HaForecast>,
     plan: Plan,
     stuck: Vec<Wait>,
     warnings: Vec<Wait>,
 }
 
-impl Departures<'_> {
-    /// `None`: the guest stays on the node.
-    fn of(&mut self, id: GuestId, guest: &Guest, way: Way) -> Result<Option<Departure>, Wait> {
+impl DeparturePlanner<'_> {
+    /// Returns `None` if the guest stays on the node.
+    fn plan_departure(
+        &mut self,
+        id: GuestId,
+        guest: &Guest,
+        way: Migratability,
+    ) -> Result<Option<GuestDeparture>, Wait> {
         Ok(Some(match way {
-            Way::Ha => self.by_ha(id, guest)?,
-            Way::Move(how) => {
-                if how.restarts() {
+            Migratability::Ha => self.plan_ha_departure(id, guest)?,
+            Migratability::Move(how) => {
+                if how.is_restart() {
                     self.warnings.push(Wait::ContainerRestarts { guest: id });
                 }
-                Departure::Ours(how)
+                GuestDeparture::Ours(how)
             }
-            Way::ShutDown(why) => {
+            Migratability::ShutDown(why) => {
                 self.warnings.push(Wait::ShutsDown { guest: id });
                 self.plan.stops.insert(id, why);
-                Departure::Down
+                GuestDeparture::Down
             }
-            Way::Stays(why) => {
+            Migratability::Stays(why) => {
                 self.plan.stays.insert(id, why);
                 return Ok(None);
             }
-            Way::Stuck(obstacle) => self.stuck(obstacle.wait(id)),
+            Migratability::Stuck(obstacle) => self.record_stuck_guest(obstacle.into_wait(id)),
         }))
     }
 
-    /// HA moves its guests without asking: there has to be room where it will put them.
-    fn by_ha(&mut self, id: GuestId, guest: &Guest) -> Result<Departure, Wait> {
-        if guest.kind == GuestKind::Lxc && guest.power != Power::Stopped {
+    /// HA moves its guests without asking, so there must be room where it will put them.
+    fn plan_ha_departure(&mut self, id: GuestId, guest: &Guest) -> Result<GuestDeparture, Wait> {
+        if guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped {
             self.warnings.push(Wait::ContainerRestarts { guest: id });
         }
         let (view, leaving) = (self.view, self.plan.node.clone());
-        let mut nodes = match ha::candidates(id, &leaving, view.cluster()?, view.ha()?, view.ha_rules()?) {
+        let mut nodes = match ha::candidate_nodes(id, &leaving, view.cluster()?, view.ha_status()?, view.ha_rules()?) {
             Ok(nodes) => nodes,
-            Err(no_place) => return Ok(self.stuck(no_place)),
+            Err(no_place) => return Ok(self.record_stuck_guest(no_place)),
         };
         self.plan.ha.insert(id, nodes.clone());
         if let Some(predicted) = &self.predicted {
             let Some(to) = predicted.to.get(&id) else {
                 let why = predicted.stalls.get(&id).cloned();
                 let why = why.unwrap_or_else(|| "its manager does not move it".to_owned());
-                return Ok(self.stuck(Wait::HaNoCandidate { guest: id, why, help: None }));
+                return Ok(self.record_stuck_guest(Wait::HaNoCandidate { guest: id, why, help: None }));
             };
             nodes = [to.clone()].into();
         }
-        // HA does not check whether the node takes the guest, and tries for ever.
-        if let Ok(detail) = view.guest(id) {
-            let targets = Targets::of_drain(id, guest, detail, &leaving, view)?.moved_by_ha();
-            if let Some((node, no)) = nodes.iter().find_map(|node| Some((node, targets.refusal(node)?))) {
-                let why = format!("it may choose {node}, which is unfit ({})", no.why);
-                let help =
-                    no.special_help().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
-                return Ok(self.stuck(Wait::HaNoCandidate { guest: id, why, help }));
+        // HA does not check whether the node can run the guest, and would retry forever.
+        if let Ok(detail) = view.guest_detail(id) {
+            let targets = MigrationTargets::for_drain(id, guest, detail, &leaving, view)?.with_ha_migration();
+            if let Some((node, obstacle)) = nodes.iter().find_map(|node| Some((node, targets.refusal_by_node(node)?))) {
+                let why = format!("it may choose {node}, which is unfit ({})", obstacle.why);
+                let help = obstacle.special_help().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
+                return Ok(self.record_stuck_guest(Wait::HaNoCandidate { guest: id, why, help }));
             }
         }
-        Ok(Departure::Ha(nodes))
+        Ok(GuestDeparture::Ha(nodes))
     }
 
-    fn stuck(&mut self, why: Wait) -> Departure {
+    fn record_stuck_guest(&mut self, why: Wait) -> GuestDeparture {
         self.stuck.push(why);
-        Departure::Stuck
+        GuestDeparture::Stuck
     }
 }
 
-/// HA will put the guest on a node that has no room for it.
-fn overfilled(guest: GuestId, predicted: &ha::Forecast, blockers: &[(NodeName, Obstacle)]) -> Option<Wait> {
+/// The wait if HA will put the guest on a node that has no room for it.
+fn ha_overfill_wait(
+    guest: GuestId,
+    predicted: &ha::HaForecast,
+    blockers: &[(NodeName, MigrationObstacle)],
+) -> Option<Wait> {
     let node = predicted.to.get(&guest)?;
-    let (_, no) = blockers.iter().find(|(name, _)| name == node)?;
-    Some(Wait::HaOverfills { guest, node: node.clone(), why: no.why.clone(), help: no.special_help() })
+    let (_, obstacle) = blockers.iter().find(|(name, _)| name == node)?;
+    Some(Wait::HaOverfills { guest, node: node.clone(), why: obstacle.why.clone(), help: obstacle.special_help() })
 }
 
-/// With the remedy for the first node that has one of its own: one open node is enough.
-fn no_target(guest: GuestId, blockers: Vec<(NodeName, Obstacle)>) -> Wait {
-    let help = blockers.iter().find_map(|(_, no)| no.special_help());
-    Wait::NoTarget { guest, blockers: blockers.into_iter().map(|(node, no)| (node, no.why)).collect(), help }
+/// Uses the first specific remedy among the nodes, because fixing one node is enough.
+fn no_target_wait(guest: GuestId, blockers: Vec<(NodeName, MigrationObstacle)>) -> Wait {
+    let help = blockers.iter().find_map(|(_, obstacle)| obstacle.special_help());
+    Wait::NoTarget {
+        guest,
+        blockers: blockers.into_iter().map(|(node, obstacle)| (node, obstacle.why)).collect(),
+        help,
+    }
 }
 
-/// What the planned targets may lack, for all that can be seen.
-fn doubts(hops: &[Hop], leaving: &NodeName, policy: &Policy, view: &View) -> Result<Vec<Wait>, Wait> {
+/// Warnings about requirements that the planned targets may not meet.
+fn target_warnings(
+    hops: &[PlacedMove],
+    leaving: &NodeName,
+    policy: &Policy,
+    view: &DecisionView,
+) -> Result<Vec<Wait>, Wait> {
     let mut all = Vec::new();
-    for Hop { guest, to, .. } in hops {
-        let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest(*guest)) else {
+    for PlacedMove { guest, to, .. } in hops {
+        let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest_detail(*guest)) else {
             continue;
         };
-        let targets = Targets::of_drain(*guest, row, detail, leaving, view)?;
-        for doubt in targets.doubts(to, policy.respond.hookscripts_everywhere) {
-            all.push(Wait::TargetInDoubt {
-                guest: *guest,
-                node: to.clone(),
-                why: doubt.reason,
-                help: doubt.remedy,
-            });
+        let targets = MigrationTargets::for_drain(*guest, row, detail, leaving, view)?;
+        for doubt in targets.unverified_needs(to, policy.respond.hookscripts_everywhere) {
+            all.push(Wait::TargetInDoubt { guest: *guest, node: to.clone(), why: doubt.reason, help: doubt.remedy });
         }
     }
     Ok(all)
 }
 
-/// Those that are ours to move; what HA moves, it moves in an order of its own.
-fn moves(hops: &[Hop], request: &PlacementRequest, cluster: &Opinion, rates: &Rates) -> Vec<Move> {
+/// The moves that pitlane makes itself. HA moves its guests in its own order.
+fn own_moves(
+    hops: &[PlacedMove],
+    request: &PlacementRequest,
+    cluster: &ClusterSnapshot,
+    rates: &MigrationRates,
+) -> Vec<PlannedMigration> {
     let how = |id: &GuestId| match (request.going.get(id), request.residents.get(id)) {
-        (Some(Departure::Ours(how)), _) | (None, Some(how)) => Some(*how),
+        (Some(GuestDeparture::Ours(how)), _) | (None, Some(how)) => Some(*how),
         _ => None,
     };
     let ours = hops.iter().filter_map(|hop| {
         let guest = cluster.guests.get(&hop.guest)?;
-        Some(Move {
+        Some(PlannedMigration {
             guest: hop.guest,
             name: guest.name.clone(),
             kind: guest.kind,
@@ -328,66 +357,67 @@ fn moves(hops: &[Hop], request: &PlacementRequest, cluster: &Opinion, rates: &Ra
             how: how(&hop.guest)?,
             from: hop.resident.then(|| guest.node.clone()),
             after: hop.after.iter().copied().filter(|other| how(other).is_some()).collect(),
-            expected: Some(expected(hop, rates)),
+            expected: Some(expected_times(hop, rates)),
         })
     });
     ours.collect()
 }
 
-fn expected(hop: &Hop, rates: &Rates) -> Expected {
-    Expected { begins: rates.promised(hop.starts), ends: rates.promised(hop.ends) }
+fn expected_times(hop: &PlacedMove, rates: &MigrationRates) -> MoveTiming {
+    MoveTiming { begins: rates.padded_forecast_secs(hop.starts), ends: rates.padded_forecast_secs(hop.ends) }
 }
 
-/// The list loses a guest's size when its node is silent for long. No guest can be placed by a size of zero.
+/// The cluster's list loses a guest's size when its node has not reported for long, and a size of zero would give a
+/// wrong plan.
 ///
 /// # Errors
 /// The size is not known.
-fn sized(id: GuestId, guest: &Guest) -> Result<(), Wait> {
-    if guest.template || guest.power == Power::Stopped || guest.memory > 0 {
+fn check_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    if guest.template || guest.power == PowerState::Stopped || guest.memory > 0 {
         return Ok(());
     }
-    let why = Trouble::Nonsense(format!("the list shows no size for guest {id}"));
-    Err(Wait::CannotSee { source: Source::Guest, why: Blind::Unknown(why) })
+    let why = PortError::BadResponse(format!("the list shows no size for guest {id}"));
+    Err(Wait::CannotSee { source: Source::Guest, why: UnseenReason::Unknown(why) })
 }
 
-/// HA maintenance keeps HA from filling the node again. Without HA in use, or without the helper, there is none.
-pub fn needs_maintenance(view: &View) -> Result<bool, Wait> {
-    Ok(view.rules.helper == HelperSetup::Installed && view.ha()?.in_use())
+/// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only
+/// with the helper.
+pub fn needs_maintenance(view: &DecisionView) -> Result<bool, Wait> {
+    Ok(view.rules.helper == HelperSetup::Installed && view.ha_status()?.is_in_use())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::{guest, plan, world};
+    use crate::fixture::{empty_test_plan, observed_cluster, running_vm_on};
 
     #[test]
-    fn a_plan_made_on_the_way_keeps_to_the_approved_targets_where_it_has_to() {
-        let go = |guest, to: &str| Move {
+    fn replanning_keeps_to_the_approved_targets_if_asked_to() {
+        let go = |guest, to: &str| PlannedMigration {
             guest: GuestId(guest),
             name: "c".into(),
             kind: GuestKind::Qemu,
             to: to.into(),
-            how: How::Live,
+            how: MoveMethod::Live,
             from: None,
             after: Vec::new(),
             expected: None,
         };
-        let approved = Plan { moves: vec![go(7, "pve3"), go(8, "pve4"), go(9, "pve4")], ..plan() };
-        let mut cluster = world().pve.first.any_age().expect("it is seen").clone();
+        let approved = Plan { moves: vec![go(7, "pve3"), go(8, "pve4"), go(9, "pve4")], ..empty_test_plan() };
+        let mut cluster = observed_cluster().pve.first.last_value().expect("it is seen").clone();
         cluster.guests =
-            [(7, "pve2"), (8, "pve2"), (9, "pve4")].map(|(id, on)| (GuestId(id), guest(on))).into();
+            [(7, "pve2"), (8, "pve2"), (9, "pve4")].map(|(id, on)| (GuestId(id), running_vm_on(on))).into();
         let lost = [(GuestId(8), "too full".to_owned())].into();
         let request_of = |within| {
-            let (moves, failed_at, mut request) =
-                (&approved.moves, BTreeMap::new(), PlacementRequest::default());
+            let (moves, failed_at, mut request) = (&approved.moves, BTreeMap::new(), PlacementRequest::default());
             let prior = PriorPlan { approved: &approved, moves, lost: &lost, failed_at: &failed_at, within };
-            keep_promises(&mut request, None, Some(&prior), &cluster);
+            apply_prior_plan(&mut request, None, Some(&prior), &cluster);
             request
         };
-        let within = request_of(Within::Approved);
+        let within = request_of(TargetScope::Approved);
         assert_eq!(within.targets, Some(["pve3".into(), "pve4".into()].into()));
         assert_eq!(within.keep, [(GuestId(7), "pve3".into())].into(), "a guest that has not arrived goes on");
         assert_eq!(within.lost.keys().copied().collect::<Vec<_>>(), [GuestId(8)]);
-        assert_eq!(request_of(Within::Anywhere).targets, None);
+        assert_eq!(request_of(TargetScope::Anywhere).targets, None);
     }
 }

@@ -1,102 +1,113 @@
-//! Which cases are looked at in full while no node may leave. A look at a node and its guests is some hundred calls and its
-//! plan some hundredths of a second, each turn: too much for a hundred nodes of which at most one or two can leave at a time.
+//! Limits which cases are read in detail while no node may leave. Reading a node and its guests takes a few hundred
+//! calls, and planning some hundredths of a second, in every turn. That is too much for a hundred nodes of which only
+//! one or two can leave at a time.
 //!
-//! A person who asks for a node is never queued.
+//! A case that a person requested is never queued.
 
-use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::wait::Wait;
 
 use super::preflight;
-use super::turn::Turn;
+use super::turn::CaseContext;
 
-/// So many are looked at and planned at all times: people see what would be done, and one of them can begin at once.
-const LOOKED_AT: usize = 8;
+/// This many waiting cases are always read and planned, so that people see what would be done and one can begin at
+/// once.
+const ALWAYS_PLANNED_CASES: usize = 8;
 
-/// An alarm asks for its node, nothing is held yet, and it has not begun.
-pub fn waits(case: &Case) -> bool {
+/// Whether the case was opened by an alarm, holds nothing, and is waiting to begin.
+pub fn is_queueable(case: &Case) -> bool {
     let preparing = matches!(case.phase, Phase::Preparing { .. });
-    preparing && matches!(case.origin, Origin::Alarm { .. }) && case.owed.nothing()
+    preparing && matches!(case.origin, CaseOrigin::Alarm { .. }) && case.owed.is_settled()
 }
 
-/// Is it this case's turn to be looked at in full? It is, whatever waits before it, as soon as a node may leave.
+/// Checks whether this case is read and planned in detail. Every case is, as soon as a node may leave.
 ///
 /// # Errors
-/// No: the budgets have no room for one more, and enough others would be first.
-pub fn its_turn(turn: &Turn) -> Result<(), Wait> {
-    if turn.before < LOOKED_AT || !waits(&turn.case) {
+/// The budgets allow no further node out, and enough other cases are ahead.
+pub fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
+    if turn.queue_position < ALWAYS_PLANNED_CASES || !is_queueable(&turn.case) {
         return Ok(());
     }
-    if let Some(first) = turn.ahead.clone() {
+    if let Some(first) = turn.starting_node.clone() {
         return Err(Wait::OneByOne { first });
     }
-    let mut reasons = preflight::holding(&turn.case, turn.view).unwrap_or_else(|unseen| vec![unseen]);
+    let mut reasons = preflight::blocking_budgets(&turn.case, turn.view).unwrap_or_else(|unseen| vec![unseen]);
     if reasons.is_empty() {
         return Ok(());
     }
-    reasons.push(Wait::Queued { before: turn.before });
+    reasons.push(Wait::Queued { before: turn.queue_position });
     Err(Wait::Verdict { reasons })
 }
 
-/// It was not its turn, and it need not be looked at in full before it is. `before`: as many as waited before it.
-pub fn queued(case: &Case, before: usize) -> bool {
+/// Whether the case was queued in the last turn and still needs no detailed read. `before` is the number of cases ahead
+/// of it.
+pub fn is_queued(case: &Case, before: usize) -> bool {
     let behind = match &case.wait {
         Some(Wait::Verdict { reasons }) => reasons.iter().any(|wait| matches!(wait, Wait::Queued { .. })),
         Some(Wait::OneByOne { .. }) => true,
         _ => false,
     };
-    behind && before >= LOOKED_AT && waits(case)
+    behind && before >= ALWAYS_PLANNED_CASES && is_queueable(case)
 }
 
 #[cfg(test)]
 mod tests {
     use pitlane_model::fault::FaultKey;
     use pitlane_model::ids::CaseId;
-    use pitlane_model::state::State;
+    use pitlane_model::state::StoredState;
 
     use super::*;
-    use crate::fixture::{at, case, off, rules, world};
-    use crate::view::View;
-    use crate::wish;
+    use crate::fixture::{case_in_phase, observed_cluster, secs_after_noon, set_nodes_offline, test_rules};
+    use crate::plan_reads;
+    use crate::view::DecisionView;
 
-    fn alarmed(id: u64, node: &str, wait: Option<Wait>) -> Case {
+    fn alarm_case(id: u64, node: &str, wait: Option<Wait>) -> Case {
         let fault = FaultKey { node: node.into(), class: "psu".into(), component: "PS1".into() };
-        let origin = Origin::Alarm { fault };
-        Case { id: CaseId(id), node: node.into(), origin, wait, ..case(Phase::preparing(at(0))) }
+        let origin = CaseOrigin::Alarm { fault };
+        Case {
+            id: CaseId(id),
+            node: node.into(),
+            origin,
+            wait,
+            ..case_in_phase(Phase::new_preparing(secs_after_noon(0)))
+        }
     }
 
-    /// What it waits for where `out` are off and so many others wait before it.
-    fn waits_for(case: Case, out: &[&str], before: usize, ahead: Option<&str>) -> Option<String> {
-        let (state, mut rules, mut seen) = (State::default(), rules(), world());
+    /// The case's wait if the nodes `out` are offline and `before` other cases are ahead of it.
+    fn queue_wait(case: Case, out: &[&str], queue_position: usize, ahead: Option<&str>) -> Option<String> {
+        let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
         rules.budgets.nodes_out_max = 1;
-        off(&mut seen, out);
-        let view = View::new(&state, &seen, &rules);
-        let turn = Turn { before, ahead: ahead.map(Into::into), ..Turn::new(&view, case) };
-        its_turn(&turn).err().map(|wait| wait.to_string())
+        set_nodes_offline(&mut seen, out);
+        let view = DecisionView::new(&state, &seen, &rules);
+        let turn =
+            CaseContext { queue_position, starting_node: ahead.map(Into::into), ..CaseContext::new(&view, case) };
+        check_queue_position(&turn).err().map(|wait| wait.to_string())
     }
 
     #[test]
     fn the_ninth_is_not_planned_while_no_node_may_leave() {
-        let ninth = || alarmed(9, "pve2", None);
+        let ninth = || alarm_case(9, "pve2", None);
         let behind = "may not leave now: already out: pve3 (at most 1 at once); 8 cases before it".to_owned();
-        assert_eq!(waits_for(ninth(), &["pve3"], LOOKED_AT, None), Some(behind));
-        assert_eq!(waits_for(ninth(), &["pve3"], LOOKED_AT - 1, None), None, "eight are looked at always");
-        assert_eq!(waits_for(ninth(), &[], LOOKED_AT, None), None, "a node may leave");
-        let ahead = waits_for(ninth(), &[], LOOKED_AT, Some("pve4")).expect("one begins after the other");
+        assert_eq!(queue_wait(ninth(), &["pve3"], ALWAYS_PLANNED_CASES, None), Some(behind));
+        assert_eq!(queue_wait(ninth(), &["pve3"], ALWAYS_PLANNED_CASES - 1, None), None, "eight are looked at always");
+        assert_eq!(queue_wait(ninth(), &[], ALWAYS_PLANNED_CASES, None), None, "a node may leave");
+        let ahead = queue_wait(ninth(), &[], ALWAYS_PLANNED_CASES, Some("pve4")).expect("one begins after the other");
         assert!(ahead.contains("pve4 begins in this turn"), "{ahead}");
-        let requested = Case { origin: case(Phase::preparing(at(0))).origin, ..ninth() };
-        assert_eq!(waits_for(requested, &["pve3"], LOOKED_AT, Some("pve4")), None, "a person asks");
+        let requested = Case { origin: case_in_phase(Phase::new_preparing(secs_after_noon(0))).origin, ..ninth() };
+        assert_eq!(queue_wait(requested, &["pve3"], ALWAYS_PLANNED_CASES, Some("pve4")), None, "a person asks");
     }
 
     #[test]
-    fn who_is_queued_is_not_looked_at_until_it_comes_forward() {
+    fn a_queued_case_is_not_read_until_it_moves_up() {
         let queued = Wait::Verdict { reasons: vec![Wait::Queued { before: 8 }] };
-        let cases = (1..=10).map(|n| alarmed(n, &format!("pve{n}"), Some(queued.clone())));
-        let mut state = State { cases: cases.collect(), ..State::default() };
-        let looked_at = |state: &State| wish(state).nodes.iter().map(ToString::to_string).collect::<Vec<_>>();
-        assert_eq!(looked_at(&state), (1..=8).map(|n| format!("pve{n}")).collect::<Vec<_>>());
+        let cases = (1..=10).map(|n| alarm_case(n, &format!("pve{n}"), Some(queued.clone())));
+        let mut state = StoredState { cases: cases.collect(), ..StoredState::default() };
+        let read_nodes =
+            |state: &StoredState| plan_reads(state).nodes.iter().map(ToString::to_string).collect::<Vec<_>>();
+        assert_eq!(read_nodes(&state), (1..=8).map(|n| format!("pve{n}")).collect::<Vec<_>>());
         state.cases[8].wait = Some(Wait::ObserveOnly);
-        assert_eq!(looked_at(&state).len(), 9, "whoever was judged stays looked at");
+        assert_eq!(read_nodes(&state).len(), 9, "whoever was judged stays looked at");
         state.cases.remove(0);
-        assert_eq!(looked_at(&state).len(), 8, "and who moved up is looked at");
+        assert_eq!(read_nodes(&state).len(), 8, "and who moved up is looked at");
     }
 }

@@ -1,261 +1,262 @@
-//! What people asked for. Every request is answered: done, or refused with what to do instead.
+//! Applies operators' requests. Every request gets a reply: accepted, or refused with what to do instead.
 
 mod dates;
 mod expiry;
 mod retry;
 
-use pitlane_model::case::{Approval, Cancelled, Case, Claim, ClaimPlace, Ending, Handover, Origin, Phase};
+use pitlane_model::case::{
+    Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, PlanApproval,
+};
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::owed::Owed;
-use pitlane_model::parts::Accepted;
-use pitlane_model::request::{Ask, Reply, Request};
+use pitlane_model::parts::AcceptedDifference;
+use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::round::NodeWork;
-use pitlane_model::state::{Decision, Pause};
+use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::wait::Wait;
 
-use super::effects::leave_lit;
-use super::faults::believed;
+use super::effects::abandon_locate_leds;
+use super::faults::fault_confirmation;
 use super::in_place;
 use super::on_request::policy_of_manual_drain;
-use super::recovery::{self, Outages};
-use super::rounds::{self, RoundTurn};
+use super::recovery::{self, OutageTracker};
+use super::rounds::{self, RoundContext};
 use super::second_person;
-use super::turn::Turn;
-use super::view::View;
+use super::turn::CaseContext;
+use super::view::DecisionView;
 
-/// The policy of drains that a person asks for.
-pub(super) const MANUAL: &str = "manual";
+/// The name of the policy for drains that an operator requests.
+pub(super) const MANUAL_POLICY: &str = "manual";
 
-/// Applies one request to the cases at hand.
-pub(super) fn apply<'a>(
-    request: &Request,
-    turns: &mut Vec<Turn<'a>>,
-    round: &mut Option<RoundTurn<'a>>,
-    outages: &mut Outages<'a>,
+/// Applies one request to the open cases, the round or the outages, and records the reply.
+pub(super) fn apply_request<'a>(
+    request: &OperatorRequest,
+    turns: &mut Vec<CaseContext<'a>>,
+    round: &mut Option<RoundContext<'a>>,
+    outages: &mut OutageTracker<'a>,
     next_case: &mut u64,
-    view: &'a View<'a>,
-    out: &mut Decision,
+    view: &'a DecisionView<'a>,
+    out: &mut TurnDecision,
 ) {
     let reply = match &request.ask {
-        _ if let Some(why) = expiry::expired(request, view) => Err(why),
-        Ask::Drain { node, reason, yes } => dates::none(case_of(node, turns))
-            .and_then(|()| drain(request, node, reason, *yes, turns, next_case, view)),
-        Ask::Schedule { node, reason, yes, at, lasts } => {
-            dates::date(*at, *lasts, case_of(node, turns), view).and_then(|date| {
-                // Work that has a date keeps its reason and its approval.
-                let moved = case_of(node, turns).is_some_and(|case| case.schedule.date.is_some() && !yes);
+        _ if let Some(why) = expiry::expiry_refusal(request, view) => Err(why),
+        RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, turns))
+            .and_then(|()| request_drain(request, node, reason, *yes, turns, next_case, view)),
+        RequestKind::Schedule { node, reason, yes, at, lasts } => {
+            dates::validate_work_date(*at, *lasts, find_case_of_node(node, turns), view).and_then(|date| {
+                // Rescheduled work keeps its reason and its approval.
+                let moved = find_case_of_node(node, turns).is_some_and(|case| case.schedule.date.is_some() && !yes);
                 if !moved {
-                    drain(request, node, reason, *yes, turns, next_case, view)?;
+                    request_drain(request, node, reason, *yes, turns, next_case, view)?;
                 }
                 Ok(turns.iter_mut().find(|turn| &turn.case.node == node).map(|turn| {
-                    dates::set(turn, request.by.clone(), date, if moved { reason } else { "" });
+                    dates::set_work_date(turn, request.by.clone(), date, if moved { reason } else { "" });
                     turn.case.id
                 }))
             })
         }
-        Ask::Round(ask) => rounds::apply(ask, &request.by, round, turns, view).map(|()| None),
-        Ask::Recovery(ask) => recovery::apply(ask, &request.by, outages, turns, next_case, out),
-        Ask::Pause { reason } => {
-            let pause = Pause { by: request.by.clone(), at: request.at, reason: reason.clone() };
+        RequestKind::Round(kind) => rounds::apply_round_request(kind, &request.by, round, turns, view).map(|()| None),
+        RequestKind::Recovery(kind) => {
+            recovery::apply_recovery_request(kind, &request.by, outages, turns, next_case, out)
+        }
+        RequestKind::Pause { reason } => {
+            let pause = OperatorPause { by: request.by.clone(), at: request.at, reason: reason.clone() };
             out.pause = Some(Some(pause));
-            out.notes.push(about_us(view, Noted::Paused { by: request.by.clone(), reason: reason.clone() }));
+            out.notes
+                .push(global_journal_entry(view, Noted::Paused { by: request.by.clone(), reason: reason.clone() }));
             Ok(None)
         }
-        Ask::Resume => {
+        RequestKind::Resume => {
             out.pause = Some(None);
-            out.notes.push(about_us(view, Noted::Resumed { by: request.by.clone() }));
+            out.notes.push(global_journal_entry(view, Noted::Resumed { by: request.by.clone() }));
             Ok(None)
         }
-        Ask::Approve { case, .. }
-        | Ask::Abort { case, .. }
-        | Ask::Done { case, .. }
-        | Ask::Note { case, .. }
-        | Ask::Retire { case, .. }
-        | Ask::Accept { case, .. }
-        | Ask::Retry { case, .. }
-        | Ask::Proceed { case, .. }
-        | Ask::Vendor { case, .. }
-        | Ask::Heal { case } => match turns.iter_mut().find(|turn| turn.case.id == *case) {
-            Some(turn) => on_case(request, turn, out).map(|()| Some(*case)),
+        RequestKind::Approve { case, .. }
+        | RequestKind::Abort { case, .. }
+        | RequestKind::Done { case, .. }
+        | RequestKind::Note { case, .. }
+        | RequestKind::Retire { case, .. }
+        | RequestKind::Accept { case, .. }
+        | RequestKind::Retry { case, .. }
+        | RequestKind::Proceed { case, .. }
+        | RequestKind::Vendor { case, .. }
+        | RequestKind::Heal { case } => match turns.iter_mut().find(|turn| turn.case.id == *case) {
+            Some(turn) => apply_to_case(request, turn, out).map(|()| Some(*case)),
             None => Err(format!("there is no open case {case}; pitlane cases lists them")),
         },
     };
     let reply = match reply {
-        Ok(case) => Reply::Accepted { case },
+        Ok(case) => RequestReply::Accepted { case },
         Err(why) => {
             let about = turns.iter().find(|turn| match &request.ask {
-                Ask::Drain { node, .. } | Ask::Schedule { node, .. } => &turn.case.node == node,
-                Ask::Approve { case, .. }
-                | Ask::Abort { case, .. }
-                | Ask::Done { case, .. }
-                | Ask::Note { case, .. }
-                | Ask::Retire { case, .. }
-                | Ask::Accept { case, .. }
-                | Ask::Retry { case, .. }
-                | Ask::Proceed { case, .. }
-                | Ask::Vendor { case, .. }
-                | Ask::Heal { case } => turn.case.id == *case,
-                Ask::Pause { .. } | Ask::Resume | Ask::Round(_) | Ask::Recovery(_) => false,
+                RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => &turn.case.node == node,
+                RequestKind::Approve { case, .. }
+                | RequestKind::Abort { case, .. }
+                | RequestKind::Done { case, .. }
+                | RequestKind::Note { case, .. }
+                | RequestKind::Retire { case, .. }
+                | RequestKind::Accept { case, .. }
+                | RequestKind::Retry { case, .. }
+                | RequestKind::Proceed { case, .. }
+                | RequestKind::Vendor { case, .. }
+                | RequestKind::Heal { case } => turn.case.id == *case,
+                RequestKind::Pause { .. } | RequestKind::Resume | RequestKind::Round(_) | RequestKind::Recovery(_) => {
+                    false
+                }
             });
             let case = about.map(|turn| turn.case.id);
             let what = Noted::Refused { by: request.by.clone(), why: why.clone() };
             out.notes.push(Note { at: view.now, case, what });
-            Reply::Refused { why }
+            RequestReply::Refused { why }
         }
     };
     out.replies.insert(request.id.clone(), reply);
 }
 
-fn case_of<'t>(node: &NodeName, turns: &'t [Turn]) -> Option<&'t Case> {
+fn find_case_of_node<'t>(node: &NodeName, turns: &'t [CaseContext]) -> Option<&'t Case> {
     turns.iter().map(|turn| &turn.case).find(|case| &case.node == node)
 }
 
-fn about_us(view: &View, what: Noted) -> Note {
+fn global_journal_entry(view: &DecisionView, what: Noted) -> Note {
     Note { at: view.now, case: None, what }
 }
 
-fn drain<'a>(
-    request: &Request,
+fn request_drain<'a>(
+    request: &OperatorRequest,
     node: &NodeName,
     reason: &str,
     yes: bool,
-    turns: &mut Vec<Turn<'a>>,
+    turns: &mut Vec<CaseContext<'a>>,
     next_case: &mut u64,
-    view: &'a View<'a>,
+    view: &'a DecisionView<'a>,
 ) -> Result<Option<CaseId>, String> {
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
     if !cluster.nodes.contains_key(node) {
-        let members = pitlane_model::words::list(cluster.nodes.keys());
+        let members = pitlane_model::words::format_list(cluster.nodes.keys());
         return Err(format!("{node} is not a member of the cluster; members are {members}"));
     }
-    let asked = |reason: &str| Origin::Person { by: request.by.clone(), reason: reason.to_owned(), yes };
-    let opened =
-        Noted::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
-    let preparing = Phase::preparing(view.now);
+    let asked = |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes };
+    let opened = Noted::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
+    let preparing = Phase::new_preparing(view.now);
     if let Some(turn) = turns.iter_mut().find(|turn| &turn.case.node == node) {
         let id = turn.case.id;
         let origin = match &turn.case.origin {
-            // Who asks again without a reason takes none back.
-            Origin::Person { reason: first, .. } if reason.trim().is_empty() => asked(first),
+            // A repeated request without a reason keeps the earlier reason.
+            CaseOrigin::Person { reason: first, .. } if reason.trim().is_empty() => asked(first),
             _ => asked(reason),
         };
         return match turn.case.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } => {
                 turn.case.policy = policy_of_manual_drain(&turn.case, view);
-                // A person who asks for a sick node does not make it wait for customers.
-                let sick = super::queue::waits(&turn.case) && turn.case.in_place.is_none();
+                // A manual drain of a faulty node is an emergency and does not wait for customers.
+                let sick = super::queue::is_queueable(&turn.case) && turn.case.in_place.is_none();
                 turn.case.schedule.emergency |= sick && view.rules.public;
-                // A person who drains the next node of a round wants it for themselves. A date is the round's.
-                turn.case.work.take_if(|_| matches!(request.ask, Ask::Drain { .. }));
-                // A new yes is for the plan as it is now.
+                // Draining the next node of a round takes that node out of the round. Giving it a date leaves it in the
+                // round.
+                turn.case.work.take_if(|_| matches!(request.ask, RequestKind::Drain { .. }));
+                // A new `--yes` applies to the current plan, so the earlier approval is dropped.
                 turn.case.schedule.approved.take_if(|_| yes);
-                // The alarm's case goes on as the person's; its faults stay with it.
+                // A case opened by an alarm continues as the operator's case and keeps its faults.
                 turn.case.origin = origin;
                 if matches!(turn.case.phase, Phase::Confirming { .. }) {
                     turn.case.phase = preparing;
                 }
                 turn.case.in_place = None;
-                turn.note(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                turn.record_event(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
-            // A disk is being served, and a person wants the whole node.
-            _ if in_place::under_way(&turn.case) => {
+            // A disk is being replaced in place, and the operator wants the whole node drained.
+            _ if in_place::is_under_way(&turn.case) => {
                 turn.case.origin = origin;
-                turn.case.policy = PolicyName::from(MANUAL);
-                turn.note(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
-                turn.note(Noted::ServedByPerson { by: request.by.clone() });
+                turn.case.policy = PolicyName::from(MANUAL_POLICY);
+                turn.record_event(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                turn.record_event(Noted::ServedByPerson { by: request.by.clone() });
                 in_place::take_the_whole_node(turn, &format!("{} wants the whole node", request.by));
                 Ok(Some(id))
             }
             _ => Err(format!("case {id} has {node} already; pitlane show {id} tells how far it is")),
         };
     }
-    let policy = PolicyName::from(MANUAL);
-    if view.rules.policy(&policy).is_none() {
+    let policy = PolicyName::from(MANUAL_POLICY);
+    if view.rules.find_policy(&policy).is_none() {
         return Err("there is no policy manual; put policies/manual.yaml back".to_owned());
     }
     let id = CaseId(*next_case);
     *next_case += 1;
-    let mut turn = Turn::new(view, new_case(id, node, policy, asked(reason), preparing, view));
-    turn.note(opened);
+    let mut turn = CaseContext::new(view, new_case(id, node, policy, asked(reason), preparing, view));
+    turn.record_event(opened);
     turns.push(turn);
     Ok(Some(id))
 }
 
-fn on_case(request: &Request, turn: &mut Turn, out: &mut Decision) -> Result<(), String> {
+fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut TurnDecision) -> Result<(), String> {
     let (by, at) = (request.by.clone(), request.at);
     let id = turn.case.id;
     match &request.ask {
-        Ask::Approve { hash, .. } => {
-            second_person::approve(turn, Approval { by, at, hash: hash.clone(), second: None })
+        RequestKind::Approve { hash, .. } => {
+            second_person::approve_plan(turn, PlanApproval { by, at, hash: hash.clone(), second: None })
         }
-        Ask::Abort { reason, .. } => abort(turn, Cancelled { by, at, reason: reason.clone() }),
-        Ask::Done { .. } if let Some(NodeWork { round, .. }) = turn.case.helper_work() => Err(format!(
+        RequestKind::Abort { reason, .. } => abort_case(turn, CaseCancellation { by, at, reason: reason.clone() }),
+        RequestKind::Done { .. } if let Some(NodeWork { round, .. }) = turn.case.active_helper_work() => Err(format!(
             "case {id} has no technician, it belongs to a round; pitlane round show {round} tells what can be done"
         )),
-        Ask::Done { note, hands_off, .. } => match &mut turn.case.phase {
+        RequestKind::Done { note, hands_off, .. } => match &mut turn.case.phase {
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
-                *claim = Some(Claim { by: by.clone(), at, note: note.clone(), said: ClaimPlace::Here });
+                *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
                 let note = note.clone();
-                turn.note(if *hands_off { Noted::HandsOff { by } } else { Noted::ClaimedDone { by, note } });
+                turn.record_event(if *hands_off { Noted::HandsOff { by } } else { Noted::ClaimedDone { by, note } });
                 Ok(())
             }
-            Phase::HandedOver { cancelled: Some(_), .. } => Err(format!(
-                "case {id} was called off; pitlane done {id} --hands-off says that nobody works on it"
-            )),
+            Phase::HandedOver { cancelled: Some(_), .. } => {
+                Err(format!("case {id} was called off; pitlane done {id} --hands-off says that nobody works on it"))
+            }
             Phase::HandedOver { .. } => {
                 Err(format!("case {id} was not called off; pitlane done {id} without --hands-off"))
             }
             phase => Err(format!("case {id} is {}; there is nothing with a technician", phase.name())),
         },
-        Ask::Note { text, .. } if text.trim().is_empty() => {
+        RequestKind::Note { text, .. } if text.trim().is_empty() => {
             Err(format!("a note without words tells nobody anything; pitlane note {id} TEXT"))
         }
-        Ask::Note { text, call: true, .. } => {
-            turn.note(Noted::Calls { by, text: text.clone() });
+        RequestKind::Note { text, call: true, .. } => {
+            turn.record_event(Noted::Calls { by, text: text.clone() });
             Ok(())
         }
-        Ask::Note { text, .. } => {
-            turn.note(Noted::Remark { by, text: text.clone() });
+        RequestKind::Note { text, .. } => {
+            turn.record_event(Noted::Remark { by, text: text.clone() });
             Ok(())
         }
-        Ask::Retire { reason, .. } => match turn.case.phase {
-            Phase::HandedOver { .. }
-            | Phase::Stranded { .. }
-            | Phase::Proving { .. }
-            | Phase::GivingBack { .. } => {
+        RequestKind::Retire { reason, .. } => match turn.case.phase {
+            Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } | Phase::GivingBack { .. } => {
                 let node = &turn.case.node;
-                // HA would fill it again as soon as its maintenance ends.
-                if turn.view.cluster().map_err(|wait| wait.to_string())?.online(node) {
+                // HA would move guests back to an online node as soon as its maintenance mode ends.
+                if turn.view.cluster().map_err(|wait| wait.to_string())?.is_online(node) {
                     return Err(format!("{node} is online; switch it off, or pitlane done {id}"));
                 }
-                with_a_technician(&turn.case)?;
-                let why = Ending::Retired { by, reason: reason.clone() };
-                turn.note(Noted::ReturnBegins { why: why.clone() });
-                turn.case.phase = turn.giving_back(why, None);
+                ensure_no_technician(&turn.case)?;
+                let why = CaseEnding::Retired { by, reason: reason.clone() };
+                turn.record_event(Noted::ReturnBegins { why: why.clone() });
+                turn.case.phase = turn.giving_back_phase(why, None);
                 Ok(())
             }
-            _ => Err(format!(
-                "case {id} is {}; only a node that is out can be retired",
-                turn.case.phase.name()
-            )),
+            _ => Err(format!("case {id} is {}; only a node that is out can be retired", turn.case.phase.name())),
         },
-        Ask::Accept { part, reason, .. } if part.eq_ignore_ascii_case("led") => {
+        RequestKind::Accept { part, reason, .. } if part.eq_ignore_ascii_case("led") => {
             let giving_back = matches!(turn.case.phase, Phase::GivingBack { .. });
-            if giving_back && leave_lit(turn, &format!("{by} says: {reason}")) {
+            if giving_back && abandon_locate_leds(turn, &format!("{by} says: {reason}")) {
                 return Ok(());
             }
             Err(format!("case {id} waits for no LED; pitlane show {id} tells what it waits for"))
         }
-        Ask::Accept { part, reason, .. } => {
-            super::inventory::accept(turn, part, Accepted { by, at, reason: reason.clone() })
+        RequestKind::Accept { part, reason, .. } => {
+            super::inventory::accept_difference(turn, part, AcceptedDifference { by, at, reason: reason.clone() })
         }
-        Ask::Heal { .. } => match (&turn.case.owed.noout, &turn.case.phase) {
-            (Some((host, _)), phase) if out_of_reach(phase, turn.view, &turn.case) => {
+        RequestKind::Heal { .. } => match (&turn.case.owed.noout, &turn.case.phase) {
+            (Some((host, _)), phase) if is_node_out_of_service(phase, turn.view, &turn.case) => {
                 let host = host.clone();
                 turn.case.heal = true;
-                turn.note(Noted::Heals { by, host });
+                turn.record_event(Noted::Heals { by, host });
                 Ok(())
             }
             (Some(_), phase) => {
@@ -263,65 +264,62 @@ fn on_case(request: &Request, turn: &mut Turn, out: &mut Decision) -> Result<(),
             }
             (None, _) => Err(format!("case {id} holds no noout; Ceph is free to heal")),
         },
-        Ask::Vendor { entry, .. } => recovery::vendor::note(turn, by, entry, out),
-        Ask::Retry { guest, .. } => retry::retry(turn, by, *guest),
-        Ask::Proceed { reason, emergency, .. } => dates::proceed(turn, by, reason, *emergency),
-        Ask::Drain { .. }
-        | Ask::Schedule { .. }
-        | Ask::Pause { .. }
-        | Ask::Resume
-        | Ask::Round(_)
-        | Ask::Recovery(_) => Ok(()),
+        RequestKind::Vendor { entry, .. } => recovery::vendor::update_vendor_entry(turn, by, entry, out),
+        RequestKind::Retry { guest, .. } => retry::retry_failed_guests(turn, by, *guest),
+        RequestKind::Proceed { reason, emergency, .. } => dates::proceed_without_waiting(turn, by, reason, *emergency),
+        RequestKind::Drain { .. }
+        | RequestKind::Schedule { .. }
+        | RequestKind::Pause { .. }
+        | RequestKind::Resume
+        | RequestKind::Round(_)
+        | RequestKind::Recovery(_) => Ok(()),
     }
 }
 
-/// The node is out, so its OSDs may be down for long: where healing makes sense.
-fn out_of_reach(phase: &Phase, view: &View, case: &Case) -> bool {
-    let offline = view.cluster().is_ok_and(|cluster| !cluster.online(&case.node));
+/// Whether the node is out of service, so that its OSDs may stay down for long and Ceph should be allowed to heal.
+fn is_node_out_of_service(phase: &Phase, view: &DecisionView, case: &Case) -> bool {
+    let offline = view.cluster().is_ok_and(|cluster| !cluster.is_online(&case.node));
     match phase {
         Phase::HandedOver { .. } | Phase::Stranded { .. } => true,
-        // A disk that never comes back must not keep noout for ever.
-        Phase::Proving { .. } | Phase::GivingBack { .. } => offline || osds_down(view, case),
+        // A disk that never comes back must not keep noout set forever.
+        Phase::Proving { .. } | Phase::GivingBack { .. } => offline || has_down_osds_in_place(view, case),
         Phase::Confirming { .. } | Phase::Preparing { .. } => offline,
         Phase::Draining { .. } | Phase::Closed { .. } => false,
     }
 }
 
-fn osds_down(view: &View, case: &Case) -> bool {
-    let down = |host| view.ceph().is_ok_and(|ceph| ceph.osds_of(host).any(|(_, osd)| !osd.up));
-    case.in_place.is_some() && matches!(view.host(&case.node), Ok(Some(host)) if down(host))
+fn has_down_osds_in_place(view: &DecisionView, case: &Case) -> bool {
+    let down = |host| view.ceph_status().is_ok_and(|ceph| ceph.osds_on_host(host).any(|(_, osd)| !osd.up));
+    case.in_place.is_some() && matches!(view.crush_host(&case.node), Ok(Some(host)) if down(host))
 }
 
-/// Before the hand-over everything goes straight back. After it, guests wait until the machine is left alone; and so they
-/// do where a work order is out from before: a disk that was served when the whole node was wanted may still be in a hand.
-/// Nothing is given back while a technician works on the node: it is off, and may be closed and started at any moment.
-fn with_a_technician(case: &Case) -> Result<(), String> {
+/// Refuses while a technician may still be working on the node. Nothing may be given back then, because the technician
+/// may start the machine at any moment.
+fn ensure_no_technician(case: &Case) -> Result<(), String> {
     let id = case.id;
     match &case.phase {
-        _ if case.helper_work().is_some() => Ok(()),
-        Phase::HandedOver { claim: None, cancelled: None, .. } if case.owed.work_order.is_some() => {
-            Err(format!(
-                "case {id} is with the technician; pitlane abort {id} --reason WHY, and pitlane done {id} --hands-off when nobody works on it"
-            ))
-        }
-        Phase::HandedOver { claim: None, cancelled: Some(_), .. } => Err(format!(
-            "case {id} is with the technician; pitlane done {id} --hands-off when nobody works on it"
+        _ if case.active_helper_work().is_some() => Ok(()),
+        Phase::HandedOver { claim: None, cancelled: None, .. } if case.owed.work_order.is_some() => Err(format!(
+            "case {id} is with the technician; pitlane abort {id} --reason WHY, and pitlane done {id} --hands-off when nobody works on it"
         )),
+        Phase::HandedOver { claim: None, cancelled: Some(_), .. } => {
+            Err(format!("case {id} is with the technician; pitlane done {id} --hands-off when nobody works on it"))
+        }
         _ => Ok(()),
     }
 }
 
-/// Alarms that joined the case later and are not confirmed yet: no decision covers them. Each gets a case of its own
-/// when this one is closed.
-fn leave_the_undecided(turn: &mut Turn) -> Result<(), Wait> {
+/// Removes the faults that joined the case later and are not confirmed yet, because the abort does not cover them. Each
+/// gets its own case when this one is closed.
+fn detach_unconfirmed_faults(turn: &mut CaseContext) -> Result<(), Wait> {
     if matches!(turn.case.phase, Phase::Confirming { .. }) {
         return Ok(());
     }
     let mut undecided = Vec::new();
-    for fault in turn.view.faults()?.iter().filter(|fault| turn.case.faults.contains(&fault.key)) {
+    for fault in turn.view.all_faults()?.iter().filter(|fault| turn.case.faults.contains(&fault.key)) {
         let joined = fault.episodes.iter().all(|episode| episode.received_at > turn.case.opened_at);
-        let policy = turn.view.rules.policy(&fault.policy);
-        if joined && policy.is_some_and(|policy| believed(fault, policy, turn.view.now).is_none()) {
+        let policy = turn.view.rules.find_policy(&fault.policy);
+        if joined && policy.is_some_and(|policy| fault_confirmation(fault, policy, turn.view.now).is_none()) {
             undecided.push(fault.key.clone());
         }
     }
@@ -329,40 +327,40 @@ fn leave_the_undecided(turn: &mut Turn) -> Result<(), Wait> {
     Ok(())
 }
 
-pub(super) fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
+pub(super) fn abort_case(turn: &mut CaseContext, cancel: CaseCancellation) -> Result<(), String> {
     let id = turn.case.id;
-    // Where alarms cannot be seen, what is known of the case stays with it.
-    let _ = leave_the_undecided(turn);
-    // It is the date or the round that is called off. Faults get a case of their own.
-    if turn.case.schedule.awaited().is_some() || turn.case.work.is_some() {
+    // If the alarms cannot be observed, the case keeps all its faults.
+    let _ = detach_unconfirmed_faults(turn);
+    // The abort cancels only the scheduled work or the round's work. The faults get a case of their own.
+    if turn.case.schedule.pending_date().is_some() || turn.case.work.is_some() {
         turn.case.faults.clear();
     }
-    let ending = Ending::Aborted { by: cancel.by.clone(), reason: cancel.reason.clone() };
-    let (order_is_out, by_helper) = (turn.case.owed.work_order.is_some(), turn.case.helper_work().is_some());
+    let ending = CaseEnding::Aborted { by: cancel.by.clone(), reason: cancel.reason.clone() };
+    let (order_is_out, by_helper) = (turn.case.owed.work_order.is_some(), turn.case.active_helper_work().is_some());
     match &mut turn.case.phase {
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let (by, reason) = (cancel.by.clone(), cancel.reason.clone());
-            turn.note(Noted::CalledOffHalfway { by, reason });
+            turn.record_event(Noted::CalledOffHalfway { by, reason });
             turn.case.in_place = None;
-            turn.case.phase = turn.handed_over(Handover::Halfway, Some(cancel));
+            turn.case.phase = turn.handed_over_phase(Handover::Halfway, Some(cancel));
             Ok(())
         }
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => {
-            turn.note(Noted::ReturnBegins { why: ending.clone() });
-            turn.case.phase = turn.giving_back(ending, None);
+            turn.record_event(Noted::ReturnBegins { why: ending.clone() });
+            turn.case.phase = turn.giving_back_phase(ending, None);
             Ok(())
         }
-        Phase::Proving { handover, cancelled, .. } if !handover.works_on() => {
+        Phase::Proving { handover, cancelled, .. } if !handover.is_node_in_service() => {
             *cancelled = Some(cancel.clone());
-            let Cancelled { by, reason, .. } = cancel;
-            turn.note(Noted::CalledOffProving { by, reason });
+            let CaseCancellation { by, reason, .. } = cancel;
+            turn.record_event(Noted::CalledOffProving { by, reason });
             Ok(())
         }
         Phase::HandedOver { handover, cancelled, .. } | Phase::Proving { handover, cancelled, .. } => {
             *cancelled = Some(cancel.clone());
-            let Cancelled { by, reason, .. } = cancel;
+            let CaseCancellation { by, reason, .. } = cancel;
             let in_place = matches!(handover, Handover::InPlace { .. });
-            turn.note(match in_place {
+            turn.record_event(match in_place {
                 true => Noted::CalledOffInPlace { by, reason },
                 false if by_helper => Noted::WorkCalledOff { by, reason },
                 false => Noted::Cancelled { by, reason },
@@ -372,20 +370,17 @@ pub(super) fn abort(turn: &mut Turn, cancel: Cancelled) -> Result<(), String> {
         Phase::Stranded { .. } => {
             Err(format!("the node of case {id} died; pitlane retire {id} --reason WHY, or bring it back"))
         }
-        Phase::GivingBack { .. } | Phase::Closed { .. } => {
-            Err(format!("case {id} is giving everything back already"))
-        }
+        Phase::GivingBack { .. } | Phase::Closed { .. } => Err(format!("case {id} is giving everything back already")),
     }
 }
 
-/// A case as it begins.
 pub(super) fn new_case(
     id: CaseId,
     node: &NodeName,
     policy: PolicyName,
-    origin: Origin,
+    origin: CaseOrigin,
     phase: Phase,
-    view: &View,
+    view: &DecisionView,
 ) -> Case {
     Case {
         id,

@@ -1,82 +1,91 @@
-//! Residents that may make room: guests of other nodes, which have no need to move. Only where a guest would be left behind
-//! otherwise, only live, only ours, and only after they were looked at in full.
+//! Selects guests of other nodes ("residents") that may be migrated to make room. That happens only if a guest would
+//! otherwise be left behind, only by live migration, only for guests that HA does not manage, and only after their
+//! details were read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Guest, GuestKind, Power};
-use pitlane_model::owed::Whereabouts;
-use pitlane_model::plan::How;
+use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::{NPlusOne, Policy};
 use pitlane_model::wait::Wait;
 
-use super::live::{Placement, rooms};
-use super::view::View;
-use super::way::{Way, way};
+use super::live::{GuestPlacement, target_rooms};
+use super::migratability::{Migratability, guest_migratability};
+use super::view::DecisionView;
 
-/// Guests asked about, of one node and in all: each costs some calls.
-const PER_NODE_MAX: usize = 8;
-const READ_MAX: usize = 32;
+/// Limits on the residents whose details are read, per node and in total, because each costs several API calls.
+const MAX_READS_PER_NODE: usize = 8;
+const MAX_READS: usize = 32;
 
-/// Residents whose details are known and that could move live.
+/// Returns the residents whose details are known and that can be migrated live.
 ///
 /// # Errors
-/// Something needed cannot be seen.
-pub fn that_may_move(
+/// A required fact cannot be observed.
+pub fn movable_residents(
     leaving: &NodeName,
     policy: &Policy,
     agreed: bool,
-    view: &View,
-) -> Result<BTreeMap<GuestId, How>, Wait> {
+    view: &DecisionView,
+) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let mut all = BTreeMap::new();
-    for (id, guest) in candidates(leaving, view)? {
-        if view.guest(id).is_ok() && way(id, guest, policy, agreed, view)? == Way::Move(How::Live) {
-            all.insert(id, How::Live);
+    for (id, guest) in candidate_residents(leaving, view)? {
+        if view.guest_detail(id).is_ok()
+            && guest_migratability(id, guest, policy, agreed, view)? == Migratability::Move(MoveMethod::Live)
+        {
+            all.insert(id, MoveMethod::Live);
         }
     }
     Ok(all)
 }
 
-/// Guests that should be looked at, because a guest would be left behind: of every open node those that are not larger
-/// than the guest that needs the room, the largest first. Empty: they are known, or no guest is left behind.
+/// Returns the residents whose details should be read because a guest would be left behind. On each available node,
+/// those are the largest ones that are no larger than the guest that needs room. The set is empty if they are all
+/// known, or no guest is left behind.
 ///
 /// # Errors
-/// Something needed cannot be seen.
-pub fn ask_about(leaving: &NodeName, placement: &Placement, view: &View) -> Result<BTreeSet<GuestId>, Wait> {
+/// A required fact cannot be observed.
+pub fn residents_to_read(
+    leaving: &NodeName,
+    placement: &GuestPlacement,
+    view: &DecisionView,
+) -> Result<BTreeSet<GuestId>, Wait> {
     let cluster = view.cluster()?;
     let wanting_spare = view.rules.packing.n_plus_one == NPlusOne::Required && !placement.fragile.is_empty();
     let lost = placement.fragile.iter().filter(|_| wanting_spare).flat_map(|(_, guests)| guests);
     let wanting = placement.left.keys().chain(lost).filter_map(|id| cluster.guests.get(id));
     let Some(most) = wanting.map(|guest| guest.memory).max() else { return Ok(BTreeSet::new()) };
     let mut by_node: BTreeMap<&NodeName, Vec<(u64, GuestId)>> = BTreeMap::new();
-    for (id, guest) in candidates(leaving, view)?.into_iter().filter(|(_, guest)| guest.memory <= most) {
+    for (id, guest) in candidate_residents(leaving, view)?.into_iter().filter(|(_, guest)| guest.memory <= most) {
         by_node.entry(&guest.node).or_default().push((guest.memory, id));
     }
     let mut chosen = Vec::new();
     for all in by_node.values_mut() {
         all.sort_by_key(|(memory, id)| (std::cmp::Reverse(*memory), *id));
-        all.truncate(PER_NODE_MAX);
+        all.truncate(MAX_READS_PER_NODE);
         chosen.append(all);
     }
-    chosen.truncate(READ_MAX);
-    Ok(chosen.into_iter().map(|(_, id)| id).filter(|id| view.guest(*id).is_err()).collect())
+    chosen.truncate(MAX_READS);
+    Ok(chosen.into_iter().map(|(_, id)| id).filter(|id| view.guest_detail(*id).is_err()).collect())
 }
 
-/// Running virtual machines on open nodes that are free to move: not HA's, not owed a way home, not locked.
-fn candidates<'a>(leaving: &NodeName, view: &'a View) -> Result<BTreeMap<GuestId, &'a Guest>, Wait> {
-    let (open, _) = rooms(leaving, view)?;
-    // A guest that was to make room in this very case and has not left may still do so.
+/// Returns the running VMs on available nodes that are free to move: not managed by HA, not owed a return, and not
+/// locked.
+fn candidate_residents<'a>(leaving: &NodeName, view: &'a DecisionView) -> Result<BTreeMap<GuestId, &'a Guest>, Wait> {
+    let (open, _) = target_rooms(leaving, view)?;
+    // A guest that this same case chose to make room, and that has not left yet, is still a candidate.
     let owed = |id: &GuestId| {
         view.state.cases.iter().any(|case| {
             let debt = case.owed.guests.get(id);
-            debt.is_some_and(|debt| &case.node != leaving || debt.at != Whereabouts::Aboard)
+            debt.is_some_and(|debt| &case.node != leaving || debt.at != GuestLocation::OnNode)
         })
     };
     let fit = |guest: &Guest| {
         !guest.template
             && !guest.ha
             && guest.kind == GuestKind::Qemu
-            && guest.power == Power::Running
+            && guest.power == PowerState::Running
             && guest.lock.is_none()
             && open.contains_key(&guest.node)
     };

@@ -1,40 +1,44 @@
-//! Work with a date: it is approved ahead, planned anew in every turn, and begins in its announced time or not at all.
+//! Scheduled work: it is approved in advance, replanned in every turn, and either begins within its announced window or
+//! not at all.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::case::{Approval, Case, Origin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::GuestId;
-use pitlane_model::maintenance::Harm;
+use pitlane_model::maintenance::GuestHarm;
 use pitlane_model::note::Noted;
-use pitlane_model::plan::{Effect, Fate, Plan};
-use pitlane_model::rules::{Mode, Policy, Response};
+use pitlane_model::plan::{GuestFate, Plan, PlanEffect};
+use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
 use pitlane_model::schedule::ApprovedEffect;
-use pitlane_model::time::{Time, age};
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::Wait;
 
 use super::clock::is_date_missed;
-use super::faults::believed;
-use super::plan::Planned;
-use super::time_box::clock_agrees;
-use super::turn::Turn;
-use super::view::View;
+use super::faults::fault_confirmation;
+use super::plan::PlanWithProblems;
+use super::time_box::is_clock_trusted;
+use super::turn::CaseContext;
+use super::view::DecisionView;
 
-/// So long before the date a "no" of the verdict is reported. Earlier ones are mostly backups and other work.
-const VERDICT_AHEAD: Duration = Duration::from_secs(12 * 3600);
+/// A refusing verdict is reported only this long before the date. Earlier refusals are mostly caused by backups and
+/// other work.
+const VERDICT_LEAD_TIME: Duration = Duration::from_secs(12 * 3600);
 
-/// How long it is until the case's date; zero without one.
-pub fn time_left(case: &Case, now: Time) -> Duration {
-    let date = case.schedule.awaited().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
-    date.map_or(Duration::ZERO, |date| age(date.begins, now))
+/// Returns the time until the case's date, or zero if it has none.
+pub fn time_until_date(case: &Case, now: Time) -> Duration {
+    let date = case.schedule.pending_date().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
+    date.map_or(Duration::ZERO, |date| age_at(date.begins, now))
 }
 
+/// Handles new faults, and checks that the case's date can still be kept.
+///
 /// # Errors
-/// Its date has passed.
-pub fn still_valid(turn: &mut Turn) -> Result<(), Wait> {
-    weigh_new_faults(turn);
-    match turn.case.schedule.awaited() {
+/// The date was missed.
+pub fn check_date_not_missed(turn: &mut CaseContext) -> Result<(), Wait> {
+    escalate_new_faults(turn);
+    match turn.case.schedule.pending_date() {
         Some(date) if is_date_missed(date, &turn.case, turn.view) => {
             Err(Wait::DateMissed { node: turn.case.node.clone(), begins: date.begins })
         }
@@ -43,129 +47,132 @@ pub fn still_valid(turn: &mut Turn) -> Result<(), Wait> {
 }
 
 /// # Errors
-/// Its date has not come.
-pub fn due(case: &Case, view: &View) -> Result<(), Wait> {
-    match case.schedule.awaited() {
+/// The case's date has not come yet, or the clock cannot be trusted.
+pub fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait> {
+    match case.schedule.pending_date() {
         Some(date) if view.now < date.begins => Err(Wait::Scheduled { begins: date.begins }),
-        Some(_) if !clock_agrees(view) => Err(Wait::ClockUnsure),
+        Some(_) if !is_clock_trusted(view) => Err(Wait::ClockUnsure),
         _ => Ok(()),
     }
 }
 
-/// The verdict says `no` today. Work at a later date can be approved all the same, if the plan has a place for every guest.
+/// Handles a verdict that refuses today. Work at a later date can still be approved, if the plan has a target for every
+/// guest.
 ///
 /// # Errors
 /// What the case waits for.
-pub fn despite(no: Wait, planned: &Result<Planned, Wait>, turn: &Turn) -> Result<(), Wait> {
-    let left = time_left(&turn.case, turn.view.now);
+pub fn tolerate_early_refusal(
+    refusal: Wait,
+    planned: &Result<PlanWithProblems, Wait>,
+    turn: &CaseContext,
+) -> Result<(), Wait> {
+    let left = time_until_date(&turn.case, turn.view.now);
     let whole = planned.as_ref().is_ok_and(|planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
     match turn.case.schedule.approved {
-        _ if left.is_zero() || no.wants_a_deeper_look() => Err(no),
+        _ if left.is_zero() || refusal.wants_a_deeper_look() => Err(refusal),
         None if whole => Ok(()),
-        Some(_) if left > VERDICT_AHEAD => due(&turn.case, turn.view),
-        _ => Err(no),
+        Some(_) if left > VERDICT_LEAD_TIME => ensure_date_reached(&turn.case, turn.view),
+        _ => Err(refusal),
     }
 }
 
-/// Makes the approval of an earlier plan count for this one, if it covers it.
-pub fn carry_approval(turn: &mut Turn, plan: &Plan) {
-    let Some(given) = covering(&turn.case, plan, turn.view).cloned() else { return };
+/// Applies the approval of an earlier plan to this plan, if it covers this plan's effects.
+pub fn carry_over_approval(turn: &mut CaseContext, plan: &Plan) {
+    let Some(given) = covering_approval(&turn.case, plan, turn.view).cloned() else { return };
     if let Phase::Preparing { approval, shown, .. } = &mut turn.case.phase {
-        *shown = Some(plan.hash());
-        if approval.as_ref().is_none_or(|newer| newer.hash != plan.hash()) {
-            *approval = Some(Approval { hash: plan.hash(), ..given });
+        *shown = Some(plan.approval_hash());
+        if approval.as_ref().is_none_or(|newer| newer.hash != plan.approval_hash()) {
+            *approval = Some(PlanApproval { hash: plan.approval_hash(), ..given });
         }
     }
 }
 
-/// Remembers what this approval covers. What an operator has waived does not count for a greater harm.
-pub fn remember_approval(turn: &mut Turn, plan: &Plan, approval: Option<&Approval>) {
+/// Stores which effects this approval covers. If the harm to guests has grown, the operator's waivers are dropped.
+pub fn store_approved_effects(turn: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
     let schedule = &turn.case.schedule;
-    let needed = schedule.awaited().is_some() && covering(&turn.case, plan, turn.view).is_none();
+    let needed = schedule.pending_date().is_some() && covering_approval(&turn.case, plan, turn.view).is_none();
     let Some(approval) = approval.filter(|_| needed).cloned() else { return };
-    let harm = harms(plan, turn.view);
-    if schedule.approved.as_ref().is_none_or(|before| exceeds(&harm, &before.harm)) {
+    let harm = harm_by_guest(plan, turn.view);
+    if schedule.approved.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
         turn.case.schedule.waived_guests.clear();
     }
     let warnings = plan.warnings.iter().map(Wait::name).collect();
     turn.case.schedule.approved = Some(ApprovedEffect { approval, harm, warnings });
 }
 
-/// The drain begins with this plan.
-pub fn begins(turn: &mut Turn, plan: &Plan) {
+/// Records that the drain begins with this plan.
+pub fn record_drain_start(turn: &mut CaseContext, plan: &Plan) {
     if let Some(ApprovedEffect { approval, .. }) = turn.case.schedule.approved.take()
-        && approval.hash != plan.hash()
+        && approval.hash != plan.approval_hash()
     {
-        turn.note(Noted::ApprovalCarried { by: approval.by, from: approval.hash, to: plan.hash() });
+        turn.record_event(Noted::ApprovalCarried { by: approval.by, from: approval.hash, to: plan.approval_hash() });
     }
     let schedule = &mut turn.case.schedule;
     if plan.in_place.is_empty() && (!schedule.is_empty() || turn.view.rules.public) {
         schedule.begun_at.get_or_insert(turn.view.now);
-        schedule.harm_begun.extend(harms(plan, turn.view));
+        schedule.harm_begun.extend(harm_by_guest(plan, turn.view));
     }
 }
 
-/// The guests that notice something of this plan.
-pub fn harms(plan: &Plan, view: &View) -> BTreeMap<GuestId, Harm> {
-    let guests = Effect::of(plan, view.cluster().ok()).guests.into_iter();
-    guests.map(|(id, guest)| (id, harm_of(guest.fate))).filter(|(_, harm)| *harm > Harm::Nothing).collect()
+/// Returns the guests that this plan affects noticeably, with the harm to each.
+pub fn harm_by_guest(plan: &Plan, view: &DecisionView) -> BTreeMap<GuestId, GuestHarm> {
+    let guests = PlanEffect::from_plan(plan, view.cluster().ok()).guests.into_iter();
+    guests.map(|(id, guest)| (id, harm_of_fate(guest.fate))).filter(|(_, harm)| *harm > GuestHarm::Nothing).collect()
 }
 
-pub fn harm_of(fate: Fate) -> Harm {
+pub fn harm_of_fate(fate: GuestFate) -> GuestHarm {
     match fate {
-        Fate::KeepsRunning | Fate::WasOff => Harm::Nothing,
-        Fate::Restarts => Harm::Restart,
-        Fate::OffDuringTheWork => Harm::Off,
+        GuestFate::KeepsRunning | GuestFate::WasOff => GuestHarm::Nothing,
+        GuestFate::Restarts => GuestHarm::Restart,
+        GuestFate::OffDuringTheWork => GuestHarm::Off,
     }
 }
 
-fn covering<'c>(case: &'c Case, plan: &Plan, view: &View) -> Option<&'c Approval> {
+fn covering_approval<'c>(case: &'c Case, plan: &Plan, view: &DecisionView) -> Option<&'c PlanApproval> {
     let approved = case.schedule.approved.as_ref()?;
     let known = plan.warnings.iter().all(|warning| approved.warnings.contains(&warning.name()));
-    (known && !exceeds(&harms(plan, view), &approved.harm)).then_some(&approved.approval)
+    (known && !exceeds_approved_harm(&harm_by_guest(plan, view), &approved.harm)).then_some(&approved.approval)
 }
 
-fn exceeds(harm: &BTreeMap<GuestId, Harm>, approved: &BTreeMap<GuestId, Harm>) -> bool {
+fn exceeds_approved_harm(harm: &BTreeMap<GuestId, GuestHarm>, approved: &BTreeMap<GuestId, GuestHarm>) -> bool {
     harm.iter().any(|(id, harm)| approved.get(id) < Some(harm))
 }
 
-/// A node has one case, so a new fault would wait for the date, or for customers. Where its policy drains by itself, the work becomes
-/// an emergency; otherwise a person is called and chooses.
-fn weigh_new_faults(turn: &mut Turn) {
+/// A node has only one case, so a new fault would have to wait for the date or for customers. If the fault's policy
+/// drains automatically, the work becomes an emergency; otherwise an operator is alerted and decides.
+fn escalate_new_faults(turn: &mut CaseContext) {
     let (view, case) = (turn.view, &turn.case);
-    let held_back =
-        case.schedule.awaited().is_some() || matches!(case.wait, Some(Wait::CustomersNotAsked { .. }));
-    if !held_back || matches!(case.origin, Origin::Alarm { .. }) {
+    let held_back = case.schedule.pending_date().is_some() || matches!(case.wait, Some(Wait::CustomersNotAsked { .. }));
+    if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
     }
     for key in case.faults.clone() {
-        let Ok(fault) = view.fault(&key) else { continue };
+        let Ok(fault) = view.find_fault(&key) else { continue };
         let Some(policy) = fault.and_then(|fault| confirming_policy(fault, view)) else {
-            // When it comes back, it is new.
+            // If the fault returns, it counts as new.
             turn.case.schedule.known_faults.remove(&key);
             continue;
         };
-        // A storm has its own page, and drains no node.
+        // An alert storm sends its own notice and drains no node.
         let in_a_storm = view.storms.iter().any(|storm| storm.faults.contains(&key));
         if in_a_storm || !turn.case.schedule.known_faults.insert(key.clone()) {
             continue;
         }
-        let emergency = policy.respond.action == Response::Drain
-            && view.rules.mode_of(policy) == Mode::Act
-            && fault
-                .is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_by_own_alerts(fault, view));
+        let emergency = policy.respond.action == FaultResponse::Drain
+            && view.rules.effective_mode(policy) == AutomationMode::Act
+            && fault.is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_by_own_alerts(fault, view));
         if emergency {
-            // From here on it is the alarm's case: the checks for alarms count, and its policy says what may happen to guests.
-            (turn.case.origin, turn.case.policy) =
-                (Origin::Alarm { fault: key.clone() }, policy.name.clone());
+            // The case becomes the alarm's: the checks for alarms apply, and the alarm's policy decides what may happen
+            // to guests.
+            (turn.case.origin, turn.case.policy) = (CaseOrigin::Alarm { fault: key.clone() }, policy.name.clone());
             (turn.case.schedule.date, turn.case.schedule.approved, turn.case.work) = (None, None, None);
-            turn.case.phase = Phase::preparing(view.now);
+            turn.case.phase = Phase::new_preparing(view.now);
         }
-        turn.note(Noted::FaultBeforeTheDate { fault: key, emergency });
+        turn.record_event(Noted::FaultBeforeTheDate { fault: key, emergency });
     }
 }
 
-/// The fault's policy, if it believes the fault now.
-pub fn confirming_policy<'a>(fault: &Fault, view: &View<'a>) -> Option<&'a Policy> {
-    view.rules.policy(&fault.policy).filter(|policy| believed(fault, policy, view.now).is_some())
+/// Returns the fault's policy if, by that policy, the fault is currently confirmed.
+pub fn confirming_policy<'a>(fault: &Fault, view: &DecisionView<'a>) -> Option<&'a Policy> {
+    view.rules.find_policy(&fault.policy).filter(|policy| fault_confirmation(fault, policy, view.now).is_some())
 }

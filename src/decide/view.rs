@@ -1,6 +1,6 @@
-//! What a decision may look at: the state, one look, the rules, and the instant that the look ended.
+//! The inputs of a decision: the stored state, one observation, the rules, and the time at which the observation ended.
 //!
-//! Every accessor refuses what is unknown, stale or read from a member without quorum; the caller gets a [`Wait`].
+//! Every accessor returns a [`Wait`] for data that is unknown, stale, or read from a member without quorum.
 
 mod ceph;
 
@@ -8,230 +8,230 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-pub use ceph::Mark;
-pub(super) use ceph::nowhere;
+pub use ceph::HostFlagOwner;
+pub(super) use ceph::unknown_daemon_host;
 use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::software::Software;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
-    AlarmsView, GuestDetail, HaRules, HaView, NodeDetail, Observed, Opinion, Survey,
+    AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey, Observed,
 };
-use pitlane_model::rates::Rates;
+use pitlane_model::rates::MigrationRates;
 use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
-use pitlane_model::seen::{Blind, Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::silence::SilencesView;
-use pitlane_model::state::State;
-use pitlane_model::time::{Period, Time, age};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{Source, Wait};
 
-use super::correlate::{self, Storm};
-use super::faults::{self, Derived};
-use super::resolve::Cluster;
+use super::correlate::{self, AlarmStorm};
+use super::faults::{self, DerivedFaults};
+use super::resolve::ResolverCluster;
 
-/// Twice the pace of the polls: one of them may be lost.
-const ALARMS_FRESH: Duration = Duration::from_secs(60);
+/// Twice the polling interval, so that one poll may be lost.
+const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
 
-/// Twice as long as one is kept: what changes within minutes is not in it.
-const SURVEY_FRESH: Duration = Duration::from_secs(600);
+/// Twice as long as a survey is cached. A survey holds nothing that changes within minutes.
+const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
 
-/// The world as one decision sees it.
+/// Everything that one decision may read.
 #[derive(Clone)]
-pub struct View<'a> {
-    pub state: &'a State,
+pub struct DecisionView<'a> {
+    pub state: &'a StoredState,
     pub seen: &'a Observed,
     pub rules: &'a Rules,
     pub now: Time,
-    /// What the alerts come to. Nothing while the members cannot be seen: an alert names a node only if it is known who is
-    /// a member.
-    pub derived: Rc<Derived>,
-    /// Faults that are one thing, and no hardware.
-    pub storms: Rc<[Storm]>,
-    /// Moves that begin in this very turn, from where to where: neither the readings nor the state know of them, and the next
-    /// case has to.
-    pub begun: BTreeMap<GuestId, (NodeName, NodeName)>,
+    /// The faults derived from the alerts. Empty while the members cannot be observed, because alerts are resolved
+    /// against the member list.
+    pub derived: Rc<DerivedFaults>,
+    /// Groups of faults that share one cause, which is not a hardware failure.
+    pub storms: Rc<[AlarmStorm]>,
+    /// The source and target of each migration that begins in this turn. Neither the observations nor the stored state
+    /// show them yet, but the next case must count them.
+    pub new_moves: BTreeMap<GuestId, (NodeName, NodeName)>,
 }
 
-impl<'a> View<'a> {
-    pub fn new(state: &'a State, seen: &'a Observed, rules: &'a Rules) -> Self {
-        let (now, begun) = (seen.at, BTreeMap::new());
-        let blind = Self { state, seen, rules, now, derived: Rc::default(), storms: Rc::default(), begun };
-        match blind.cluster() {
+impl<'a> DecisionView<'a> {
+    pub fn new(state: &'a StoredState, seen: &'a Observed, rules: &'a Rules) -> Self {
+        let (now, new_moves) = (seen.at, BTreeMap::new());
+        let base = Self { state, seen, rules, now, derived: Rc::default(), storms: Rc::default(), new_moves };
+        match base.cluster() {
             Ok(members) => {
-                let cluster = Cluster { members, ceph: seen.ceph.any_age() };
-                let mut derived = faults::derive(seen, cluster, rules, &state.past);
-                let storms = correlate::storms(&std::mem::take(&mut derived.all_told), rules, now);
-                Self { derived: derived.into(), storms: storms.into(), ..blind }
+                let cluster = ResolverCluster { members, ceph: seen.ceph.last_value() };
+                let mut derived = faults::derive_faults(seen, cluster, rules, &state.past);
+                let storms = correlate::find_storms(&std::mem::take(&mut derived.correlatable), rules, now);
+                Self { derived: derived.into(), storms: storms.into(), ..base }
             }
-            Err(wait) => Self { derived: faults::unseen(seen, wait).into(), ..blind },
+            Err(wait) => Self { derived: faults::faults_without_cluster(seen, wait).into(), ..base },
         }
     }
 
-    /// This cluster was watched without a break since then. What was good before a break may have been bad in it.
-    pub fn watched(&self, since: Time) -> bool {
-        // An instant still to come is from before our clock was set back.
+    /// Whether the cluster was observed without interruption since that time. Anything may have happened during a gap.
+    pub fn is_watched_since(&self, since: Time) -> bool {
+        // A time in the future dates from before our clock was set back.
         since >= self.seen.watching_since && since <= self.now
     }
 
-    pub fn fresh<T>(&self, source: Source, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
-        seen.fresh(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
+    pub fn require_fresh<T>(&self, source: Source, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
+        seen.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
     }
 
-    /// What the first member says. Only with quorum: without it a member answers old data.
-    pub fn cluster(&self) -> Result<&'a Opinion, Wait> {
-        quorate(self.fresh(Source::Cluster, &self.seen.pve.first)?)
+    /// Returns the first member's snapshot, but only with quorum: a member without it answers with old data.
+    pub fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
+        require_quorum(self.require_fresh(Source::Cluster, &self.seen.pve.first)?)
     }
 
-    /// What a second member says; `None` where fewer than two members beside `without` are online.
-    pub fn second(&self, without: &NodeName) -> Result<Option<&'a Opinion>, Wait> {
-        let others =
-            self.cluster()?.nodes.iter().filter(|(name, row)| row.online && *name != without).count();
+    /// Returns a second member's snapshot, or `None` if fewer than two members other than `without` are online.
+    pub fn second_snapshot(&self, without: &NodeName) -> Result<Option<&'a ClusterSnapshot>, Wait> {
+        let others = self.cluster()?.nodes.iter().filter(|(name, row)| row.online && *name != without).count();
         if others < 2 {
             return Ok(None);
         }
-        quorate(self.fresh(Source::SecondMember, &self.seen.pve.second)?).map(Some)
+        require_quorum(self.require_fresh(Source::SecondMember, &self.seen.pve.second)?).map(Some)
     }
 
-    pub fn ha(&self) -> Result<&'a HaView, Wait> {
-        self.fresh(Source::Ha, &self.seen.pve.ha)
+    pub fn ha_status(&self) -> Result<&'a HaView, Wait> {
+        self.require_fresh(Source::Ha, &self.seen.pve.ha)
     }
 
     pub fn ha_rules(&self) -> Result<&'a HaRules, Wait> {
-        self.fresh(Source::HaRules, &self.seen.pve.ha_rules)
+        self.require_fresh(Source::HaRules, &self.seen.pve.ha_rules)
     }
 
-    pub fn node(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
+    pub fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
         match self.seen.pve.nodes.get(node) {
-            Some(seen) => self.fresh(Source::Node, seen),
-            None => Err(not_asked(Source::Node)),
+            Some(seen) => self.require_fresh(Source::Node, seen),
+            None => Err(not_read_yet(Source::Node)),
         }
     }
 
-    pub fn guest(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
+    pub fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
-            Some(Seen::Unknown { why: Trouble::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
-            Some(seen) => self.fresh(Source::Guest, seen),
-            None => Err(not_asked(Source::Guest)),
+            Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
+            Some(seen) => self.require_fresh(Source::Guest, seen),
+            None => Err(not_read_yet(Source::Guest)),
         }
     }
 
-    /// The look keeps none that is older than the round allows.
-    pub fn software(&self, node: &NodeName) -> Result<&'a Software, Wait> {
+    /// Accepts any age, because the observation already drops readings older than the round allows.
+    pub fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
         let (source, seen) = (Source::Software, self.seen.software.get(node));
-        seen.ok_or_else(|| not_asked(source))?
-            .fresh(self.now, Duration::MAX)
+        seen.ok_or_else(|| not_read_yet(source))?
+            .fresh_value(self.now, Duration::MAX)
             .map_err(|why| Wait::CannotSee { source, why })
     }
 
-    /// Backups, replication and processors, as they were read for this node.
-    pub fn survey(&self, node: &NodeName) -> Result<&'a Survey, Wait> {
-        let survey = self.seen.surveys.get(node).ok_or_else(|| not_asked(Source::Survey))?;
-        let old = age(self.now, survey.asked_at);
-        if old <= SURVEY_FRESH {
+    /// Returns the backups, replication and processors that were read for this node.
+    pub fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
+        let survey = self.seen.surveys.get(node).ok_or_else(|| not_read_yet(Source::Survey))?;
+        let old = age_at(self.now, survey.asked_at);
+        if old <= SURVEY_MAX_AGE {
             return Ok(survey);
         }
-        let why = Blind::Stale { age: Period::secs(old.as_secs()) };
+        let why = UnseenReason::Stale { age: Period::secs(old.as_secs()) };
         Err(Wait::CannotSee { source: Source::Survey, why })
     }
 
-    /// Our token sees every guest. Without the right to, lists are shorter in silence, and an empty list means nothing.
+    /// Checks that the API token can see every guest. Without that privilege Proxmox silently shortens its lists, so an
+    /// empty list would prove nothing.
     ///
     /// # Errors
-    /// It does not, or that is unknown.
-    pub fn sees_guests(&self) -> Result<(), Wait> {
+    /// The privilege is missing, or the privileges are unknown.
+    pub fn ensure_guests_visible(&self) -> Result<(), Wait> {
         let (privilege, path) = ("VM.Audit", "/vms");
-        if self.fresh(Source::Privileges, &self.seen.pve.privileges)?.allows(privilege, path) {
+        if self.require_fresh(Source::Privileges, &self.seen.pve.privileges)?.has_privilege(privilege, path) {
             return Ok(());
         }
         Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() })
     }
 
-    /// What Alertmanager lists. Old for longer than other facts: it is asked every 30 s at most, and what it lists is
-    /// as old as a scrape and an evaluation anyway.
-    pub fn alarms(&self) -> Result<&'a AlarmsView, Wait> {
-        let fresh = self.seen.alarms.fresh(self.now, ALARMS_FRESH);
+    /// Returns the alerts that Alertmanager lists. They may be older than other facts: Alertmanager is polled every 30
+    /// s at most, and its list already lags by a scrape and a rule evaluation.
+    pub fn listed_alarms(&self) -> Result<&'a AlarmsView, Wait> {
+        let fresh = self.seen.alarms.fresh_value(self.now, ALARMS_MAX_AGE);
         fresh.map_err(|why| Wait::CannotSee { source: Source::Alarms, why })
     }
 
-    /// What Alertmanager shows of our silences; as old as what it lists may be.
-    pub fn silences(&self) -> Result<&'a SilencesView, Wait> {
-        let fresh = self.seen.silences.fresh(self.now, ALARMS_FRESH);
+    /// Returns our silences in Alertmanager, with the same age limit as its alerts.
+    pub fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
+        let fresh = self.seen.silences.fresh_value(self.now, ALARMS_MAX_AGE);
         fresh.map_err(|why| Wait::CannotSee { source: Source::Alarms, why })
     }
 
-    /// Why not every alert may be known or placed, with what to do.
-    pub fn alerts_unseen(&self) -> Vec<String> {
+    /// Returns the reasons why some alerts may be unknown or unresolved, each with its remedy.
+    pub fn alert_visibility_problems(&self) -> Vec<String> {
         let mut all = Vec::from_iter(self.derived.unseen.clone());
         if self.rules.alarms != AlarmsSetup::Delivered {
-            all.extend(self.alarms().err());
+            all.extend(self.listed_alarms().err());
         }
         let mut all: Vec<String> = all.iter().map(|wait| format!("{wait}; {}", wait.remedy())).collect();
-        if let Ok(AlarmsView { whole: false, silent, .. }) = self.alarms() {
+        if let Ok(AlarmsView { whole: false, silent, .. }) = self.listed_alarms() {
             all.push(format!("not every Alertmanager tells all that fires: {}", silent.join("; ")));
         }
         all
     }
 
-    pub fn faults(&self) -> Result<&[Fault], Wait> {
+    pub fn all_faults(&self) -> Result<&[Fault], Wait> {
         match &self.derived.unseen {
             Some(wait) => Err(wait.clone()),
             None => Ok(&self.derived.faults),
         }
     }
 
-    pub fn fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
-        // They are in the order of their keys: a case may have a hundred thousand.
-        let faults = self.faults()?;
+    pub fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
+        // Faults are sorted by key. The binary search matters, because a case may have a hundred thousand.
+        let faults = self.all_faults()?;
         Ok(faults.binary_search_by(|fault| fault.key.cmp(key)).ok().map(|at| &faults[at]))
     }
 
-    /// An alarm of the case's node that speaks against its return: of the case itself, or of a kind that drains nodes.
-    pub fn failing(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
-        Ok(self.all_failing(case)?.into_iter().next())
+    /// Returns a firing fault that keeps the case's node from returning to service: one of the case's own, or of a kind
+    /// that drains nodes.
+    pub fn first_blocking_fault(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
+        Ok(self.blocking_faults(case)?.into_iter().next())
     }
 
-    /// Every such alarm.
-    pub fn all_failing(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
+    /// Returns all firing faults that keep the case's node from returning to service.
+    pub fn blocking_faults(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
         let drains = |fault: &Fault| {
-            self.rules.policy(&fault.policy).is_some_and(|policy| policy.respond.action.opens_a_case())
+            self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
         };
         let of_case = |fault: &&Fault| {
-            fault.key.node == case.node
-                && fault.fires()
-                && (case.faults.contains(&fault.key) || drains(fault))
+            fault.key.node == case.node && fault.is_firing() && (case.faults.contains(&fault.key) || drains(fault))
         };
-        Ok(self.faults()?.iter().filter(of_case).collect())
+        Ok(self.all_faults()?.iter().filter(of_case).collect())
     }
 
-    pub fn policy(&self, case: &Case) -> Result<&'a Policy, Wait> {
-        self.rules.policy(&case.policy).ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
+    pub fn case_policy(&self, case: &Case) -> Result<&'a Policy, Wait> {
+        self.rules.find_policy(&case.policy).ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
     }
 
-    /// The policy that speaks for one fault of a case; see [`Rules::policy_of`].
-    pub fn policy_of(&self, case: &Case, fault: &FaultKey) -> Result<&'a Policy, Wait> {
+    /// Returns the policy that applies to one fault of a case; see [`Rules::policy_for_fault`].
+    pub fn fault_policy(&self, case: &Case, fault: &FaultKey) -> Result<&'a Policy, Wait> {
         self.rules
-            .policy_of(&case.policy, &fault.class)
+            .policy_for_fault(&case.policy, &fault.class)
             .ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
     }
 
-    /// How fast guests move: as measured, or the defaults. For forecasts and orders, never for what is safe.
-    pub fn rates(&self) -> &'a Rates {
+    /// Returns the measured or default migration rates. They are for forecasts and ordering, never for safety
+    /// decisions.
+    pub fn migration_rates(&self) -> &'a MigrationRates {
         &self.state.rates
     }
 
-    /// Nodes that are out or going out because of another case of ours.
-    pub fn held_by_others(&self, node: &NodeName) -> BTreeSet<&'a NodeName> {
-        self.state.cases.iter().filter(|c| &c.node != node && c.holds_the_node()).map(|c| &c.node).collect()
+    /// Returns the nodes that are out of service, or being drained, because of another case.
+    pub fn nodes_held_by_other_cases(&self, node: &NodeName) -> BTreeSet<&'a NodeName> {
+        self.state.cases.iter().filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
     }
 
-    /// Nodes that are off already or may be switched off at any moment, because of another case of ours.
-    pub fn off_with_others(&self, node: &NodeName) -> BTreeSet<&NodeName> {
+    /// Returns the nodes that are off, or may be switched off at any moment, because of another case.
+    pub fn nodes_off_for_other_cases(&self, node: &NodeName) -> BTreeSet<&NodeName> {
         let whole = self.state.cases.iter().filter(|c| c.in_place.is_none());
-        whole.filter(|c| &c.node != node && c.holds_the_node()).map(|c| &c.node).collect()
+        whole.filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
     }
 
-    /// Which person or file has paused pitlane, if it is paused.
-    pub fn paused(&self) -> Option<String> {
+    /// Returns the person or file that has paused pitlane, if it is paused.
+    pub fn paused_by(&self) -> Option<String> {
         if self.seen.kill_file {
             return Some("the kill file".to_owned());
         }
@@ -239,10 +239,10 @@ impl<'a> View<'a> {
     }
 }
 
-fn quorate(opinion: &Opinion) -> Result<&Opinion, Wait> {
-    if opinion.quorate { Ok(opinion) } else { Err(Wait::NoQuorum { member: opinion.member.clone() }) }
+fn require_quorum(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> {
+    if snapshot.quorate { Ok(snapshot) } else { Err(Wait::NoQuorum { member: snapshot.member.clone() }) }
 }
 
-pub fn not_asked(source: Source) -> Wait {
-    Wait::CannotSee { source, why: Blind::NotAsked }
+pub fn not_read_yet(source: Source) -> Wait {
+    Wait::CannotSee { source, why: UnseenReason::NotAsked }
 }

@@ -1,12 +1,13 @@
-//! `pitlane demo`: one maintenance from the first alarm to the last guest home, on a simulated cluster, told as it happens.
+//! `pitlane demo`: narrates one maintenance on a simulated cluster, from the first alert until the last guest is back
+//! on its node.
 //!
-//! Everything of pitlane is the real thing: the webhook, the store, the loop, the client for Proxmox over TLS, the pages.
-//! Only the cluster, the technician and the operator are simulated. Where nothing happens, time leaps.
+//! All of pitlane is real: the webhook, the store, the loop, the Proxmox client over TLS and the web pages. Only the
+//! cluster, the technician and the operator are simulated. Idle time is skipped.
 
+mod narration;
 mod people;
 mod scene;
 mod status_page;
-mod telling;
 
 use std::cell::Cell;
 use std::io::IsTerminal;
@@ -16,56 +17,57 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-use people::People;
-use pitlane_adapters::alertmanager::{self, Intake, Receiver};
-use pitlane_adapters::pve::{self, ApiToken, Proxmox, Trust};
+use narration::DemoNarrator;
+use people::DemoActors;
+use pitlane_adapters::alertmanager::{self, WebhookIntake, WebhookState};
+use pitlane_adapters::pve::{self, ApiToken, ProxmoxAdapter, TlsTrust};
 use pitlane_adapters::store::{self, SqliteStore};
 use pitlane_model::access::{KnownToken, Role};
 use pitlane_model::case::{Case, PhaseName};
-use pitlane_ports::{Archive, Clock};
+use pitlane_ports::{ArchivePort, Clock};
 use pitlane_reconcile::Reconciler;
 use pitlane_sim::SimulatedPorts;
-use pitlane_sim::http::{self, Options, Running, Token};
-use pitlane_web::{Access, App, Listening};
+use pitlane_sim::http::{self, SimApiOptions, SimApiServer, SimApiToken};
+use pitlane_web::{AcceptedTokens, BoundListener, WebContext};
 use sha2::{Digest, Sha256};
-use telling::Teller;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-use crate::service::telemetry::Metrics;
+use crate::service::telemetry::ServiceMetrics;
 
-/// Fast enough for a story in under a minute, slow enough that a look at the world is still fresh when it ends.
-const SPEED: f64 = 20.0;
-/// The world is put away so often, so that the demo can be killed and go on.
-const PUT_AWAY: Duration = Duration::from_millis(200);
-/// Of the world's time; a reading counts a little longer.
+/// The default simulated seconds per real second: fast enough to finish in under a minute, slow enough that
+/// observations stay fresh.
+const DEFAULT_SPEED: f64 = 20.0;
+/// How often the simulated cluster is saved, so that a killed demo can resume.
+const SAVE_EVERY: Duration = Duration::from_millis(200);
+/// The most simulated time between two turns while serving; a reading stays fresh slightly longer.
 const FRESH_FOR: Duration = Duration::from_secs(10);
-/// More than anybody tries.
+/// More cases than anybody opens in a demo.
 const CASES_MAX: usize = 1_000;
 const PVE_SECRET: &str = "simulated-secret";
-/// The secrets of the demo's own loopback surface. They guard nothing but a simulation.
-const OPERATOR: &str = "demo-operator";
-const TECHNICIAN: &str = "demo-technician";
-const ALERTS: &str = "demo-alerts";
+/// The API tokens of the demo's loopback listener. They protect only a simulation.
+const OPERATOR_TOKEN: &str = "demo-operator";
+const TECHNICIAN_TOKEN: &str = "demo-technician";
+const ALERTS_TOKEN: &str = "demo-alerts";
 
-/// What the command line asks for.
+/// The demo's command-line options.
 #[derive(Clone, Debug, Default)]
 pub struct DemoOptions {
-    /// Seconds of the world for each real second.
+    /// Simulated seconds per real second.
     pub speed: Option<f64>,
-    /// Keep running afterwards.
+    /// Whether to keep serving after the scripted maintenance.
     pub serve: bool,
-    /// Keep the state here.
+    /// Where to keep the state; a temporary directory if `None`.
     pub dir: Option<PathBuf>,
-    /// Events as JSON lines.
+    /// Whether to print events as JSON lines.
     pub json: bool,
 }
 
-/// Runs the story.
+/// Runs the demo.
 ///
 /// # Errors
-/// It could not be set up; or something was left owed at its end.
-pub async fn run(options: DemoOptions) -> anyhow::Result<()> {
+/// Setup failed, or something was still owed at the end.
+pub async fn run_demo(options: DemoOptions) -> anyhow::Result<()> {
     if let Some(speed) = options.speed.filter(|speed| !(0.1..=60.0).contains(speed)) {
         bail!("a speed of {speed} is not possible; write a number from 0.1 to 60 (20 if you write none)");
     }
@@ -74,33 +76,38 @@ pub async fn run(options: DemoOptions) -> anyhow::Result<()> {
         Some(dir) => dir.clone(),
         None => std::env::temp_dir().join(format!("pitlane-demo-{}", std::process::id())),
     };
-    make_private(&dir)?;
-    let stage = Stage::build(&dir, options.speed.unwrap_or(SPEED)).await?;
-    let mut teller = Teller::new(options.json, std::io::stdout().is_terminal());
-    let ended = stage.tell(&mut teller).await;
+    create_private_dir(&dir)?;
+    let environment = DemoEnvironment::set_up(&dir, options.speed.unwrap_or(DEFAULT_SPEED)).await?;
+    let mut narrator = DemoNarrator::new(options.json, std::io::stdout().is_terminal());
+    let ended = environment.play_scenario(&mut narrator).await;
     let ended = match (ended, options.serve) {
-        (Ok(()), true) if !teller.closed() => {
-            teller.serving(stage.address, stage.status_page, OPERATOR, &stage.token);
-            stage.serve().await
+        (Ok(()), true) if !narrator.is_output_closed() => {
+            narrator.print_serving_help(
+                environment.address,
+                environment.status_page,
+                OPERATOR_TOKEN,
+                &environment.token,
+            );
+            environment.serve_until_interrupted().await
         }
         (ended, _) => ended,
     };
-    stage.close().await;
+    environment.shut_down().await;
     if kept.is_none() {
-        // Ours alone, made by this process.
+        // The temporary directory was created by this process, so it is safe to remove.
         let _ = std::fs::remove_dir_all(&dir);
     }
     ended
 }
 
-/// Everything that the story needs, running.
-struct Stage {
+/// The running simulated cluster and pitlane service of the demo.
+struct DemoEnvironment {
     dir: PathBuf,
     speed: f64,
-    /// Time of the world that has passed, and is less than a second.
+    /// The fraction of a simulated second that has not been applied to the cluster yet.
     fraction: Cell<Duration>,
     ports: SimulatedPorts,
-    api: Running,
+    api: SimApiServer,
     store: SqliteStore,
     reconciler: Arc<Reconciler>,
     wake: Arc<Notify>,
@@ -110,26 +117,29 @@ struct Stage {
     token: PathBuf,
 }
 
-impl Stage {
-    async fn build(dir: &Path, speed: f64) -> anyhow::Result<Self> {
+impl DemoEnvironment {
+    async fn set_up(dir: &Path, speed: f64) -> anyhow::Result<Self> {
         let world = match std::fs::read(dir.join("world.json")) {
-            Ok(bytes) => {
-                serde_json::from_slice(&bytes).context("reading the simulated cluster that was put away")?
-            }
-            Err(why) if why.kind() == std::io::ErrorKind::NotFound => scene::cluster(),
+            Ok(bytes) => serde_json::from_slice(&bytes).context("reading the simulated cluster that was put away")?,
+            Err(why) if why.kind() == std::io::ErrorKind::NotFound => scene::build_demo_cluster(),
             Err(why) => return Err(why).context("reading the simulated cluster that was put away"),
         };
         let ports = SimulatedPorts::new(world);
-        // Its time passes between turns only: on a slow or busy machine a reading would be old before the turn that reads it ends.
-        let options = Options { speed: 0.0, tokens: vec![Token::pitlane(PVE_SECRET)], ..Options::default() };
-        let api = http::serve(ports.shared(), options).await?;
+        // Simulated time advances only between turns; otherwise, on a slow machine, a reading would go stale before its
+        // turn ends.
+        let options = SimApiOptions {
+            speed: 0.0,
+            tokens: vec![SimApiToken::for_pitlane(PVE_SECRET)],
+            ..SimApiOptions::default()
+        };
+        let api = http::serve_sim_api(ports.shared_cluster(), options).await?;
         let clock: Arc<dyn Clock> = Arc::new(ports.clone());
-        let store = store::open(&dir.join("state"), clock.clone())?;
-        let rules = scene::rules();
-        let metrics = Arc::new(Metrics::new()?);
+        let store = store::open_store(&dir.join("state"), clock.clone())?;
+        let rules = scene::demo_rules();
+        let metrics = Arc::new(ServiceMetrics::new()?);
         let wake = Arc::new(Notify::new());
-        let outside = pitlane_reconcile::World {
-            pve: Arc::new(client(&api, clock.clone())?),
+        let ports_for_loop = pitlane_reconcile::Ports {
+            pve: Arc::new(connect_proxmox(&api, clock.clone())?),
             helper: Some(Arc::new(ports.clone())),
             ceph: Some(Arc::new(ports.clone())),
             sensors: Some(Arc::new(ports.clone())),
@@ -137,7 +147,7 @@ impl Stage {
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane_ports::FileLock),
             bmc: Some(Arc::new(ports.clone())),
-            tickets: Arc::new(store.board()),
+            tickets: Arc::new(store.ticket_board()),
             store: Arc::new(store.clone()),
             clock: clock.clone(),
             meter: metrics.clone(),
@@ -146,41 +156,41 @@ impl Stage {
             mailing: None,
             kill_files: vec![dir.join("kill")],
         };
-        let listening = Listening::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
+        let listening = BoundListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
         let address = listening.address;
-        let jobs = scene::jobs(PVE_SECRET, format!("http://{address}"), dir.join("photos"));
-        let reconciler = Arc::new(Reconciler::new(outside, rules.clone(), wake.clone()));
-        let app = App {
+        let jobs = scene::job_sheet_settings(PVE_SECRET, format!("http://{address}"), dir.join("photos"));
+        let reconciler = Arc::new(Reconciler::new(ports_for_loop, rules.clone(), wake.clone()));
+        let app = WebContext {
             cluster: None,
             store: Arc::new(store.clone()),
             archive: Arc::new(store.clone()),
             records: Arc::new(store.clone()),
-            shown: reconciler.shown(),
+            last_turn: reconciler.subscribe_snapshots(),
             mailing: tokio::sync::watch::channel(None).1,
-            looker: reconciler.clone(),
+            live_queries: reconciler.clone(),
             clock: clock.clone(),
             rules: Arc::new(rules.clone()),
             wake: wake.clone(),
             registry: metrics.registry(),
-            access: Arc::new(Access::new(tokens_known(), false)),
-            pace: Arc::default(),
+            access: Arc::new(AcceptedTokens::new(demo_tokens(), false)),
+            rate_limiter: Arc::default(),
             configuration: None,
             jobs: Arc::new(jobs),
             status_page: Arc::default(),
-            needed_rights: &pitlane_decide::NEEDED_PRIVILEGES,
+            needed_rights: &pitlane_decide::REQUIRED_PRIVILEGES,
         };
-        let alerts = alertmanager::router(Receiver {
+        let alerts = alertmanager::webhook_router(WebhookState {
             store: Arc::new(store.clone()),
             clock,
             wake: wake.clone(),
-            intake: Arc::new(Intake::new(alertmanager::Limits::default(), Arc::default())),
-            tokens: alertmanager::Tokens::of_hashes([Sha256::digest(ALERTS).into()]),
-            on_answer: Arc::new(|_| {}),
+            intake: Arc::new(WebhookIntake::new(alertmanager::IntakeLimits::default(), Arc::default())),
+            tokens: alertmanager::WebhookTokens::from_hashes([Sha256::digest(ALERTS_TOKEN).into()]),
+            on_outcome: Arc::new(|_| {}),
         });
         let stop = CancellationToken::new();
-        let status_page = status_page::serve(app.clone(), &stop).await?;
-        tokio::spawn(pitlane_web::serve(listening, pitlane_web::router(app, alerts), stop.clone()));
-        let token = scene::write_token(dir, OPERATOR)?;
+        let status_page = status_page::serve_status_page(app.clone(), &stop).await?;
+        tokio::spawn(pitlane_web::serve_http(listening, pitlane_web::cluster_router(app, alerts), stop.clone()));
+        let token = scene::write_operator_token(dir, OPERATOR_TOKEN)?;
         Ok(Self {
             dir: dir.to_owned(),
             speed,
@@ -197,54 +207,55 @@ impl Stage {
         })
     }
 
-    /// Turn after turn, with people around, until nothing is owed.
-    async fn tell(&self, teller: &mut Teller) -> anyhow::Result<()> {
-        let mut people = People::new(format!("http://{}", self.address), ALERTS, OPERATOR, TECHNICIAN)?;
-        let cases = self.store.cases(CASES_MAX).await.map_err(trouble)?;
-        teller.begin(&self.ports.world(), cases.first());
-        if let (Some(story), Some(open)) = (story(&cases), cases.iter().find(|case| case.open()))
-            && !story.open()
+    /// Runs turns and the simulated people until the demo's case is closed.
+    async fn play_scenario(&self, narrator: &mut DemoNarrator) -> anyhow::Result<()> {
+        let mut people =
+            DemoActors::new(format!("http://{}", self.address), ALERTS_TOKEN, OPERATOR_TOKEN, TECHNICIAN_TOKEN)?;
+        let cases = self.store.list_cases(CASES_MAX).await.map_err(to_anyhow)?;
+        narrator.print_intro(&self.ports.lock_cluster(), cases.first());
+        if let (Some(story), Some(open)) = (scripted_case(&cases), cases.iter().find(|case| case.is_open()))
+            && !story.is_open()
         {
-            teller.of_others(open);
+            narrator.print_user_case_open(open);
             return Ok(());
         }
-        let mut put_away = Instant::now();
+        let mut saved_at = Instant::now();
         loop {
-            let pace = self.turn(teller).await?;
-            if teller.closed() {
-                return self.put_away();
+            let interval = self.run_and_narrate_turn(narrator).await?;
+            if narrator.is_output_closed() {
+                return self.save_sim_cluster();
             }
-            let case = story(&self.store.cases(CASES_MAX).await.map_err(trouble)?).cloned();
-            if let Some(case) = case.as_ref().filter(|case| !case.open()) {
-                return self.end(teller, case);
+            let case = scripted_case(&self.store.list_cases(CASES_MAX).await.map_err(to_anyhow)?).cloned();
+            if let Some(case) = case.as_ref().filter(|case| !case.is_open()) {
+                return self.audit_and_summarize(narrator, case);
             }
-            let shown = self.reconciler.shown().borrow().clone();
-            let leap = people.act(case.as_ref(), &self.ports, &shown, teller).await?;
-            if put_away.elapsed() > PUT_AWAY {
-                self.put_away()?;
-                put_away = Instant::now();
+            let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+            let leap = people.perform_next_action(case.as_ref(), &self.ports, &snapshot, narrator).await?;
+            if saved_at.elapsed() > SAVE_EVERY {
+                self.save_sim_cluster()?;
+                saved_at = Instant::now();
             }
             match leap {
-                Some(secs) => self.advance(secs)?,
-                None => self.pause(pace.max(Duration::from_secs(2)).div_f64(self.speed)).await?,
+                Some(secs) => self.advance_time(secs)?,
+                None => self.sleep_and_advance(interval.max(Duration::from_secs(2)).div_f64(self.speed)).await?,
             }
         }
     }
 
-    async fn turn(&self, teller: &mut Teller) -> anyhow::Result<Duration> {
-        let pace = self.reconciler.turn().await?;
-        if let Some(violation) = self.api.violation() {
+    async fn run_and_narrate_turn(&self, narrator: &mut DemoNarrator) -> anyhow::Result<Duration> {
+        let interval = self.reconciler.run_turn().await?;
+        if let Some(violation) = self.api.safety_violation() {
             bail!("the simulated cluster was treated unsafely: {violation}");
         }
-        let news = self.store.journal(None, teller.told(), 1000).await.map_err(trouble)?;
-        teller.tell(&news);
-        let shown = self.reconciler.shown().borrow().clone();
-        teller.verdict(&shown);
-        Ok(pace.0)
+        let entries = self.store.read_journal(None, narrator.last_printed_seq(), 1000).await.map_err(to_anyhow)?;
+        narrator.print_journal_entries(&entries);
+        let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+        narrator.print_verdict_and_progress(&snapshot);
+        Ok(interval.0)
     }
 
-    /// Waits, or until something happens. Meanwhile the world's time passes.
-    async fn pause(&self, longest: Duration) -> anyhow::Result<()> {
+    /// Sleeps for `longest` or until the loop is woken, and advances simulated time accordingly.
+    async fn sleep_and_advance(&self, longest: Duration) -> anyhow::Result<()> {
         let began = Instant::now();
         tokio::select! {
             () = tokio::time::sleep(longest) => {}
@@ -252,76 +263,76 @@ impl Stage {
         }
         let passed = self.fraction.get() + began.elapsed().min(longest).mul_f64(self.speed);
         self.fraction.set(Duration::from_nanos(u64::from(passed.subsec_nanos())));
-        self.advance(passed.as_secs())
+        self.advance_time(passed.as_secs())
     }
 
-    fn advance(&self, secs: u64) -> anyhow::Result<()> {
-        self.api.advance(secs).map_err(|why| anyhow::anyhow!(why))
+    fn advance_time(&self, secs: u64) -> anyhow::Result<()> {
+        self.api.advance_secs(secs).map_err(|why| anyhow::anyhow!(why))
     }
 
-    fn end(&self, teller: &mut Teller, case: &Case) -> anyhow::Result<()> {
-        self.put_away()?;
-        let wrong = pitlane_sim::world::audit::audit(&self.ports.world(), &scene::expected());
-        teller.end(case, &self.ports.world(), &wrong);
-        if wrong.is_empty() && case.owed.nothing() { Ok(()) } else { bail!("something was left behind") }
+    fn audit_and_summarize(&self, narrator: &mut DemoNarrator, case: &Case) -> anyhow::Result<()> {
+        self.save_sim_cluster()?;
+        let wrong =
+            pitlane_sim::world::audit::audit_final_state(&self.ports.lock_cluster(), &scene::expected_end_state());
+        narrator.print_summary(case, &self.ports.lock_cluster(), &wrong);
+        if wrong.is_empty() && case.owed.is_settled() { Ok(()) } else { bail!("something was left behind") }
     }
 
-    /// The cluster goes on living, for whoever wants to drain a node.
-    async fn serve(&self) -> anyhow::Result<()> {
-        let mut put_away = Instant::now();
+    /// Keeps the cluster and the loop running until Ctrl-C, so that the user can try commands.
+    async fn serve_until_interrupted(&self) -> anyhow::Result<()> {
+        let mut saved_at = Instant::now();
         let mut quit = std::pin::pin!(tokio::signal::ctrl_c());
         let (mut beside, reconciler) = (tokio::task::JoinSet::new(), self.reconciler.clone());
-        beside.spawn(async move { reconciler.keep_wills().await });
+        beside.spawn(async move { reconciler.maintain_recovery_catalog().await });
         loop {
-            let pace = self.reconciler.turn().await?.0;
-            let handed_over =
-                self.store.cases(1).await.map_err(trouble)?.first().map(|case| case.phase.name())
-                    == Some(PhaseName::HandedOver);
-            if put_away.elapsed() > PUT_AWAY {
-                self.put_away()?;
-                put_away = Instant::now();
+            let interval = self.reconciler.run_turn().await?.0;
+            let handed_over = self.store.list_cases(1).await.map_err(to_anyhow)?.first().map(|case| case.phase.name())
+                == Some(PhaseName::HandedOver);
+            if saved_at.elapsed() > SAVE_EVERY {
+                self.save_sim_cluster()?;
+                saved_at = Instant::now();
             }
-            let pause = if handed_over { pace } else { pace.div_f64(self.speed) };
-            // Not longer than a reading stays fresh: `check` and `status` answer between two turns.
+            let pause = if handed_over { interval } else { interval.div_f64(self.speed) };
+            // Sleep no longer than a reading stays fresh, because `check` and `status` use it between turns.
             let longest = FRESH_FOR.div_f64(self.speed).min(Duration::from_secs(1));
             tokio::select! {
-                paused = self.pause(pause.clamp(Duration::from_millis(50), longest)) => paused?,
+                paused = self.sleep_and_advance(pause.clamp(Duration::from_millis(50), longest)) => paused?,
                 _ = &mut quit => return Ok(()),
             }
         }
     }
 
-    /// Written beside and renamed, so that a death in the middle leaves the old one.
-    fn put_away(&self) -> anyhow::Result<()> {
-        let bytes = serde_json::to_vec(&*self.ports.world())?;
+    /// Saves the simulated cluster through a temporary file, so that a crash leaves the previous version intact.
+    fn save_sim_cluster(&self) -> anyhow::Result<()> {
+        let bytes = serde_json::to_vec(&*self.ports.lock_cluster())?;
         let beside = self.dir.join("world.json.new");
         std::fs::write(&beside, bytes).context("putting the simulated cluster away")?;
         std::fs::rename(beside, self.dir.join("world.json")).context("putting the simulated cluster away")
     }
 
-    async fn close(self) {
+    async fn shut_down(self) {
         self.stop.cancel();
         self.api.stop().await;
     }
 }
 
-/// The case that is told; later ones are those of whoever tries the served cluster.
-fn story(cases: &[Case]) -> Option<&Case> {
+/// The scripted case, which is the first one. Later cases were opened by the user.
+fn scripted_case(cases: &[Case]) -> Option<&Case> {
     cases.iter().min_by_key(|case| case.id)
 }
 
-/// pitlane's own client, through every member's API.
-fn client(api: &Running, clock: Arc<dyn Clock>) -> anyhow::Result<Proxmox> {
+/// Connects pitlane's real Proxmox client to the simulated members.
+fn connect_proxmox(api: &SimApiServer, clock: Arc<dyn Clock>) -> anyhow::Result<ProxmoxAdapter> {
     let mut members = Vec::new();
     for (node, url) in &api.endpoints {
         let pin = api.fingerprints.get(node).context("every member has a certificate")?.parse()?;
-        members.push(pve::Member { node: node.clone(), url: url.clone(), trust: Trust::Pinned(vec![pin]) });
+        members.push(pve::ProxmoxMember { node: node.clone(), url: url.clone(), trust: TlsTrust::Pinned(vec![pin]) });
     }
-    let Token { id, secret, .. } = Token::pitlane(PVE_SECRET);
-    Ok(Proxmox::connect(pve::Settings::new(members, ApiToken::new(&id, &secret)), clock)?)
+    let SimApiToken { id, secret, .. } = SimApiToken::for_pitlane(PVE_SECRET);
+    Ok(ProxmoxAdapter::with_https(pve::ProxmoxOptions::new(members, ApiToken::new(&id, &secret)), clock)?)
 }
 
-fn tokens_known() -> Vec<KnownToken> {
+fn demo_tokens() -> Vec<KnownToken> {
     let known = |name: &str, role, secret: &str| KnownToken {
         name: name.to_owned(),
         role,
@@ -329,13 +340,13 @@ fn tokens_known() -> Vec<KnownToken> {
         clusters: None,
     };
     vec![
-        known("operator", Role::Operate, OPERATOR),
-        known("technician", Role::Technician, TECHNICIAN),
-        known("alertmanager", Role::Alerts, ALERTS),
+        known("operator", Role::Operate, OPERATOR_TOKEN),
+        known("technician", Role::Technician, TECHNICIAN_TOKEN),
+        known("alertmanager", Role::Alerts, ALERTS_TOKEN),
     ]
 }
 
-fn make_private(dir: &Path) -> anyhow::Result<()> {
+fn create_private_dir(dir: &Path) -> anyhow::Result<()> {
     use std::os::unix::fs::DirBuilderExt;
     std::fs::DirBuilder::new()
         .recursive(true)
@@ -344,6 +355,6 @@ fn make_private(dir: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("making {}", dir.display()))
 }
 
-fn trouble(trouble: pitlane_model::seen::Trouble) -> anyhow::Error {
-    anyhow::anyhow!("{trouble}")
+fn to_anyhow(error: pitlane_model::seen::PortError) -> anyhow::Error {
+    anyhow::anyhow!("{error}")
 }

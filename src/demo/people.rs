@@ -1,7 +1,7 @@
-//! The people of the story: an alarm that comes and goes, an operator who approves, a technician who cleans a fan.
+//! The demo's simulated actors: a flapping alert, an operator who approves, and a technician who cleans the fans.
 //!
-//! They know only what a person would: the pages, the machine in front of them. What they do next follows from how
-//! things stand, so a demo that was killed goes on where it was.
+//! They use only what a person could see: the web pages and the machine. Their next action follows from the current
+//! state, so a killed demo resumes where it stopped.
 
 use std::collections::BTreeMap;
 
@@ -9,124 +9,127 @@ use anyhow::{Context, ensure};
 use http::Method;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
-use pitlane_model::shown::Shown;
-use pitlane_model::time::{Time, age};
-use pitlane_net::http::{Client, Settings};
-use pitlane_net::tls::Trust;
-use pitlane_sim::world::Sensor;
-use pitlane_sim::world::sensor::fan;
-use pitlane_sim::{SimulatedPorts, World};
+use pitlane_model::time::{Time, age_at};
+use pitlane_model::views::TurnSnapshot;
+use pitlane_net::http::{HttpClient, HttpClientSettings};
+use pitlane_net::tls::TlsTrust;
+use pitlane_sim::world::SimSensorState;
+use pitlane_sim::world::sensor::fan_fault;
+use pitlane_sim::{SimCluster, SimulatedPorts};
 use serde_json::json;
 
-use super::scene::NODE;
-use super::telling::Teller;
+use super::narration::DemoNarrator;
+use super::scene::FAULTY_NODE;
 
-/// So long the technician takes to walk to the machine, and to clean two fans.
+/// How long the technician takes to walk to the machine. `CLEAN_SECS` is the time to clean two fans.
 const WALK_SECS: u64 = 600;
 const CLEAN_SECS: u64 = 1200;
-/// A second, when nothing is to be seen.
-const LEAP_SECS: u64 = 10;
-/// Booting takes a minute; then the technician looks at the display for another one.
+/// How far simulated time jumps per turn during the soak, when nothing happens.
+const SOAK_SKIP_SECS: u64 = 10;
+/// Booting takes a minute; then the technician watches the display for a while.
 const BOOT_SECS: u64 = 150;
 
-pub struct People {
-    http: Client,
+pub struct DemoActors {
+    http: HttpClient,
     url: String,
     alerts: String,
     operator: String,
     technician: String,
 }
 
-impl People {
+impl DemoActors {
     pub fn new(url: String, alerts: &str, operator: &str, technician: &str) -> anyhow::Result<Self> {
         let (alerts, operator, technician) = (alerts.to_owned(), operator.to_owned(), technician.to_owned());
         // Plain HTTP on loopback needs no certificates, and a machine may have none.
-        let settings = Settings { trust: Trust::Authorities(Vec::new()), ..Settings::default() };
-        Ok(Self { http: Client::new(settings)?, url, alerts, operator, technician })
+        let settings = HttpClientSettings { trust: TlsTrust::Authorities(Vec::new()), ..HttpClientSettings::default() };
+        Ok(Self { http: HttpClient::new(settings)?, url, alerts, operator, technician })
     }
 
-    /// Does what has to be done now. `Some(secs)`: nothing will happen for so long; time may leap.
-    pub async fn act(
+    /// Performs the actors' next action. Returns how many simulated seconds may be skipped, if nothing will happen for
+    /// a while.
+    pub async fn perform_next_action(
         &mut self,
         case: Option<&Case>,
         ports: &SimulatedPorts,
-        shown: &Shown,
-        teller: &mut Teller,
+        snapshot: &TurnSnapshot,
+        narrator: &mut DemoNarrator,
     ) -> anyhow::Result<Option<u64>> {
         let Some(case) = case else {
-            self.fan_flaps(ports, teller).await?;
+            self.simulate_flapping_fan(ports, narrator).await?;
             return Ok(None);
         };
-        let now = ports.world().now;
+        let now = ports.lock_cluster().now;
         match &case.phase {
             Phase::Preparing { shown: Some(hash), approval: None, .. } => {
-                teller.person("The operator reads the plan and approves it.");
-                self.ask(&self.operator, json!({"ask": "approve", "case": case.id, "hash": hash})).await?;
+                narrator.print_actor_event("The operator reads the plan and approves it.");
+                self.submit_request(&self.operator, json!({"ask": "approve", "case": case.id, "hash": hash})).await?;
                 Ok(None)
             }
-            Phase::Draining { .. } if case.faults.len() < 2 && left(case) > 3 => {
-                teller.person("A second fan of the same node alarms.");
-                self.alarm(ports, "FAN4", now, None).await?;
+            Phase::Draining { .. } if case.faults.len() < 2 && count_evacuated_guests(case) > 3 => {
+                narrator.print_actor_event("A second fan of the same node alarms.");
+                self.send_fan_alert(ports, "FAN4", now, None).await?;
                 Ok(None)
             }
             Phase::HandedOver { claim: None, since, .. } => {
-                self.technician(case, *since, ports, shown, teller).await
+                self.act_as_technician(case, *since, ports, snapshot, narrator).await
             }
-            Phase::Proving { good_since: Some(_), .. } => Ok(Some(LEAP_SECS)),
+            Phase::Proving { good_since: Some(_), .. } => Ok(Some(SOAK_SKIP_SECS)),
             _ => Ok(None),
         }
     }
 
-    /// Three failures within five minutes, each told by Alertmanager when it was over already.
-    async fn fan_flaps(&self, ports: &SimulatedPorts, teller: &mut Teller) -> anyhow::Result<()> {
-        teller.person("A fan of pve2 comes and goes.");
-        let now = ports.world().now;
+    /// Sends three fan alerts from the last five minutes, each already resolved.
+    async fn simulate_flapping_fan(&self, ports: &SimulatedPorts, narrator: &mut DemoNarrator) -> anyhow::Result<()> {
+        narrator.print_actor_event("A fan of pve2 comes and goes.");
+        let now = ports.lock_cluster().now;
         for minutes in [5_u64, 3, 1] {
-            let starts = before(now, minutes * 60);
-            self.alarm(ports, "FAN3", starts, Some(before(now, minutes * 60 - 20))).await?;
+            let starts = seconds_before(now, minutes * 60);
+            self.send_fan_alert(ports, "FAN3", starts, Some(seconds_before(now, minutes * 60 - 20))).await?;
         }
         Ok(())
     }
 
-    /// Walks there, looks at the page before pulling the plug, cleans, closes, switches on, says done.
-    async fn technician(
+    /// Performs the technician's next step: walk to the machine, check that it may be powered off, clean the fans,
+    /// power it on, report done.
+    async fn act_as_technician(
         &self,
         case: &Case,
         since: Time,
         ports: &SimulatedPorts,
-        shown: &Shown,
-        teller: &mut Teller,
+        snapshot: &TurnSnapshot,
+        narrator: &mut DemoNarrator,
     ) -> anyhow::Result<Option<u64>> {
-        let node = NodeName::from(NODE);
-        let now = ports.world().now;
-        let stand = Stand::of(&ports.world(), &node);
-        match stand {
-            Stand::Sick if age(now, since).as_secs() < WALK_SECS => Ok(Some(60)),
-            Stand::Sick => {
-                match shown.safe_to_power_off(case.id, now) {
-                    Ok(_) => {
-                        teller.person("The technician sees on the page that the machine may be switched off, and opens it.");
-                        ports.world().technician_opens(&node);
-                        Ok(Some(CLEAN_SECS))
-                    }
-                    Err(_) => Ok(None),
+        let node = NodeName::from(FAULTY_NODE);
+        let now = ports.lock_cluster().now;
+        let stage = RepairStage::from_cluster(&ports.lock_cluster(), &node);
+        match stage {
+            RepairStage::Faulty if age_at(now, since).as_secs() < WALK_SECS => Ok(Some(60)),
+            RepairStage::Faulty => match snapshot.check_safe_to_power_off(case.id, now) {
+                Ok(_) => {
+                    narrator.print_actor_event(
+                        "The technician sees on the page that the machine may be switched off, and opens it.",
+                    );
+                    ports.lock_cluster().technician_opens_node(&node);
+                    Ok(Some(CLEAN_SECS))
                 }
-            }
-            Stand::Open => {
-                teller.person("Both fans are cleaned. The technician closes the machine and switches it on.");
+                Err(_) => Ok(None),
+            },
+            RepairStage::Open => {
+                narrator
+                    .print_actor_event("Both fans are cleaned. The technician closes the machine and switches it on.");
                 for part in ["FAN3", "FAN4"] {
-                    ports.world().set_sensor(&fan(NODE, part), Sensor::Good);
+                    ports.lock_cluster().set_sensor(&fan_fault(FAULTY_NODE, part), SimSensorState::Good);
                 }
-                ports.world().technician_closes(&node);
+                ports.lock_cluster().technician_closes_node(&node);
                 Ok(Some(BOOT_SECS))
             }
-            Stand::Mended => {
-                for (part, starts) in firing(shown) {
-                    self.alarm(ports, &part, starts, Some(now)).await?;
+            RepairStage::Repaired => {
+                for (part, starts) in firing_alerts(snapshot) {
+                    self.send_fan_alert(ports, &part, starts, Some(now)).await?;
                 }
-                teller.person("The technician says that it is done.");
+                narrator.print_actor_event("The technician says that it is done.");
                 let note = "cleaned FAN3 and FAN4, connector of FAN4 reseated";
-                self.ask(
+                self.submit_request(
                     &self.technician,
                     json!({"ask": "done", "case": case.id, "note": note, "hands_off": false}),
                 )
@@ -136,23 +139,23 @@ impl People {
         }
     }
 
-    /// What Alertmanager sends.
-    async fn alarm(
+    /// Sends a fan alert to the webhook as Alertmanager would, and updates the simulated sensor.
+    async fn send_fan_alert(
         &self,
         ports: &SimulatedPorts,
         part: &str,
         starts: Time,
         ends: Option<Time>,
     ) -> anyhow::Result<()> {
-        // The first fan is bad although its alarms are over: that is how a fan comes and goes.
-        if ends.is_none() || !self.mended(ports) {
-            ports.world().set_sensor(&fan(NODE, part), Sensor::Bad);
+        // Until the repair, a flapping fan is faulty even though its alerts are resolved.
+        if ends.is_none() || !self.is_repaired(ports) {
+            ports.lock_cluster().set_sensor(&fan_fault(FAULTY_NODE, part), SimSensorState::Bad);
         }
         let labels: BTreeMap<&str, &str> = [
             ("alertname", "IpmiFanState"),
             ("alarm_class", "fan"),
             ("component", part),
-            ("node", NODE),
+            ("node", FAULTY_NODE),
             ("severity", "warning"),
         ]
         .into();
@@ -162,21 +165,21 @@ impl People {
             "version": "4", "status": status, "receiver": "pitlane",
             "alerts": [{"status": status, "labels": labels, "annotations": {}, "startsAt": starts.to_string(), "endsAt": ends}],
         });
-        self.post("/alerts/alertmanager", &self.alerts, &body).await
+        self.post_json("/alerts/alertmanager", &self.alerts, &body).await
     }
 
-    fn mended(&self, ports: &SimulatedPorts) -> bool {
-        let world = ports.world();
-        !world.sensors.is_empty() && !world.sensors.values().any(|sensor| *sensor == Sensor::Bad)
+    fn is_repaired(&self, ports: &SimulatedPorts) -> bool {
+        let world = ports.lock_cluster();
+        !world.sensors.is_empty() && !world.sensors.values().any(|sensor| *sensor == SimSensorState::Bad)
     }
 
-    async fn ask(&self, token: &str, ask: serde_json::Value) -> anyhow::Result<()> {
-        self.post("/api/v1/requests", token, &ask).await
+    async fn submit_request(&self, token: &str, ask: serde_json::Value) -> anyhow::Result<()> {
+        self.post_json("/api/v1/requests", token, &ask).await
     }
 
-    async fn post(&self, path: &str, token: &str, body: &serde_json::Value) -> anyhow::Result<()> {
+    async fn post_json(&self, path: &str, token: &str, body: &serde_json::Value) -> anyhow::Result<()> {
         let url = format!("{}{path}", self.url);
-        let request = self.http.request(Method::POST, &url).bearer_auth(token).json(body);
+        let request = self.http.build_request(Method::POST, &url).bearer_auth(token).json(body);
         let answer = self.http.send(request).await.context("asking pitlane")?;
         let (status, text) = (answer.status(), String::from_utf8_lossy(answer.body()));
         ensure!(status.is_success(), "pitlane answers {status} to {path}: {text}");
@@ -184,42 +187,42 @@ impl People {
     }
 }
 
-/// How the machine stands.
-enum Stand {
-    Sick,
+/// How far the repair of the machine has progressed.
+enum RepairStage {
+    Faulty,
     Open,
-    Mended,
+    Repaired,
 }
 
-impl Stand {
-    fn of(world: &World, node: &NodeName) -> Self {
-        let open = world.nodes.get(node).is_some_and(|n| n.technician);
-        let bad = world.sensors.iter().any(|(key, sensor)| &key.node == node && *sensor == Sensor::Bad);
+impl RepairStage {
+    fn from_cluster(world: &SimCluster, node: &NodeName) -> Self {
+        let open = world.nodes.get(node).is_some_and(|n| n.chassis_open);
+        let bad = world.sensors.iter().any(|(key, sensor)| &key.node == node && *sensor == SimSensorState::Bad);
         match (open, bad) {
             (true, _) => Self::Open,
-            (false, true) => Self::Sick,
-            (false, false) => Self::Mended,
+            (false, true) => Self::Faulty,
+            (false, false) => Self::Repaired,
         }
     }
 }
 
-/// Guests that have left so far.
-fn left(case: &Case) -> usize {
-    use pitlane_model::owed::Whereabouts;
-    case.owed.guests.values().filter(|debt| matches!(debt.at, Whereabouts::Away { .. })).count()
+/// The number of guests that have left the node so far.
+fn count_evacuated_guests(case: &Case) -> usize {
+    use pitlane_model::owed::GuestLocation;
+    case.owed.guests.values().filter(|debt| matches!(debt.at, GuestLocation::Away { .. })).count()
 }
 
-fn before(now: Time, secs: u64) -> Time {
+fn seconds_before(now: Time, secs: u64) -> Time {
     let span = jiff::SignedDuration::from_secs(i64::try_from(secs).unwrap_or(i64::MAX));
     now.saturating_sub(span).unwrap_or(Time::MIN)
 }
 
-/// Alarms of the node that still fire, with the start that Alertmanager told: an episode is known by it.
-fn firing(shown: &Shown) -> Vec<(String, Time)> {
-    let of_node = shown.show.faults.iter().filter(|fault| fault.key.node.as_str() == NODE);
+/// The component and start time of each alert of the node that is still firing. The start time identifies the episode.
+fn firing_alerts(snapshot: &TurnSnapshot) -> Vec<(String, Time)> {
+    let of_node = snapshot.display.faults.iter().filter(|fault| fault.key.node.as_str() == FAULTY_NODE);
     of_node
         .flat_map(|fault| {
-            fault.episodes.iter().filter(|e| e.fires()).map(|e| (fault.key.component.clone(), e.starts_at))
+            fault.episodes.iter().filter(|e| e.is_firing()).map(|e| (fault.key.component.clone(), e.starts_at))
         })
         .collect()
 }

@@ -1,13 +1,12 @@
-//! Which requests are allowed to whom: one table of roles and rights, and one of what each request needs. A token is known by
-//! its hash alone.
+//! Authorization: the rights of each role, and the right that each request needs. Only the hash of a token is stored.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::ClusterName;
-use super::request::Ask;
-use super::round::RoundAsk;
+use super::request::RequestKind;
+use super::round::RoundRequest;
 
 /// What a token or a certificate stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
@@ -27,10 +26,10 @@ pub enum Role {
 
 /// What a token or a certificate allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Right {
-    Deliver,
-    See,
-    /// Say done, add notes.
+pub enum AccessRight {
+    DeliverAlerts,
+    View,
+    /// Report work as done, and add notes.
     Report,
     Approve,
     Operate,
@@ -49,43 +48,43 @@ impl Role {
         }
     }
 
-    pub fn may(self, right: Right) -> bool {
+    pub fn has_right(self, right: AccessRight) -> bool {
         match self {
-            Self::Alerts => right == Right::Deliver,
-            Self::Read => right == Right::See,
-            Self::Technician => matches!(right, Right::See | Right::Report),
-            Self::Approve => matches!(right, Right::See | Right::Approve),
-            Self::Operate => right != Right::Deliver,
+            Self::Alerts => right == AccessRight::DeliverAlerts,
+            Self::Read => right == AccessRight::View,
+            Self::Technician => matches!(right, AccessRight::View | AccessRight::Report),
+            Self::Approve => matches!(right, AccessRight::View | AccessRight::Approve),
+            Self::Operate => right != AccessRight::DeliverAlerts,
         }
     }
 }
 
-impl Right {
-    /// What a request needs.
-    pub fn for_asking(ask: &Ask) -> Self {
-        match ask {
-            Ask::Done { .. } | Ask::Note { .. } | Ask::Vendor { .. } => Self::Report,
-            Ask::Approve { .. } | Ask::Round(RoundAsk::Approve { .. }) => Self::Approve,
-            Ask::Drain { .. }
-            | Ask::Schedule { .. }
-            | Ask::Proceed { .. }
-            | Ask::Abort { .. }
-            | Ask::Retire { .. }
-            | Ask::Accept { .. }
-            | Ask::Heal { .. }
-            | Ask::Retry { .. }
-            | Ask::Pause { .. }
-            | Ask::Round(_)
-            | Ask::Recovery(_)
-            | Ask::Resume => Self::Operate,
+impl AccessRight {
+    /// The right that a request needs.
+    pub fn required_for(request: &RequestKind) -> Self {
+        match request {
+            RequestKind::Done { .. } | RequestKind::Note { .. } | RequestKind::Vendor { .. } => Self::Report,
+            RequestKind::Approve { .. } | RequestKind::Round(RoundRequest::Approve { .. }) => Self::Approve,
+            RequestKind::Drain { .. }
+            | RequestKind::Schedule { .. }
+            | RequestKind::Proceed { .. }
+            | RequestKind::Abort { .. }
+            | RequestKind::Retire { .. }
+            | RequestKind::Accept { .. }
+            | RequestKind::Heal { .. }
+            | RequestKind::Retry { .. }
+            | RequestKind::Pause { .. }
+            | RequestKind::Round(_)
+            | RequestKind::Recovery(_)
+            | RequestKind::Resume => Self::Operate,
         }
     }
 
-    /// The least role that has it.
-    pub fn role(self) -> Role {
+    /// The least privileged role that has this right.
+    pub fn lowest_role(self) -> Role {
         match self {
-            Self::Deliver => Role::Alerts,
-            Self::See => Role::Read,
+            Self::DeliverAlerts => Role::Alerts,
+            Self::View => Role::Read,
             Self::Report => Role::Technician,
             Self::Approve => Role::Approve,
             Self::Operate => Role::Operate,
@@ -93,22 +92,22 @@ impl Right {
     }
 }
 
-/// A token that we know by its hash alone.
+/// An API token, identified by its SHA-256 hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownToken {
-    /// Shown in the journal as the person who asked.
+    /// Recorded in the journal as the author of a request.
     pub name: String,
     pub role: Role,
     pub sha256: [u8; 32],
-    /// The only clusters of a fleet that it is good for; `None`: all.
+    /// The clusters of a fleet for which the token is valid; `None` means all.
     pub clusters: Option<BTreeSet<ClusterName>>,
 }
 
-/// A client whose certificate was verified and carries a name that the configuration knows. Made by the listener, never
-/// from anything that a request says.
+/// A client with a verified certificate whose name is listed in the configuration. Only the listener creates this
+/// value; it is never derived from the contents of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownClient {
-    /// Shown in the journal as the person who asked.
+    /// Recorded in the journal as the author of a request.
     pub name: String,
     pub role: Role,
 }

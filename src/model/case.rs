@@ -1,4 +1,4 @@
-//! A case is one maintenance of one node. It is in a phase, and a phase is a desired world.
+//! A case is one maintenance of one node. It is in a phase, and a phase is a desired state of the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,13 +8,13 @@ use serde::{Deserialize, Serialize};
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, NodeName, OsdId, Person, PlanHash, PolicyName};
 use super::owed::Owed;
-use super::parts::Parts;
-use super::plan::Move;
-use super::proof::{Clearance, Drained, EmptyRead, Settled};
+use super::parts::CaseHardware;
+use super::plan::PlannedMigration;
+use super::proof::{DrainClearance, DrainedProof, EmptyObservation, SettledProof};
 use super::rates::DrainTimes;
 use super::round::{NodeWork, WorkStage};
 use super::rules::Policy;
-use super::schedule::Schedule;
+use super::schedule::WorkSchedule;
 use super::time::{Period, Time};
 use super::wait::Wait;
 
@@ -24,56 +24,57 @@ pub struct Case {
     pub id: CaseId,
     pub node: NodeName,
     pub policy: PolicyName,
-    pub origin: Origin,
+    pub origin: CaseOrigin,
     pub opened_at: Time,
-    /// What is broken, by the alarms. A second alarm of the node joins here.
+    /// The faults that the alarms report. A further alarm for the same node is added here.
     pub faults: BTreeSet<FaultKey>,
     pub phase: Phase,
-    /// The node works on while some of its disks are served. `None`: the whole node leaves.
+    /// Set if the node stays in service while some of its disks are replaced. `None` if the whole node is drained.
     #[serde(default)]
-    pub in_place: Option<InPlace>,
+    pub in_place: Option<InPlaceRepair>,
     pub owed: Owed,
-    /// What stands in the way now.
+    /// What currently blocks the case.
     pub wait: Option<Wait>,
-    /// The time box's overrun was journaled.
+    /// The journal already records that the time box was exceeded.
     pub overran: bool,
-    /// The journal says that it can no longer be called off in time.
+    /// The journal already records that it is too late to cancel the work in time.
     #[serde(default)]
     pub late: bool,
-    /// A person chose to let Ceph heal: noout goes back although OSDs are down.
+    /// A person chose to let Ceph heal: noout is released although OSDs are down.
     pub heal: bool,
-    /// How long the drain was planned to take, and took.
+    /// The planned and the actual duration of the drain.
     #[serde(default)]
     pub took: Option<DrainTimes>,
-    /// The machine's parts before it was touched.
+    /// The machine's inventory of parts before the work.
     #[serde(default)]
-    pub parts: Parts,
-    #[serde(default, skip_serializing_if = "Schedule::is_empty")]
-    pub schedule: Schedule,
-    /// It is the case of a round.
+    pub parts: CaseHardware,
+    #[serde(default, skip_serializing_if = "WorkSchedule::is_empty")]
+    pub schedule: WorkSchedule,
+    /// Set if the case belongs to a round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub work: Option<Box<NodeWork>>,
-    /// Grows with each commit; a commit on an older revision is refused.
+    /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }
 
-/// What is served while its node works on.
+/// The disks that are replaced while their node stays in service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InPlace {
-    /// The OSDs on the broken disks. Only grows: a disk that was pulled out can no longer be asked. Empty: not known yet.
+pub struct InPlaceRepair {
+    /// The OSDs on the failed disks; empty until they are known. The set only grows, because a removed disk cannot be
+    /// queried.
     pub osds: BTreeSet<OsdId>,
-    /// The disks for people: `sdb (bay 2, serial S1)`.
+    /// The disks as shown to people: `sdb (bay 2, serial S1)`.
     pub disks: BTreeSet<String>,
 }
 
 /// Why a case was opened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "origin")]
-pub enum Origin {
+pub enum CaseOrigin {
     Alarm {
         fault: FaultKey,
     },
-    /// `yes`: the person who asked approves any plan.
+    /// Requested by a person. `yes` means that they approve any plan in advance.
     Person {
         by: Person,
         reason: String,
@@ -81,156 +82,158 @@ pub enum Origin {
     },
 }
 
-/// Where a case stands. Each phase holds exactly what it needs.
+/// The stage that a case has reached. Each phase holds exactly the data it needs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "phase")]
 pub enum Phase {
-    /// Is it true? Nothing is touched.
+    /// The fault is not yet confirmed. The cluster is not changed.
     Confirming {
         since: Time,
     },
-    /// The fault is confirmed. May the node leave, and is the plan approved?
+    /// The fault is confirmed. The case waits until the node may be drained and the plan is approved.
     Preparing {
         since: Time,
-        approval: Option<Approval>,
+        approval: Option<PlanApproval>,
         shown: Option<PlanHash>,
-        /// Guests on other nodes that are looked at in full, because they might make room.
+        /// Guests on other nodes that are read in detail because they might be moved to make room.
         #[serde(default)]
         room: BTreeSet<GuestId>,
     },
-    /// The node leaves: manager moved off, HA maintenance on, noout held, guests away.
+    /// The node is being drained: the Ceph manager is moved, HA maintenance and noout are set, and the guests are
+    /// migrated.
     Draining {
         since: Time,
-        clearance: Clearance,
-        empty: Option<EmptyRead>,
-        /// The moves as they were planned again on the way; empty: as approved.
+        clearance: DrainClearance,
+        empty: Option<EmptyObservation>,
+        /// The moves as replanned during the drain. Empty if the approved plan still applies.
         #[serde(default)]
-        course: Vec<Move>,
-        /// Targets at which a guest's move failed: another one is tried before these.
+        course: Vec<PlannedMigration>,
+        /// The targets to which a guest's migration failed. Other targets are tried first.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
     },
-    /// It is the technician's.
+    /// The node is handed over to the technician.
     HandedOver {
         since: Time,
         handover: Handover,
-        claim: Option<Claim>,
-        cancelled: Option<Cancelled>,
+        claim: Option<DoneClaim>,
+        cancelled: Option<CaseCancellation>,
     },
-    /// "Done" is a claim. Everything stays as it is until the checks were good for the whole soak.
+    /// The work is reported as done. Nothing is released until the checks have passed for the whole soak.
     Proving {
         since: Time,
         handover: Handover,
-        claim: Claim,
+        claim: DoneClaim,
         good_since: Option<Time>,
-        cancelled: Option<Cancelled>,
+        cancelled: Option<CaseCancellation>,
     },
-    /// Everything goes back. Success, abort and false alarm all walk this way.
+    /// Everything that is owed is restored. Successful, aborted and false-alarm cases all pass through this phase.
     GivingBack {
         since: Time,
-        why: Ending,
+        why: CaseEnding,
         clean_since: Option<Time>,
         handover: Option<Handover>,
-        /// The way home of the guests that we move; empty: not planned yet.
+        /// The moves that return the guests which pitlane migrates itself. Empty until they are planned.
         #[serde(default)]
-        course: Vec<Move>,
+        course: Vec<PlannedMigration>,
     },
-    /// The node died with guests aboard. Nothing new is taken.
+    /// The node failed while guests were on it. No new debts are taken.
     Stranded {
         since: Time,
-        /// Called off before it died: it is not drained anew when it is back.
+        /// Set if the case was cancelled before the node failed. The node is then not drained again when it returns.
         #[serde(default)]
-        cancelled: Option<Cancelled>,
+        cancelled: Option<CaseCancellation>,
     },
     Closed {
         at: Time,
-        ending: Ending,
-        paid: Settled,
+        ending: CaseEnding,
+        paid: SettledProof,
     },
 }
 
-/// How the node came into the technician's hands.
+/// How the node came to be handed over to the technician.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "came")]
 pub enum Handover {
     Drained {
-        proof: Drained,
+        proof: DrainedProof,
     },
-    /// It died first; HA and people took its guests back.
+    /// The node failed before it was drained; HA and operators recovered its guests.
     Died {
         at: Time,
     },
-    /// Only these OSDs' disks are. The node works on with its guests aboard, and must not be switched off.
+    /// Only the disks of these OSDs are handed over. The node keeps running its guests and must not be switched off.
     InPlace {
         osds: BTreeSet<OsdId>,
-        /// All OSDs of the host at that time: as many have to be there afterwards, whatever they are called.
+        /// All OSDs of the host at the handover. The same number must exist afterwards, though their IDs may differ.
         beside: BTreeSet<OsdId>,
     },
-    /// Called off on the way out, while a work order was with a technician, who may have a hand in the machine, and
-    /// guests may be aboard. Nothing more is taken; what is held stays so until the work on it is over.
+    /// The drain was cancelled while a technician had a work order and may be working on the machine. Guests may still
+    /// be on the node. No new debts are taken, and existing ones are kept until the work is over.
     Halfway,
 }
 
 impl Handover {
-    /// The node works on with guests aboard: it must not be switched off, and when it dies they are stranded.
-    pub fn works_on(&self) -> bool {
+    /// Whether the node still runs guests. If so, it must not be switched off, and its failure strands them.
+    pub fn is_node_in_service(&self) -> bool {
         matches!(self, Self::InPlace { .. } | Self::Halfway)
     }
 }
 
-/// A person's yes to one plan.
+/// A person's approval of one plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Approval {
+pub struct PlanApproval {
     pub by: Person,
     pub at: Time,
     pub hash: PlanHash,
-    /// The second person who agreed, where the policy wants two.
+    /// The second approver, if the policy requires two.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second: Option<Person>,
 }
 
-/// The technician says that it is done.
+/// A technician's report that the work is done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Claim {
+pub struct DoneClaim {
     pub by: Person,
     pub at: Time,
     pub note: String,
-    #[serde(default)]
-    pub said: ClaimPlace,
+    #[serde(rename = "said", default)]
+    pub source: ClaimSource,
 }
 
-/// Where the technician said it.
+/// Where the technician reported the work as done.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ClaimPlace {
-    /// To pitlane.
+pub enum ClaimSource {
+    /// Directly to pitlane.
     #[default]
     Here,
-    /// In the ticket: then the ticket can take it back, too.
+    /// In the ticket system. A later change to the ticket can then withdraw the claim.
     InTheTicket,
 }
 
-/// A person called it off after the node was handed over.
+/// A person's cancellation of a case after the node was handed over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cancelled {
+pub struct CaseCancellation {
     pub by: Person,
     pub at: Time,
     pub reason: String,
 }
 
-/// How a case ends, known from the moment it starts to give back.
+/// How a case ends. This is known as soon as the case enters `GivingBack`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "ending")]
-pub enum Ending {
+pub enum CaseEnding {
     Returned,
-    /// Its disks were served in place; it was never away.
-    Served,
+    /// The disks were replaced while the node stayed in service.
+    #[serde(rename = "served")]
+    RepairedInPlace,
     FalseAlarm,
     Aborted {
         by: Person,
         reason: String,
     },
-    /// Closed by a person without the node's return.
+    /// Closed by a person although the node did not return.
     Retired {
         by: Person,
         reason: String,
@@ -238,32 +241,30 @@ pub enum Ending {
 }
 
 impl Case {
-    pub fn open(&self) -> bool {
+    pub fn is_open(&self) -> bool {
         !matches!(self.phase, Phase::Closed { .. })
     }
 
-    /// Earlier tasks and reboots are not this case's doing: planned work is opened weeks ahead. The minute allows for the members' clocks.
+    /// The time from which tasks and reboots are attributed to this case. Planned work is opened weeks ahead, so its
+    /// actual start counts, less one minute for clock skew between the members.
     pub fn active_since(&self) -> Time {
-        let begun =
-            self.schedule.begun_at.and_then(|at| at.checked_sub(jiff::SignedDuration::from_mins(1)).ok());
+        let begun = self.schedule.begun_at.and_then(|at| at.checked_sub(jiff::SignedDuration::from_mins(1)).ok());
         begun.map_or(self.opened_at, |at| at.max(self.opened_at))
     }
 
-    /// The node's helper has it now, and no technician.
-    pub fn helper_work(&self) -> Option<&NodeWork> {
+    /// The round's work, if the node's helper rather than a technician is currently doing it.
+    pub fn active_helper_work(&self) -> Option<&NodeWork> {
         let drained = matches!(self.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
-        self.work
-            .as_deref()
-            .filter(|work| drained && work.stage != WorkStage::Over && self.owed.work_order.is_none())
+        self.work.as_deref().filter(|work| drained && work.stage != WorkStage::Over && self.owed.work_order.is_none())
     }
 
-    /// How long its checks have to stay good.
-    pub fn soak(&self, policy: &Policy) -> Period {
+    /// How long the checks must keep passing in `Proving`.
+    pub fn soak_period(&self, policy: &Policy) -> Period {
         self.work.as_ref().map_or(policy.prove.soak, |work| work.soak)
     }
 
-    /// The plan that a person, or a second one, may agree to now.
-    pub fn awaits_approval(&self) -> Option<&PlanHash> {
+    /// The plan that can currently be approved, by a first or a second person.
+    pub fn approvable_plan(&self) -> Option<&PlanHash> {
         match (&self.phase, &self.wait) {
             (Phase::Preparing { shown: Some(plan), approval: None, .. }, _) => Some(plan),
             (Phase::Preparing { shown: Some(plan), .. }, Some(Wait::SecondPerson { .. })) => Some(plan),
@@ -271,14 +272,16 @@ impl Case {
         }
     }
 
-    /// A person is asked for it now. One that waits for its hour or for another node can be approved, and asks nobody.
-    pub fn asks_for_approval(&self) -> bool {
+    /// Whether the case is blocked on an approval. A case that waits for its time or for another node can be approved,
+    /// but does not ask for it.
+    pub fn needs_approval(&self) -> bool {
         let asks = matches!(self.wait, Some(Wait::Approval { .. } | Wait::SecondPerson { .. }));
-        asks && self.awaits_approval().is_some()
+        asks && self.approvable_plan().is_some()
     }
 
-    /// Called off while somebody may have a hand in the machine, and not given back yet.
-    pub fn called_off(&self) -> Option<&Cancelled> {
+    /// The cancellation, if the case was cancelled while somebody may be working on the machine and has not reached
+    /// `GivingBack`.
+    pub fn pending_cancellation(&self) -> Option<&CaseCancellation> {
         match &self.phase {
             Phase::HandedOver { cancelled, .. } | Phase::Proving { cancelled, .. } => cancelled.as_ref(),
             Phase::Stranded { cancelled, .. } => cancelled.as_ref(),
@@ -287,23 +290,23 @@ impl Case {
     }
 
     /// The node is, or may soon be, out of service because of this case.
-    pub fn holds_the_node(&self) -> bool {
+    pub fn is_holding_node(&self) -> bool {
         match self.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => false,
-            // A ticket system that is down keeps the case open, but no guest from the node.
-            Phase::GivingBack { .. } => !self.owed.but_the_order(),
+            // An unreachable ticket system keeps the case open, but the node is already available for guests.
+            Phase::GivingBack { .. } => !self.owed.is_settled_except_order(),
             _ => true,
         }
     }
 }
 
 impl Phase {
-    /// It is judged from now on; there is no approval yet.
-    pub fn preparing(since: Time) -> Self {
+    /// A new `Preparing` phase without an approval.
+    pub fn new_preparing(since: Time) -> Self {
         Self::Preparing { since, approval: None, shown: None, room: BTreeSet::new() }
     }
 
-    /// The name alone, from a closed set.
+    /// The phase without its data.
     pub fn name(&self) -> PhaseName {
         match self {
             Self::Confirming { .. } => PhaseName::Confirming,
@@ -331,7 +334,7 @@ impl Phase {
     }
 }
 
-/// A phase without its contents: for labels, lists and the journal.
+/// A phase without its data, for labels, lists and the journal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PhaseName {
@@ -373,11 +376,11 @@ impl fmt::Display for PhaseName {
     }
 }
 
-impl fmt::Display for Ending {
+impl fmt::Display for CaseEnding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Returned => f.write_str("the node is back in service"),
-            Self::Served => f.write_str("the disks are served"),
+            Self::RepairedInPlace => f.write_str("the disks are served"),
             Self::FalseAlarm => f.write_str("a false alarm"),
             Self::Aborted { by, reason } if reason.is_empty() => write!(f, "called off by {by}"),
             Self::Aborted { by, reason } => write!(f, "called off by {by}: {reason}"),

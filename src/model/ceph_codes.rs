@@ -1,45 +1,45 @@
-//! What Ceph's health codes mean for a node that is to leave: one table, which decides, advises and is printed.
+//! How Ceph's health codes affect a drain. One table provides the decision, the advice and the documentation.
 //!
-//! Ceph's levels say little: old keys are HEALTH_ERR and harm no drain, two of three copies gone is HEALTH_WARN.
-//! A code that is not here is a no.
+//! Ceph's own severities are not useful here: old keys cause HEALTH_ERR but do not endanger a drain, while losing two
+//! of three copies is only HEALTH_WARN. A code that is not in the table blocks the drain.
 
 mod table;
 
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-pub use table::CODES;
+pub use table::HEALTH_CODES;
 
-/// One health code, judged.
+/// A Ceph health code and its effect on a drain.
 #[derive(Clone, Copy, Debug)]
-pub struct Code {
+pub struct CephHealthCode {
     pub name: &'static str,
-    pub counts: Counts,
-    /// One sentence, for an operator who wants to take a node out.
-    pub says: &'static str,
-    pub helps: &'static str,
+    pub impact: HealthImpact,
+    /// One sentence that explains the code to an operator who wants to drain a node.
+    pub meaning: &'static str,
+    pub remedy: &'static str,
 }
 
-/// How a code counts when a node is to leave.
+/// How a health code affects a drain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Counts {
-    /// It says nothing about nodes that leave.
+pub enum HealthImpact {
+    /// The code is irrelevant to a drain.
     Nothing,
-    /// The node may leave, but the operator should know.
+    /// The node may be drained, but the operator should know.
     Warning,
-    /// The code is only a headline: another check looks at the thing itself.
+    /// The code only summarizes a condition that another check examines directly.
     Elsewhere,
     No,
-    /// Data or service is at risk now, and muting changes nothing about that.
+    /// Data or service is at risk. The drain is refused even if the code is muted.
     Danger,
 }
 
-impl Counts {
+impl HealthImpact {
     pub const ALL: [Self; 5] = [Self::Nothing, Self::Warning, Self::Elsewhere, Self::No, Self::Danger];
 
-    /// As the page and `config check` say it.
-    pub fn words(self) -> &'static str {
+    /// The text used in the documentation and by `config check`.
+    pub fn description(self) -> &'static str {
         match self {
             Self::Nothing => "nothing",
             Self::Warning => "a warning",
@@ -50,8 +50,8 @@ impl Counts {
     }
 }
 
-/// Codes that a failing disk raises by itself. They do not keep this very disk from being changed.
-pub const OF_A_BAD_DISK: [&str; 10] = [
+/// Codes that a failing disk raises by itself. They do not block the replacement of that disk.
+pub const FAILING_DISK_CODES: [&str; 10] = [
     "BLOCK_DEVICE_STALLED_READ_ALERT",
     "BLUESTORE_DISK_SIZE_MISMATCH",
     "BLUESTORE_SLOW_OP_ALERT",
@@ -64,32 +64,32 @@ pub const OF_A_BAD_DISK: [&str; 10] = [
     "WAL_DEVICE_STALLED_READ_ALERT",
 ];
 
-pub fn known(name: &str) -> Option<&'static Code> {
-    CODES.iter().find(|code| code.name == name)
+pub fn find_health_code(name: &str) -> Option<&'static CephHealthCode> {
+    HEALTH_CODES.iter().find(|code| code.name == name)
 }
 
-/// How a code counts that Ceph shows. `benign`: what the configuration adds.
-pub fn counts(name: &str, muted: bool, benign: &BTreeSet<String>) -> Counts {
+/// The impact of a code that Ceph reports. `benign` holds the codes that the configuration declares harmless.
+pub fn health_impact(name: &str, muted: bool, benign: &BTreeSet<String>) -> HealthImpact {
     if benign.contains(name) {
-        return Counts::Nothing;
+        return HealthImpact::Nothing;
     }
-    let judged = match known(name) {
-        Some(code) => code.counts,
+    let impact = match find_health_code(name) {
+        Some(code) => code.impact,
         // OSD_HOST_DOWN, OSD_RACK_DOWN and so on: one for each type of CRUSH bucket.
-        None if name.starts_with("OSD_") && name.ends_with("_DOWN") => Counts::Danger,
-        None => Counts::No,
+        None if name.starts_with("OSD_") && name.ends_with("_DOWN") => HealthImpact::Danger,
+        None => HealthImpact::No,
     };
-    if muted && judged == Counts::No { Counts::Warning } else { judged }
+    if muted && impact == HealthImpact::No { HealthImpact::Warning } else { impact }
 }
 
-/// What a person can do about a code.
-pub fn advice(name: &str) -> String {
+/// What an operator can do about a health code.
+pub fn health_code_advice(name: &str) -> String {
     let accept = format!("add {name} to limits.ceph_benign");
-    match known(name) {
-        Some(Code { counts: Counts::No, helps, .. }) => {
-            format!("{helps}; if it does not matter to you, {accept}")
+    match find_health_code(name) {
+        Some(CephHealthCode { impact: HealthImpact::No, remedy, .. }) => {
+            format!("{remedy}; if it does not matter to you, {accept}")
         }
-        Some(code) => code.helps.to_owned(),
+        Some(code) => code.remedy.to_owned(),
         None => format!("ceph health detail says more; mend it, or, if it does not matter to you, {accept}"),
     }
 }
@@ -98,54 +98,53 @@ pub fn advice(name: &str) -> String {
 mod tests {
     use super::*;
 
-    fn judged(name: &str, muted: bool) -> Counts {
-        counts(name, muted, &["OSD_NEARFULL".to_owned(), "OSD_FULL".to_owned()].into())
+    fn impact_of(name: &str, muted: bool) -> HealthImpact {
+        health_impact(name, muted, &["OSD_NEARFULL".to_owned(), "OSD_FULL".to_owned()].into())
     }
 
     #[test]
-    fn what_nobody_judged_is_a_no_until_a_person_mutes_it() {
-        assert_eq!((judged("NEW_CODE", false), judged("NEW_CODE", true)), (Counts::No, Counts::Warning));
-        assert!(advice("NEW_CODE").contains("add NEW_CODE to limits.ceph_benign"));
+    fn an_unknown_code_blocks_until_it_is_muted() {
+        assert_eq!(
+            (impact_of("NEW_CODE", false), impact_of("NEW_CODE", true)),
+            (HealthImpact::No, HealthImpact::Warning)
+        );
+        assert!(health_code_advice("NEW_CODE").contains("add NEW_CODE to limits.ceph_benign"));
     }
 
     #[test]
-    fn muting_takes_no_danger_away() {
+    fn a_dangerous_code_blocks_even_when_muted() {
         for name in ["OSD_DOWN", "OSD_RACK_DOWN", "PG_DAMAGED", "MON_DOWN", "OBJECT_UNFOUND"] {
-            assert_eq!(judged(name, true), Counts::Danger, "{name}");
-            assert!(!advice(name).contains("ceph_benign") || known(name).is_none(), "{name}");
+            assert_eq!(impact_of(name, true), HealthImpact::Danger, "{name}");
+            assert!(!health_code_advice(name).contains("ceph_benign") || find_health_code(name).is_none(), "{name}");
         }
     }
 
     #[test]
-    fn what_the_configuration_names_counts_as_nothing_whatever_it_is() {
+    fn a_code_configured_as_benign_is_always_ignored() {
         assert_eq!(
-            (judged("OSD_FULL", false), judged("OSD_NEARFULL", true)),
-            (Counts::Nothing, Counts::Nothing)
+            (impact_of("OSD_FULL", false), impact_of("OSD_NEARFULL", true)),
+            (HealthImpact::Nothing, HealthImpact::Nothing)
         );
     }
 
-    /// Patched clusters show them until all keys are rotated: for months, if clients are old.
+    /// Patched clusters report these codes until all keys are rotated, which takes months if clients are old.
     #[test]
-    fn keys_of_the_old_type_keep_no_node() {
-        let of_keys = CODES.iter().filter(|code| code.name.starts_with("AUTH_INSECURE_"));
+    fn keys_of_the_old_type_do_not_block_a_drain() {
+        let of_keys = HEALTH_CODES.iter().filter(|code| code.name.starts_with("AUTH_INSECURE_"));
         for code in of_keys {
-            assert!(code.counts <= Counts::Warning, "{}", code.name);
+            assert!(code.impact <= HealthImpact::Warning, "{}", code.name);
         }
     }
 
     #[test]
-    fn each_code_is_there_once_in_order_with_its_words() {
-        assert!(CODES.is_sorted_by(|a, b| a.name < b.name));
-        for code in CODES {
-            assert!(!code.says.is_empty() && !code.helps.is_empty(), "{}", code.name);
-            assert!(
-                !code.says.contains('|') && !code.helps.contains('|'),
-                "{} breaks the page's table",
-                code.name
-            );
+    fn codes_are_unique_sorted_and_explained() {
+        assert!(HEALTH_CODES.is_sorted_by(|a, b| a.name < b.name));
+        for code in HEALTH_CODES {
+            assert!(!code.meaning.is_empty() && !code.remedy.is_empty(), "{}", code.name);
+            assert!(!code.meaning.contains('|') && !code.remedy.contains('|'), "{} breaks the page's table", code.name);
         }
-        for name in OF_A_BAD_DISK {
-            assert!(known(name).is_some_and(|code| code.counts < Counts::Danger), "{name}");
+        for name in FAILING_DISK_CODES {
+            assert!(find_health_code(name).is_some_and(|code| code.impact < HealthImpact::Danger), "{name}");
         }
     }
 }

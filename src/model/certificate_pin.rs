@@ -1,40 +1,41 @@
-//! A pinned certificate is trusted until the server shows another one. Renewal therefore cuts pitlane off, and the date on
-//! which the certificate expires tells when that will be.
+//! Warns about pinned certificates. A pin is valid only until the server presents another certificate, so a renewal
+//! cuts off pitlane's access. The expiry date predicts when that will happen.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::time::{Time, after};
+use super::time::{Time, time_after};
 
 /// Proxmox renews a certificate from ACME 30 days before it expires; this leaves two weeks to act.
 const WARN_BEFORE: Duration = Duration::from_secs(45 * 24 * 3600);
 
-/// What a server with a pinned certificate showed.
+/// The result of comparing a server's certificate with its pin.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "state")]
 pub enum PinState {
-    /// A certificate that is pinned.
+    /// The server presented a pinned certificate.
     Matches { expires_at: Time, self_signed: bool },
-    /// Another certificate, with this fingerprint.
+    /// The server presented a different certificate, with this fingerprint.
     Replaced { sha256: String },
 }
 
 impl PinState {
-    /// The certificate was replaced, or may be at any time soon.
+    /// Whether the certificate was replaced or may be renewed soon.
     pub fn needs_attention(&self, now: Time) -> bool {
         match self {
-            Self::Matches { expires_at, .. } => *expires_at <= after(now, WARN_BEFORE),
+            Self::Matches { expires_at, .. } => *expires_at <= time_after(now, WARN_BEFORE),
             Self::Replaced { .. } => true,
         }
     }
 
-    /// Access ends even if nobody does anything. No authority renews a self-signed certificate, and a pin ignores its dates.
-    pub fn ends_access_soon(&self, now: Time) -> bool {
+    /// Whether access is or will soon be lost without anybody's action. Self-signed certificates are exempt: no
+    /// authority renews them, and a pin ignores their dates.
+    pub fn is_access_ending(&self, now: Time) -> bool {
         self.needs_attention(now) && !matches!(self, Self::Matches { self_signed: true, .. })
     }
 
-    /// One sentence with the remedy. `server`: a member's name, or a key of the configuration.
+    /// Describes the problem and its remedy. `server` is a member's name or a configuration key.
     pub fn describe(&self, server: &str) -> String {
         let see = "see docs/ACCESS.md#certificates-of-the-members";
         match self {

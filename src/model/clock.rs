@@ -1,7 +1,8 @@
-//! Which time counts when the machine's clock is set, or differs from the members' clocks.
+//! Keeps pitlane's time reliable when the machine's clock is set or differs from the members' clocks.
 //!
-//! A step of the machine's clock is taken out at once: pitlane's time goes on by the steady clock. Then the members are asked. If
-//! they show the new time, it has really passed, as in a suspended machine, and pitlane follows.
+//! A jump of the machine's clock is compensated at once: pitlane's time continues by the monotonic (steady) clock. Then
+//! the members are asked for their time. If they confirm the new time, it has really passed, as on a suspended machine,
+//! and pitlane adopts it.
 
 use std::time::Duration;
 
@@ -10,28 +11,31 @@ use serde::{Deserialize, Serialize};
 
 use super::time::Time;
 
-/// A time service moves a clock by less, and nothing that pitlane counts is that exact.
+/// The smallest clock jump that is compensated. Time services adjust by less, and no timer in pitlane needs more
+/// precision.
 pub const STEP_MIN: Duration = Duration::from_secs(10);
 /// Clocks that differ by no more than this agree.
 const TOLERANCE: Duration = Duration::from_secs(60);
-/// A time service that slews the machine's clock bends the steady clock too, so a correction drifts.
+/// How often a correction is verified. It drifts, because a time service that slews the machine's clock also slews the
+/// monotonic clock.
 const RECHECK_EVERY: Duration = Duration::from_secs(10 * 60);
 
-/// What a decision has to know about the time that it is given.
+/// How reliable the time is that a decision receives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClockStatus {
-    /// Seconds by which the machine's clock is ahead of pitlane's time; negative: behind.
+    /// Seconds by which the machine's clock is ahead of pitlane's time; negative if it is behind.
     pub machine_ahead: i64,
-    /// No member has told its time since this process began, so the machine's clock may have been wrong from the start.
+    /// No member has reported its time since this process started, so the machine's clock may have been wrong from the
+    /// start.
     pub unconfirmed: bool,
-    /// The latest finding that some recent timestamps are wrong.
-    pub misdated: Option<Misdated>,
+    /// The most recent range of timestamps that was found to be wrong.
+    pub misdated: Option<MisdatedRange>,
 }
 
-/// Timestamps from `from` to `to` are too early by `secs`; negative: too late.
+/// Timestamps between `from` and `to` are too early by `secs` seconds, or too late if it is negative.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Misdated {
+pub struct MisdatedRange {
     pub from: Time,
     pub to: Time,
     pub secs: i64,
@@ -42,39 +46,39 @@ impl ClockStatus {
         *self == Self::default()
     }
 
-    /// When something that is dated `at` really happened.
-    pub fn true_time(&self, at: Time) -> Time {
+    /// Corrects a timestamp that lies in the misdated range.
+    pub fn corrected_time(&self, at: Time) -> Time {
         let misdated = self.misdated.filter(|misdated| (misdated.from..=misdated.to).contains(&at));
-        misdated.map_or(at, |misdated| shifted(at, SignedDuration::from_secs(misdated.secs)))
+        misdated.map_or(at, |misdated| shift_time(at, SignedDuration::from_secs(misdated.secs)))
     }
 }
 
 /// Why the members should be asked for their time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClockCheck {
-    /// The process has begun, or the machine's clock was set, and nobody was asked since.
+    /// The process has started or the machine's clock has jumped, and no member has been asked since.
     New,
-    /// They did not answer, or a correction has to be renewed.
+    /// The members did not answer, or a correction must be verified again.
     Repeated,
 }
 
-/// Turns readings of the machine's two clocks into pitlane's time.
+/// Derives pitlane's time from the machine's wall clock and its monotonic clock.
 #[derive(Clone, Debug, Default)]
 pub struct ClockCorrection {
-    /// The machine's clock and the steady clock at the last reading.
+    /// The wall clock and the monotonic clock at the last reading.
     last: Option<(Time, Duration)>,
     machine_ahead: SignedDuration,
-    /// Since when, in pitlane's time, the members' word is awaited.
+    /// Since when, in pitlane's time, a confirmation by the members is outstanding.
     in_doubt_since: Option<Time>,
-    is_asked: bool,
-    /// By the steady clock.
+    has_asked_members: bool,
+    /// When the members last answered, by the monotonic clock.
     answered_at: Option<Duration>,
-    misdated: Option<Misdated>,
+    misdated: Option<MisdatedRange>,
 }
 
 impl ClockCorrection {
-    /// pitlane's time when the machine's clock shows `machine` and the steady clock `steady`.
-    pub fn read(&mut self, machine: Time, steady: Duration) -> Time {
+    /// Records a reading of the wall clock (`machine`) and the monotonic clock (`steady`), and returns pitlane's time.
+    pub fn record_reading(&mut self, machine: Time, steady: Duration) -> Time {
         let Some((machine_before, steady_before)) = self.last.replace((machine, steady)) else {
             self.in_doubt_since = Some(machine);
             return machine;
@@ -82,59 +86,59 @@ impl ClockCorrection {
         let passed = SignedDuration::try_from(steady.saturating_sub(steady_before)).unwrap_or_default();
         let step = machine.duration_since(machine_before).saturating_sub(passed);
         if step.unsigned_abs() >= STEP_MIN {
-            // Whole milliseconds, like the machine's clock.
+            // Truncate to milliseconds, the precision of the machine's clock.
             let step = SignedDuration::new(step.as_secs(), step.subsec_millis() * 1_000_000);
-            self.machine_ahead = without_noise(self.machine_ahead.saturating_add(step));
-            self.in_doubt_since = self.in_doubt_since.or(Some(self.now()));
-            self.is_asked = false;
+            self.machine_ahead = ignore_small_offset(self.machine_ahead.saturating_add(step));
+            self.in_doubt_since = self.in_doubt_since.or(Some(self.last_reading_time()));
+            self.has_asked_members = false;
         }
-        self.now()
+        self.last_reading_time()
     }
 
-    /// As of the last reading.
-    fn now(&self) -> Time {
-        self.last.map_or(Time::MIN, |(machine, _)| shifted(machine, -self.machine_ahead))
+    /// pitlane's time at the last reading.
+    fn last_reading_time(&self) -> Time {
+        self.last.map_or(Time::MIN, |(machine, _)| shift_time(machine, -self.machine_ahead))
     }
 
-    fn since_answer(&self) -> Option<Duration> {
+    fn time_since_answer(&self) -> Option<Duration> {
         Some(self.last?.1.saturating_sub(self.answered_at?))
     }
 
     pub fn due_check(&self) -> Option<ClockCheck> {
-        let is_old = self.since_answer().is_some_and(|since| since >= RECHECK_EVERY);
+        let is_old = self.time_since_answer().is_some_and(|since| since >= RECHECK_EVERY);
         let is_due = self.in_doubt_since.is_some() || (is_old && !self.machine_ahead.is_zero());
-        if self.is_asked { is_due.then_some(ClockCheck::Repeated) } else { Some(ClockCheck::New) }
+        if self.has_asked_members { is_due.then_some(ClockCheck::Repeated) } else { Some(ClockCheck::New) }
     }
 
-    /// Takes the members' answers: seconds by which each one is ahead of pitlane's time. `newest_stored`: a moment that has passed.
+    /// Applies the members' answers: the seconds by which each is ahead of pitlane's time. `newest_stored` is the
+    /// latest timestamp in the store, which is known to be in the past.
     ///
-    /// Where they and the machine disagree, the earlier time counts: a date that is reached late can still be kept, and a letter
-    /// about a missed one cannot be taken back. But a time before `newest_stored` is wrong.
-    pub fn compare(&mut self, members_ahead: &[i64], newest_stored: Option<Time>) {
-        self.is_asked = true;
+    /// If the members and the machine disagree, the earlier time wins: a date that is reached late can still be kept,
+    /// but a letter about a missed date cannot be withdrawn. A time before `newest_stored` is rejected.
+    pub fn apply_member_offsets(&mut self, members_ahead: &[i64], newest_stored: Option<Time>) {
+        self.has_asked_members = true;
         let Some(members) = common_offset(members_ahead) else { return };
-        let (now, machine) = (self.now(), self.machine_ahead);
+        let (now, machine) = (self.last_reading_time(), self.machine_ahead);
         let latest_own = machine.max(SignedDuration::ZERO);
         let is_before_stored = newest_stored.is_some_and(|stored| {
-            shifted(now, latest_own).duration_until(stored).as_secs() > TOLERANCE.as_secs().cast_signed()
+            shift_time(now, latest_own).duration_until(stored).as_secs() > TOLERANCE.as_secs().cast_signed()
         });
         let shift = match members {
-            _ if is_shown_by_half(members_ahead, machine) => machine,
+            _ if is_reported_by_half(members_ahead, machine) => machine,
             members if is_before_stored => members,
-            members => without_noise(members.min(latest_own)),
+            members => ignore_small_offset(members.min(latest_own)),
         };
         let (since, lead) = (self.in_doubt_since.take(), members.saturating_sub(shift));
         self.misdated = match since {
-            Some(from) if !shift.is_zero() => Some(Misdated { from, to: now, secs: shift.as_secs() }),
-            // A machine without a battery resumes at the time at which it stopped. What it stored before may be that much older.
-            Some(to)
-                if self.answered_at.is_none() && lead.is_positive() && lead.unsigned_abs() > TOLERANCE =>
-            {
-                Some(Misdated { from: Time::MIN, to, secs: -lead.as_secs() })
+            Some(from) if !shift.is_zero() => Some(MisdatedRange { from, to: now, secs: shift.as_secs() }),
+            // A machine without a clock battery resumes at the time at which it stopped. What it stored earlier may be
+            // older by the same amount.
+            Some(to) if self.answered_at.is_none() && lead.is_positive() && lead.unsigned_abs() > TOLERANCE => {
+                Some(MisdatedRange { from: Time::MIN, to, secs: -lead.as_secs() })
             }
             _ => None,
         };
-        self.machine_ahead = without_noise(machine.saturating_sub(shift));
+        self.machine_ahead = ignore_small_offset(machine.saturating_sub(shift));
         self.answered_at = self.last.map(|(_, steady)| steady);
     }
 
@@ -142,31 +146,29 @@ impl ClockCorrection {
         ClockStatus {
             machine_ahead: self.machine_ahead.as_secs_f64().round() as i64,
             unconfirmed: self.answered_at.is_none(),
-            // Later the same timestamps may be given again, and rightly.
-            misdated: self
-                .misdated
-                .filter(|_| self.since_answer().is_some_and(|since| since < RECHECK_EVERY)),
+            // The finding expires, because the same timestamps may later be issued again, this time correctly.
+            misdated: self.misdated.filter(|_| self.time_since_answer().is_some_and(|since| since < RECHECK_EVERY)),
         }
     }
 }
 
-/// The offset that at least half of the members show.
+/// The clock offset on which at least half of the members agree.
 fn common_offset(members_ahead: &[i64]) -> Option<SignedDuration> {
     let offsets = members_ahead.iter().map(|secs| SignedDuration::from_secs(*secs));
-    let mut common: Vec<_> = offsets.filter(|offset| is_shown_by_half(members_ahead, *offset)).collect();
+    let mut common: Vec<_> = offsets.filter(|offset| is_reported_by_half(members_ahead, *offset)).collect();
     common.sort();
     common.get(common.len().saturating_sub(1) / 2).copied()
 }
 
-fn is_shown_by_half(members_ahead: &[i64], offset: SignedDuration) -> bool {
+fn is_reported_by_half(members_ahead: &[i64], offset: SignedDuration) -> bool {
     let agreeing = members_ahead.iter().filter(|secs| secs.abs_diff(offset.as_secs()) <= TOLERANCE.as_secs());
     2 * agreeing.count() >= members_ahead.len()
 }
 
-fn without_noise(offset: SignedDuration) -> SignedDuration {
+fn ignore_small_offset(offset: SignedDuration) -> SignedDuration {
     if offset.unsigned_abs() < STEP_MIN { SignedDuration::ZERO } else { offset }
 }
 
-fn shifted(at: Time, by: SignedDuration) -> Time {
+fn shift_time(at: Time, by: SignedDuration) -> Time {
     at.saturating_add(by).unwrap_or(at)
 }

@@ -1,15 +1,15 @@
-//! What a PostgreSQL address says of TLS, as libpq reads it: `?sslmode=verify-full&sslrootcert=/etc/pitlane/ca.pem`.
+//! Parses the TLS parameters of a PostgreSQL URL as libpq does: `?sslmode=verify-full&sslrootcert=/etc/pitlane/ca.pem`.
 
 use std::path::PathBuf;
 
-/// `sslmode`.
+/// The value of the `sslmode` parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SslMode {
     Disable,
     Allow,
     Prefer,
     Require,
-    /// A trusted authority signed the certificate, whatever its name is.
+    /// The certificate must be signed by a trusted authority, but its name is not checked.
     VerifyCa,
     VerifyFull,
 }
@@ -23,8 +23,8 @@ const MODES: [(&str, SslMode); 6] = [
     ("verify-full", SslMode::VerifyFull),
 ];
 
-/// Words of an address that are about something else, and that the database's client knows.
-const OTHERS: [&str; 16] = [
+/// Parameters that do not concern TLS and are passed on to the database client.
+const NON_TLS_PARAMETERS: [&str; 16] = [
     "user",
     "password",
     "dbname",
@@ -43,37 +43,37 @@ const OTHERS: [&str; 16] = [
     "load_balance_hosts",
 ];
 
-/// `sslrootcert`.
+/// The value of the `sslrootcert` parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RootCert {
-    /// The machine's authorities.
+    /// The system's certificate authorities.
     System,
     File(PathBuf),
 }
 
-/// An address, taken apart.
+/// A PostgreSQL URL with its TLS parameters separated out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DatabaseAddress {
-    /// Without its words about TLS.
-    pub rest: String,
+    /// The URL without its TLS parameters.
+    pub url_without_tls: String,
     pub mode: Option<SslMode>,
     pub root: Option<RootCert>,
-    /// `sslcert` and `sslkey`.
-    pub own: Option<(PathBuf, PathBuf)>,
+    /// The client certificate and key (`sslcert` and `sslkey`).
+    pub client_identity: Option<(PathBuf, PathBuf)>,
 }
 
 impl DatabaseAddress {
     /// # Errors
-    /// Every word that cannot be honoured, with what to write instead.
+    /// Lists every parameter that cannot be honoured, with what to write instead.
     pub fn parse(url: &str) -> Result<Self, String> {
         let Some((before, query)) = url.split_once('?').filter(|(before, _)| before.contains("://")) else {
-            return Ok(Self { rest: url.to_owned(), ..Self::default() });
+            return Ok(Self { url_without_tls: url.to_owned(), ..Self::default() });
         };
         let (mut address, mut rest, mut wrong) = (Self::default(), Vec::new(), Vec::new());
         let (mut cert, mut key) = (None, None);
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            let value = decoded(value);
+            let value = percent_decode(value);
             let mut file = || match value.starts_with('/') {
                 true => Some(PathBuf::from(&value)),
                 false => {
@@ -86,24 +86,23 @@ impl DatabaseAddress {
                     Some((_, mode)) => address.mode = Some(*mode),
                     None => {
                         let known: Vec<&str> = MODES.iter().map(|(word, _)| *word).collect();
-                        wrong
-                            .push(format!("sslmode={value} is not known; write one of {}", known.join(", ")));
+                        wrong.push(format!("sslmode={value} is not known; write one of {}", known.join(", ")));
                     }
                 },
                 "sslrootcert" if value == "system" => address.root = Some(RootCert::System),
                 "sslrootcert" => address.root = file().map(RootCert::File),
                 "sslcert" => cert = file(),
                 "sslkey" => key = file(),
-                // What pitlane does anyway.
+                // These values match what pitlane does anyway.
                 "gssencmode" if value != "require" => {}
                 "sslnegotiation" if value == "postgres" => {}
                 "channel_binding" if value != "require" => {}
-                _ if OTHERS.contains(&name) => rest.push(pair),
+                _ if NON_TLS_PARAMETERS.contains(&name) => rest.push(pair),
                 _ => wrong.push(format!("{name} cannot be honoured by pitlane; leave it out")),
             }
         }
         match (cert, key) {
-            (Some(cert), Some(key)) => address.own = Some((cert, key)),
+            (Some(cert), Some(key)) => address.client_identity = Some((cert, key)),
             (None, None) => {}
             _ if wrong.is_empty() => wrong.push("sslcert and sslkey need each other".to_owned()),
             _ => {}
@@ -111,24 +110,24 @@ impl DatabaseAddress {
         if !wrong.is_empty() {
             return Err(wrong.join("; "));
         }
-        address.rest =
+        address.url_without_tls =
             if rest.is_empty() { before.to_owned() } else { format!("{before}?{}", rest.join("&")) };
         Ok(address)
     }
 
-    /// The files that it names.
-    pub fn files(&self) -> impl Iterator<Item = (&'static str, &PathBuf)> {
+    /// The certificate and key files that the URL names, each with its parameter.
+    pub fn tls_files(&self) -> impl Iterator<Item = (&'static str, &PathBuf)> {
         let root = match &self.root {
             Some(RootCert::File(path)) => Some(("sslrootcert", path)),
             _ => None,
         };
-        let own = self.own.iter().flat_map(|(cert, key)| [("sslcert", cert), ("sslkey", key)]);
+        let own = self.client_identity.iter().flat_map(|(cert, key)| [("sslcert", cert), ("sslkey", key)]);
         root.into_iter().chain(own)
     }
 }
 
-/// Percent-decoded; what is no UTF-8 then is left as it was.
-fn decoded(text: &str) -> String {
+/// Returns the text unchanged if the decoded bytes are not UTF-8.
+fn percent_decode(text: &str) -> String {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
     while let Some((first, after)) = rest.split_first() {
@@ -152,32 +151,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_words_about_tls_are_taken_out_of_the_address() {
+    fn tls_parameters_are_removed_from_the_address() {
         let url = "postgres://a@db/p?sslmode=verify-full&connect_timeout=3&sslrootcert=%2Fetc%2Fca%20x.pem\
                    &sslcert=/c.pem&sslkey=/k.pem&gssencmode=disable";
         let address = DatabaseAddress::parse(url).expect("as libpq has it");
-        assert_eq!(address.rest, "postgres://a@db/p?connect_timeout=3");
+        assert_eq!(address.url_without_tls, "postgres://a@db/p?connect_timeout=3");
         assert_eq!(address.mode, Some(SslMode::VerifyFull));
         assert_eq!(address.root, Some(RootCert::File("/etc/ca x.pem".into())));
-        assert_eq!(address.own, Some(("/c.pem".into(), "/k.pem".into())));
+        assert_eq!(address.client_identity, Some(("/c.pem".into(), "/k.pem".into())));
         let plain = DatabaseAddress::parse("postgres://a@db/p?sslmode=require").expect("as libpq has it");
-        assert_eq!(plain.rest, "postgres://a@db/p");
+        assert_eq!(plain.url_without_tls, "postgres://a@db/p");
     }
 
     #[test]
     fn what_cannot_be_honoured_is_named_all_at_once() {
         let url = "postgres://a@db/p?sslmode=full&sslcrl=/x&sslrootcert=ca.pem&channel_binding=require";
-        let said = DatabaseAddress::parse(url).expect_err("four mistakes");
-        for part in [
-            "sslmode=full is not known",
-            "verify-full",
-            "sslcrl cannot",
-            "ca.pem is no whole path",
-            "channel_binding",
-        ] {
-            assert!(said.contains(part), "{part} is not in {said}");
+        let message = DatabaseAddress::parse(url).expect_err("four mistakes");
+        for part in
+            ["sslmode=full is not known", "verify-full", "sslcrl cannot", "ca.pem is no whole path", "channel_binding"]
+        {
+            assert!(message.contains(part), "{part} is not in {message}");
         }
-        let said = DatabaseAddress::parse("postgres://a@db/p?sslcert=/c.pem").expect_err("no key");
-        assert!(said.contains("need each other"), "{said}");
+        let message = DatabaseAddress::parse("postgres://a@db/p?sslcert=/c.pem").expect_err("no key");
+        assert!(message.contains("need each other"), "{message}");
     }
 }

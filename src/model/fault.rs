@@ -1,19 +1,20 @@
-//! A fault is what is broken: a node, a class, a component. Alerts are witnesses of it, not the thing itself.
+//! A fault is what is broken, identified by node, class and component. Alerts are only evidence of it.
 //!
-//! Two exporters that see one broken fan raise two alerts; a rule that puts health into a label changes the
-//! fingerprint on the way from warning to critical. So a fault is keyed on what is broken, with its episodes attached.
+//! Two exporters that see one broken fan raise two alerts, and a rule that puts the health into a label changes the
+//! fingerprint between warning and critical. A fault is therefore keyed on the broken part, with its alert episodes
+//! attached.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::alert::Episode;
+use super::alert::AlertEpisode;
 use super::ids::{Fingerprint, NodeName, PolicyName};
-use super::plain::plain;
+use super::sanitize::sanitize_name;
 use super::time::Time;
 
-/// What is broken.
+/// Identifies a broken part.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FaultKey {
     pub node: NodeName,
@@ -38,27 +39,27 @@ pub struct Fault {
     pub key: FaultKey,
     pub policy: PolicyName,
     /// Oldest first.
-    pub episodes: Vec<Episode>,
+    pub episodes: Vec<AlertEpisode>,
 }
 
 impl Fault {
-    pub fn fires(&self) -> bool {
-        self.episodes.iter().any(Episode::fires)
+    pub fn is_firing(&self) -> bool {
+        self.episodes.iter().any(AlertEpisode::is_firing)
     }
 
-    /// Since when some episode has been firing without a break that we know of.
+    /// The earliest start among the episodes that are still firing.
     pub fn firing_since(&self, now: Time) -> Option<Time> {
-        self.episodes.iter().filter(|e| e.fires()).map(|e| e.began(now)).min()
+        self.episodes.iter().filter(|e| e.is_firing()).map(|e| e.effective_start(now)).min()
     }
 
     /// When the last episode ended; `None` while one fires.
     pub fn quiet_since(&self) -> Option<Time> {
-        if self.fires() { None } else { self.episodes.iter().filter_map(|e| e.ends_at).max() }
+        if self.is_firing() { None } else { self.episodes.iter().filter_map(|e| e.ends_at).max() }
     }
 
-    /// How many times the part failed since `since`: a lower bound, because Alertmanager hides what comes and goes
-    /// between two flushes. Counted per fingerprint, so that two witnesses of one failure count once.
-    pub fn episodes_since(&self, since: Time) -> usize {
+    /// How many times the part failed since `since`. This is a lower bound, because Alertmanager hides alerts that come
+    /// and go between two flushes. The count is per fingerprint, so two alerts about one failure count once.
+    pub fn count_episodes_since(&self, since: Time) -> usize {
         let mut starts: BTreeMap<&Fingerprint, Vec<Time>> = BTreeMap::new();
         for episode in self.episodes.iter().filter(|e| e.starts_at >= since) {
             starts.entry(&episode.fingerprint).or_default().push(episode.starts_at);
@@ -75,28 +76,28 @@ impl Fault {
     }
 }
 
-/// An alert that we could not pin on a node, or that no policy wants. Never acted on; counted and shown.
+/// An alert that cannot be mapped to a node or that no policy matches. It is counted and shown, but never acted on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unplaced {
+pub struct UnmappedAlert {
     pub fingerprint: Fingerprint,
-    /// The rule's name, and whom Prometheus asked: `FanFailed of 192.0.2.7:9290`.
+    /// The alert rule's name and the scrape target: `FanFailed of 192.0.2.7:9290`.
     #[serde(default)]
     pub name: String,
-    pub why: Misfit,
+    pub why: UnmappedReason,
 }
 
-impl Unplaced {
-    pub fn of(episode: &Episode, why: Misfit) -> Self {
-        let label = |name| episode.labels.get(name).map(plain).filter(|text| !text.is_empty());
+impl UnmappedAlert {
+    pub fn from_episode(episode: &AlertEpisode, why: UnmappedReason) -> Self {
+        let label = |name| episode.labels.get(name).map(sanitize_name).filter(|text| !text.is_empty());
         let name = label("alertname").unwrap_or_else(|| format!("without a name ({})", episode.fingerprint));
         let name = label("instance").map_or_else(|| name.clone(), |from| format!("{name} of {from}"));
-        Self { fingerprint: episode.fingerprint.clone(), name, why: why.plain() }
+        Self { fingerprint: episode.fingerprint.clone(), name, why: why.sanitized() }
     }
 }
 
-impl fmt::Display for Unplaced {
+impl fmt::Display for UnmappedAlert {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let way = if self.why.kind() == "unseen" { "cannot be placed yet" } else { "leads nowhere" };
+        let way = if self.why.counter_label() == "unseen" { "cannot be placed yet" } else { "leads nowhere" };
         write!(f, "Alert {} {way}: {}", self.name, self.why)
     }
 }
@@ -104,70 +105,65 @@ impl fmt::Display for Unplaced {
 /// Why an alert leads to no fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "misfit")]
-pub enum Misfit {
-    /// No policy's matchers fit.
+pub enum UnmappedReason {
+    /// No policy matches the alert's labels.
     NoPolicy,
     /// Nothing in the labels names a member of the cluster.
     NoNode,
-    /// A label that should name a member names another machine, and nothing that counts more names one.
-    Stranger { label: String, value: String },
+    /// A label that should name a member names another machine, and no label of higher priority names a member.
+    #[serde(rename = "stranger")]
+    NotAMember { label: String, value: String },
     /// A label names another cluster, or a machine in a domain that is not known as ours.
-    Elsewhere { label: String, value: String },
-    /// A label's value fits more than one member.
+    #[serde(rename = "elsewhere")]
+    OtherSite { label: String, value: String },
+    /// A label's value matches more than one member.
     Ambiguous { label: String, value: String },
-    /// Who is a member cannot be seen.
+    /// The cluster's members could not be read.
     ClusterUnseen,
-    /// Only a Ceph daemon is named, and Ceph cannot be seen.
+    /// The alert names only a Ceph daemon, and Ceph could not be read.
     CephUnseen { daemon: String },
     /// A health check of the whole Ceph cluster, which names no host.
     CephWide { check: String },
-    /// Two ways of naming give two nodes.
+    /// Two mapping methods yield different nodes.
     Conflict { first: NodeName, first_by: String, second: NodeName, second_by: String },
 }
 
-impl Misfit {
-    /// What labels say in one short line.
+impl UnmappedReason {
+    /// Reduces label values to one short line each.
     #[must_use]
-    fn plain(mut self) -> Self {
+    fn sanitized(mut self) -> Self {
         match &mut self {
-            Self::Stranger { value, .. }
-            | Self::Elsewhere { value, .. }
+            Self::NotAMember { value, .. }
+            | Self::OtherSite { value, .. }
             | Self::Ambiguous { value, .. }
             | Self::CephWide { check: value }
-            | Self::CephUnseen { daemon: value } => *value = plain(value),
+            | Self::CephUnseen { daemon: value } => *value = sanitize_name(value),
             Self::NoPolicy | Self::NoNode | Self::ClusterUnseen | Self::Conflict { .. } => {}
         }
         self
     }
 
-    /// As it is counted.
-    pub fn kind(&self) -> &'static str {
+    /// The category under which the alert is counted.
+    pub fn counter_label(&self) -> &'static str {
         match self {
             Self::NoPolicy => "no_policy",
-            Self::NoNode | Self::Stranger { .. } | Self::Elsewhere { .. } | Self::CephWide { .. } => {
-                "no_node"
-            }
+            Self::NoNode | Self::NotAMember { .. } | Self::OtherSite { .. } | Self::CephWide { .. } => "no_node",
             Self::Conflict { .. } | Self::Ambiguous { .. } => "conflict",
             Self::ClusterUnseen | Self::CephUnseen { .. } => "unseen",
         }
     }
 }
 
-impl fmt::Display for Misfit {
+impl fmt::Display for UnmappedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoPolicy => f.write_str("no policy matches it"),
-            Self::NoNode => {
-                f.write_str("no label names a member of the cluster; add a node label to the target")
+            Self::NoNode => f.write_str("no label names a member of the cluster; add a node label to the target"),
+            Self::NotAMember { label, value } => {
+                write!(f, "label {label} says {value}, which is no member; correct it, or add it to mapping.map")
             }
-            Self::Stranger { label, value } => {
-                write!(
-                    f,
-                    "label {label} says {value}, which is no member; correct it, or add it to mapping.map"
-                )
-            }
-            Self::Elsewhere { label, value } => {
-                let key = if label == super::alert::site::LABEL { "clusters" } else { "domains" };
+            Self::OtherSite { label, value } => {
+                let key = if label == super::alert::site::CLUSTER_LABEL { "clusters" } else { "domains" };
                 write!(
                     f,
                     "label {label} says {value}, which may be another site's; if it is ours, add it to mapping.{key}"
@@ -195,49 +191,52 @@ mod tests {
     use super::*;
     use crate::labels::Labels;
 
-    fn at(second: i64) -> Time {
+    fn at_second(second: i64) -> Time {
         Time::from_second(1_800_000_000 + second).expect("in range")
     }
 
-    fn episode(print: &str, start: i64, end: Option<i64>) -> Episode {
-        Episode {
+    fn test_episode(print: &str, start: i64, end: Option<i64>) -> AlertEpisode {
+        AlertEpisode {
             fingerprint: print.into(),
             labels: Labels::new(),
-            starts_at: at(start),
-            received_at: at(start + 1),
-            ends_at: end.map(at),
+            starts_at: at_second(start),
+            received_at: at_second(start + 1),
+            ends_at: end.map(at_second),
         }
     }
 
-    fn fan(episodes: Vec<Episode>) -> Fault {
+    fn fan_fault(episodes: Vec<AlertEpisode>) -> Fault {
         let key = FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() };
         Fault { key, policy: "fan".into(), episodes }
     }
 
     #[test]
-    fn an_alert_that_leads_nowhere_is_one_short_line() {
-        let labels =
-            Labels::of(vec![("alertname", "Fan\nFails: psu of pve1"), ("instance", "192.0.2.7:9290")]);
-        let why = Misfit::Stranger { label: "node".into(), value: "pve9\n".repeat(1 << 20) };
-        let shown = Unplaced::of(&Episode { labels, ..episode("a", 0, None) }, why).to_string();
+    fn an_unmapped_alert_is_shown_as_one_short_line() {
+        let labels = Labels::from_pairs(vec![("alertname", "Fan\nFails: psu of pve1"), ("instance", "192.0.2.7:9290")]);
+        let why = UnmappedReason::NotAMember { label: "node".into(), value: "pve9\n".repeat(1 << 20) };
+        let shown =
+            UnmappedAlert::from_episode(&AlertEpisode { labels, ..test_episode("a", 0, None) }, why).to_string();
         let start = "Alert Fan Fails: psu of pve1 of 192.0.2.7:9290 leads nowhere: label node says pve9 pve9";
         assert!(shown.starts_with(start), "{shown}");
         assert!(!shown.contains('\n') && shown.len() < 1000, "{}", shown.len());
     }
 
     #[test]
-    fn two_witnesses_of_one_failure_count_once() {
-        let fault =
-            fan(vec![episode("ipmi", 0, Some(4)), episode("hwmon", 1, Some(4)), episode("ipmi", 8, None)]);
-        assert_eq!(fault.episodes_since(at(-1)), 2);
-        assert_eq!(fault.firing_since(at(100)), Some(at(8)));
+    fn two_alerts_for_one_failure_count_once() {
+        let fault = fan_fault(vec![
+            test_episode("ipmi", 0, Some(4)),
+            test_episode("hwmon", 1, Some(4)),
+            test_episode("ipmi", 8, None),
+        ]);
+        assert_eq!(fault.count_episodes_since(at_second(-1)), 2);
+        assert_eq!(fault.firing_since(at_second(100)), Some(at_second(8)));
         assert_eq!(fault.quiet_since(), None);
     }
 
     #[test]
     fn a_repeated_delivery_is_no_new_episode() {
-        let fault = fan(vec![episode("ipmi", 0, Some(4)), episode("ipmi", 0, Some(4))]);
-        assert_eq!(fault.episodes_since(at(-1)), 1);
-        assert_eq!(fault.quiet_since(), Some(at(4)));
+        let fault = fan_fault(vec![test_episode("ipmi", 0, Some(4)), test_episode("ipmi", 0, Some(4))]);
+        assert_eq!(fault.count_episodes_since(at_second(-1)), 1);
+        assert_eq!(fault.quiet_since(), Some(at_second(4)));
     }
 }

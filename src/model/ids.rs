@@ -1,11 +1,11 @@
-//! Names and numbers that must not be mixed up: a guest's id is not a count, a node's name is not a host's.
+//! Newtypes for names and IDs, so that a guest ID cannot be mistaken for a count, or a node name for a CRUSH host name.
 
 use std::borrow::Borrow;
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 
-/// Makes a newtype over `String` that shows and serialises as the string itself.
+/// Defines a newtype over `String` that is displayed and serialized as the plain string.
 macro_rules! name {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -19,7 +19,7 @@ macro_rules! name {
             }
         }
 
-        /// It is ordered as its text, so a map is asked without making a name first.
+        /// The newtype is ordered like its text, so a map can be queried with a `&str`.
         impl Borrow<str> for $name {
             fn borrow(&self) -> &str {
                 &self.0
@@ -40,7 +40,7 @@ macro_rules! name {
     };
 }
 
-/// Makes a newtype over an integer that shows and serialises as the number itself.
+/// Defines a newtype over an integer that is displayed and serialized as the plain number.
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($int:ty)) => {
         $(#[$doc])*
@@ -50,7 +50,7 @@ macro_rules! number {
 
         impl<'de> Deserialize<'de> for $name {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                deserializer.deserialize_any(Number).and_then(|n| {
+                deserializer.deserialize_any(NumberVisitor).and_then(|n| {
                     <$int>::try_from(n).map(Self).map_err(|_| de::Error::custom(format!("{n} is too large")))
                 })
             }
@@ -64,11 +64,11 @@ macro_rules! number {
     };
 }
 
-/// A number, or its digits: as a key of a JSON map every number is a string, and inside a tagged enum serde has
-/// forgotten that it was a key.
-struct Number;
+/// Accepts a number or a string of digits. JSON map keys are always strings, and inside a tagged enum serde does not
+/// convert them back to numbers.
+struct NumberVisitor;
 
-impl de::Visitor<'_> for Number {
+impl de::Visitor<'_> for NumberVisitor {
     type Value = u64;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -85,11 +85,12 @@ impl de::Visitor<'_> for Number {
 }
 
 name! {
-    /// A cluster, as the configuration names it: `pvecm status` shows the same. Part of addresses and of directory names.
+    /// A cluster's name in the configuration, the same that `pvecm status` shows. It appears in URLs and directory
+    /// names.
     ClusterName
 }
 name! {
-    /// A budget that counts over several clusters, as the configuration names it.
+    /// The configured name of a budget that several clusters share.
     BudgetName
 }
 name! {
@@ -97,7 +98,7 @@ name! {
     NodeName
 }
 name! {
-    /// A CRUSH host bucket. Often the node's name, not always: map it through the OSD tree, never by guess.
+    /// A CRUSH host bucket. It often differs from the node's name, so always map it through the OSD tree.
     HostName
 }
 name! {
@@ -109,7 +110,7 @@ name! {
     CalendarName
 }
 name! {
-    /// The name of a token or an operator. Free text for people, never a permission.
+    /// The name of a token or an operator. It is only displayed and never grants a permission.
     Person
 }
 name! {
@@ -121,15 +122,15 @@ name! {
     Fingerprint
 }
 name! {
-    /// What a ticket system calls a work order.
+    /// The ID of a work order in its ticket system.
     TicketRef
 }
 name! {
-    /// SHA-256 (hex) over what an approval is about. See [`crate::plan::Plan::hash`].
+    /// SHA-256 (hex) over what an approval is about. See [`crate::plan::Plan::approval_hash`].
     PlanHash
 }
 name! {
-    /// A request's id, chosen by the asker's side once, so that asking twice is asking once.
+    /// A request's ID. The client chooses it, so that a request sent twice is executed once.
     RequestId
 }
 
@@ -142,47 +143,47 @@ number! {
     OsdId(u32)
 }
 number! {
-    /// One maintenance of one node.
+    /// The number of a case.
     CaseId(u64)
 }
 
 impl OsdId {
-    /// `osd.12` → 12.
-    pub fn of_daemon(name: &str) -> Option<Self> {
+    /// Parses a daemon name such as `osd.12`.
+    pub fn from_daemon_name(name: &str) -> Option<Self> {
         name.strip_prefix("osd.")?.parse().ok().map(Self)
     }
 }
 
 impl PlanHash {
-    /// Fewer characters of a hash do not say which plan is meant. The same everywhere: command line, API, decision.
-    pub const BEGINNING_MIN: usize = 12;
+    /// The shortest hash prefix that identifies a plan, on the command line, in the API and in decisions.
+    pub const PREFIX_LEN_MIN: usize = 12;
 
     /// # Errors
-    /// What to write instead.
-    pub fn long_enough(written: &str) -> Result<(), String> {
-        if written.len() >= Self::BEGINNING_MIN {
+    /// Fails with a remedy if the prefix is too short.
+    pub fn check_prefix_length(written: &str) -> Result<(), String> {
+        if written.len() >= Self::PREFIX_LEN_MIN {
             return Ok(());
         }
-        let min = Self::BEGINNING_MIN;
+        let min = Self::PREFIX_LEN_MIN;
         Err(format!(
             "{written:?} is too short to say which plan is meant; write the first {min} characters of its hash"
         ))
     }
 
-    /// Was this plan meant, by its hash or the hash's beginning?
+    /// Checks that `written` is this hash or a long enough prefix of it.
     ///
     /// # Errors
-    /// What to write instead.
-    pub fn meant_by(&self, written: &str) -> Result<(), String> {
-        Self::long_enough(written)?;
+    /// Fails with a remedy if the prefix is too short or names another plan.
+    pub fn check_prefix(&self, written: &str) -> Result<(), String> {
+        Self::check_prefix_length(written)?;
         if !self.0.starts_with(written) {
-            return Err(format!("the plan is now {}; read it and approve that one", self.short()));
+            return Err(format!("the plan is now {}; read it and approve that one", self.short_form()));
         }
         Ok(())
     }
 
     /// The first twelve characters: enough to tell plans apart by eye and on the command line.
-    pub fn short(&self) -> &str {
+    pub fn short_form(&self) -> &str {
         self.0.get(..12).unwrap_or(&self.0)
     }
 }
@@ -192,11 +193,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plan_is_meant_by_enough_of_its_hash_and_the_refusal_says_what_is_wrong() {
+    fn a_hash_prefix_identifies_a_plan_or_is_refused_with_a_reason() {
         let hash = PlanHash("0123456789abcdef".repeat(4));
-        assert_eq!(hash.meant_by("0123456789ab"), Ok(()));
-        assert_eq!(hash.meant_by(&hash.0), Ok(()));
-        let refusal = |written: &str| hash.meant_by(written).expect_err("must be refused");
+        assert_eq!(hash.check_prefix("0123456789ab"), Ok(()));
+        assert_eq!(hash.check_prefix(&hash.0), Ok(()));
+        let refusal = |written: &str| hash.check_prefix(written).expect_err("must be refused");
         assert!(refusal("0123456789a").contains("first 12 characters"), "{}", refusal("0123456789a"));
         assert!(refusal("ffffffffffff").contains("now 0123456789ab"), "{}", refusal("ffffffffffff"));
     }

@@ -1,5 +1,5 @@
-//! An alert's labels, packed into one piece of memory: a service that knows a hundred thousand alerts holds a hundred thousand
-//! of these, and copies them from turn to turn.
+//! An alert's labels, packed into one allocation, because the service may hold a hundred thousand label sets and copy
+//! them between turns.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 #[schemars(inline, extend("format" = "label-name"))]
 pub struct LabelName(pub String);
 
-/// Names and values, by name. Copying it copies nothing.
+/// Label names and values, sorted by name. Cloning is cheap.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Labels(Arc<str>);
 
@@ -23,21 +23,20 @@ impl Labels {
         Self(Arc::from(""))
     }
 
-    /// Of two values of one name the later one counts.
-    pub fn of<N: AsRef<str>, V: AsRef<str>>(mut pairs: Vec<(N, V)>) -> Self {
+    /// If a name occurs twice, the later value wins.
+    pub fn from_pairs<N: AsRef<str>, V: AsRef<str>>(mut pairs: Vec<(N, V)>) -> Self {
         if !pairs.is_sorted_by(|a, b| a.0.as_ref() < b.0.as_ref()) {
-            // Stable, so that the later ones of a name stay the later ones.
+            // The sort is stable, so duplicates of a name keep their order.
             pairs.sort_by(|a, b| a.0.as_ref().cmp(b.0.as_ref()));
             pairs.reverse();
             pairs.dedup_by(|a, b| a.0.as_ref() == b.0.as_ref());
             pairs.reverse();
         }
         let size = |text: &str| text.len() + 2;
-        let mut packed =
-            String::with_capacity(pairs.iter().map(|(n, v)| size(n.as_ref()) + size(v.as_ref())).sum());
+        let mut packed = String::with_capacity(pairs.iter().map(|(n, v)| size(n.as_ref()) + size(v.as_ref())).sum());
         for (name, value) in &pairs {
-            push(&mut packed, name.as_ref());
-            push(&mut packed, value.as_ref());
+            pack_text(&mut packed, name.as_ref());
+            pack_text(&mut packed, value.as_ref());
         }
         Self(packed.into())
     }
@@ -54,18 +53,18 @@ impl Labels {
         self.iter().count()
     }
 
-    /// In the order of their names.
-    pub fn iter(&self) -> Iter<'_> {
-        Iter(&self.0)
+    /// Iterates over the labels, sorted by name.
+    pub fn iter(&self) -> LabelIter<'_> {
+        LabelIter(&self.0)
     }
 
     pub fn values(&self) -> impl Iterator<Item = &str> {
         self.iter().map(|(_, value)| value)
     }
 
-    /// The same with one more, or with another value of it.
-    pub fn with(&self, name: &str, value: &str) -> Self {
-        Self::of(self.iter().chain([(name, value)]).collect())
+    /// Returns a copy with this label added or replaced.
+    pub fn with_label(&self, name: &str, value: &str) -> Self {
+        Self::from_pairs(self.iter().chain([(name, value)]).collect())
     }
 }
 
@@ -75,8 +74,9 @@ impl Default for Labels {
     }
 }
 
-/// Length first, six bits a byte, the lowest first; 64 says that more follow. All of it is ASCII, so that the whole is a text.
-fn push(packed: &mut String, text: &str) {
+/// Appends the length and then the text. The length takes six bits per byte, lowest first, and bit 0x40 marks a
+/// continuation. These bytes are ASCII, so the result remains valid UTF-8.
+fn pack_text(packed: &mut String, text: &str) {
     let mut left = text.len();
     while left > 0x3f {
         packed.push(char::from(0x40 | (left & 0x3f) as u8));
@@ -86,8 +86,8 @@ fn push(packed: &mut String, text: &str) {
     packed.push_str(text);
 }
 
-/// The first text, and what follows it. `None` at the end.
-fn pull(packed: &str) -> Option<(&str, &str)> {
+/// Splits off the first packed text and returns it with the remainder, or `None` at the end.
+fn unpack_text(packed: &str) -> Option<(&str, &str)> {
     let (mut length, mut shift) = (0, 0);
     for (at, byte) in packed.bytes().enumerate() {
         length |= usize::from(byte & 0x3f) << shift;
@@ -99,16 +99,16 @@ fn pull(packed: &str) -> Option<(&str, &str)> {
     None
 }
 
-/// Names with values.
+/// An iterator over label names and values.
 #[derive(Clone)]
-pub struct Iter<'a>(&'a str);
+pub struct LabelIter<'a>(&'a str);
 
-impl<'a> Iterator for Iter<'a> {
+impl<'a> Iterator for LabelIter<'a> {
     type Item = (&'a str, &'a str);
 
     fn next(&mut self) -> Option<Self::Item> {
-        let (name, rest) = pull(self.0)?;
-        let (value, rest) = pull(rest)?;
+        let (name, rest) = unpack_text(self.0)?;
+        let (value, rest) = unpack_text(rest)?;
         self.0 = rest;
         Some((name, value))
     }
@@ -116,7 +116,7 @@ impl<'a> Iterator for Iter<'a> {
 
 impl<N: AsRef<str>, V: AsRef<str>> FromIterator<(N, V)> for Labels {
     fn from_iter<I: IntoIterator<Item = (N, V)>>(pairs: I) -> Self {
-        Self::of(pairs.into_iter().collect())
+        Self::from_pairs(pairs.into_iter().collect())
     }
 }
 
@@ -166,13 +166,13 @@ impl Serialize for Labels {
 
 impl<'de> Deserialize<'de> for Labels {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(Pairs)
+        deserializer.deserialize_map(LabelsVisitor)
     }
 }
 
-struct Pairs;
+struct LabelsVisitor;
 
-impl<'de> Visitor<'de> for Pairs {
+impl<'de> Visitor<'de> for LabelsVisitor {
     type Value = Labels;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -180,11 +180,12 @@ impl<'de> Visitor<'de> for Pairs {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Labels, A::Error> {
-        let mut pairs: Vec<(super::text::Text<'de>, super::text::Text<'de>)> = Vec::with_capacity(16);
+        let mut pairs: Vec<(super::borrowed_text::BorrowedText<'de>, super::borrowed_text::BorrowedText<'de>)> =
+            Vec::with_capacity(16);
         while let Some(pair) = map.next_entry()? {
             pairs.push(pair);
         }
-        Ok(Labels::of(pairs))
+        Ok(Labels::from_pairs(pairs))
     }
 }
 
@@ -193,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_packed_is_there_again_in_the_order_of_names() {
+    fn packed_labels_are_read_back_sorted_by_name() {
         let long = "ü".repeat(5000);
         let all = [("node", "pve1"), ("", "empty"), ("b", ""), ("a", long.as_str()), ("\u{0}@", "\u{7f}")];
         let labels: Labels = all.into_iter().collect();
@@ -209,7 +210,7 @@ mod tests {
     fn lengths_at_every_edge_are_kept() {
         for length in [0, 1, 63, 64, 65, 4095, 4096, 262_143, 262_144] {
             let value = "x".repeat(length);
-            let labels = Labels::of(vec![("a", value.as_str()), ("b", "after")]);
+            let labels = Labels::from_pairs(vec![("a", value.as_str()), ("b", "after")]);
             assert_eq!((labels.get("a"), labels.get("b")), (Some(value.as_str()), Some("after")));
         }
     }
@@ -217,8 +218,8 @@ mod tests {
     #[test]
     fn the_later_of_two_values_counts_wherever_it_stands() {
         for pairs in [vec![("a", "1"), ("a", "2")], vec![("a", "1"), ("b", "x"), ("a", "2")]] {
-            assert_eq!(Labels::of(pairs).get("a"), Some("2"));
+            assert_eq!(Labels::from_pairs(pairs).get("a"), Some("2"));
         }
-        assert_eq!(Labels::of(vec![("a", "1")]).with("a", "2"), Labels::of(vec![("a", "2")]));
+        assert_eq!(Labels::from_pairs(vec![("a", "1")]).with_label("a", "2"), Labels::from_pairs(vec![("a", "2")]));
     }
 }

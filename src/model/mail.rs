@@ -1,4 +1,4 @@
-//! How mail is sent: shared by the configuration and the mail adapter.
+//! Mail transport settings, shared by the configuration and the mail adapter.
 
 use std::path::PathBuf;
 
@@ -27,7 +27,7 @@ pub enum MailLogin {
         user: String,
         password: String,
     },
-    /// An access token by XOAUTH2. It ends within hours, and another program renews it in this file.
+    /// Login by XOAUTH2. The access token expires within hours, and another program renews it in this file.
     TokenFile {
         user: String,
         file: PathBuf,
@@ -35,7 +35,7 @@ pub enum MailLogin {
 }
 
 impl MailTls {
-    pub fn port(self) -> u16 {
+    pub fn default_port(self) -> u16 {
         match self {
             Self::Starttls => 587,
             Self::Tls => 465,
@@ -43,8 +43,9 @@ impl MailTls {
         }
     }
 
-    /// Only what never leaves the machine: `localhost`, `::1` and addresses 127.x.y.z, but no name that begins so.
-    pub fn may_be_none(host: &str) -> bool {
+    /// Whether `host` is `localhost`, `::1` or an address 127.x.y.z. A host name that merely begins with `127` does not
+    /// count.
+    pub fn is_loopback_host(host: &str) -> bool {
         let parts: Vec<&str> = host.split('.').collect();
         let address = parts.len() == 4 && parts.iter().all(|part| part.parse::<u8>().is_ok());
         matches!(host, "localhost" | "::1") || (address && parts[0] == "127")

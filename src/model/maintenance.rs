@@ -1,4 +1,4 @@
-//! A case as people outside see it: when, how far it is, and how much it hurts. It names no node, guest or customer.
+//! The public view of a case: its date, its progress and its impact. It names no node, guest or customer.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,40 +6,40 @@ use super::ids::CaseId;
 use super::record::Record;
 use super::time::Time;
 
-/// Written by `decide` alone, from the moment at which the work is approved.
+/// The public history of one case. Only `decide` writes it, starting when the work is approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Maintenance {
+pub struct PublicMaintenance {
     pub case: CaseId,
-    /// Oldest first. Only added to, so the place of an update is its id.
-    pub earlier: Vec<Update>,
-    pub latest: Update,
+    /// The previous updates, oldest first. The list is append-only, so an update's index serves as its ID.
+    pub earlier: Vec<MaintenanceUpdate>,
+    pub latest: MaintenanceUpdate,
 }
 
-/// One change, with everything that holds from then on.
+/// One change of a maintenance, with its complete state from then on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Update {
+pub struct MaintenanceUpdate {
     pub at: Time,
-    pub change: Change,
-    pub stage: Stage,
+    pub change: MaintenanceChange,
+    pub stage: MaintenanceStage,
     pub begins: Time,
-    /// With [`Eta::Unknown`]: the time of the next message.
+    /// The expected end or, with [`EtaStatus::Unknown`], the time of the next update.
     pub ends: Time,
-    pub eta: Eta,
-    /// The worst that happens to any guest.
-    pub harm: Harm,
-    /// It could not be announced, or not wait for its date.
+    pub eta: EtaStatus,
+    /// The worst harm to any guest.
+    pub harm: GuestHarm,
+    /// The work could not be announced, or could not wait for its date.
     pub emergency: bool,
 }
 
 /// What is new in an update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Change {
-    /// It has reached its stage.
+pub enum MaintenanceChange {
+    /// The maintenance has entered a new stage.
     Stage,
-    /// It has another date.
+    /// The date has changed.
     Moved,
-    /// It does another harm.
+    /// The harm to guests has changed.
     Effect,
     /// The promised end has passed.
     Late,
@@ -47,76 +47,76 @@ pub enum Change {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Stage {
+pub enum MaintenanceStage {
     Announced,
-    /// It did not begin at its date, and has no new one yet.
+    /// The work did not begin on its date and has no new date yet.
     Postponed,
-    /// Guests leave the node.
+    /// Guests are being migrated off the node.
     Moving,
-    /// The technician has the node.
+    /// The technician is working on the node.
     Working,
-    /// Health checks, then the guests return.
+    /// The node's health is checked, and then the guests return.
     Checking,
     Done,
-    /// Called off before it began.
+    /// The work was cancelled before it began.
     Cancelled,
 }
 
-/// What can be said about the end.
+/// How reliable the announced end time is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Eta {
+pub enum EtaStatus {
     OnTime,
-    /// There is a new estimate.
+    /// The original end was missed, and there is a new estimate.
     Late,
     Unknown,
 }
 
-/// What the owner of a guest notices, from the least to the worst.
+/// What the owner of a guest notices, ordered from mildest to worst.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Harm {
+pub enum GuestHarm {
     #[default]
     Nothing,
-    /// Once on its way out, and once on its way home.
+    /// The guest restarts twice: when it leaves the node and when it returns.
     Restart,
-    /// For the time of the work.
+    /// The guest is off for the duration of the work.
     Off,
 }
 
-impl Maintenance {
-    /// Oldest first.
-    pub fn updates(&self) -> impl DoubleEndedIterator<Item = &Update> {
+impl PublicMaintenance {
+    /// All updates, oldest first.
+    pub fn updates(&self) -> impl DoubleEndedIterator<Item = &MaintenanceUpdate> {
         self.earlier.iter().chain([&self.latest])
     }
 
-    pub fn add(&mut self, update: Update) {
+    pub fn add_update(&mut self, update: MaintenanceUpdate) {
         self.earlier.push(std::mem::replace(&mut self.latest, update));
     }
 }
 
-impl Record for Maintenance {
+impl Record for PublicMaintenance {
     const KIND: &'static str = "maintenance";
 
     fn key(&self) -> String {
         self.case.to_string()
     }
 
-    fn case(&self) -> Option<CaseId> {
+    fn owning_case(&self) -> Option<CaseId> {
         Some(self.case)
     }
 
-    fn pending(&self) -> bool {
-        !self.latest.stage.over()
+    fn is_pending(&self) -> bool {
+        !self.latest.stage.is_over()
     }
 }
 
-impl Stage {
-    pub fn under_way(self) -> bool {
+impl MaintenanceStage {
+    pub fn is_under_way(self) -> bool {
         matches!(self, Self::Moving | Self::Working | Self::Checking)
     }
 
-    pub fn over(self) -> bool {
+    pub fn is_over(self) -> bool {
         matches!(self, Self::Done | Self::Cancelled)
     }
 }

@@ -11,72 +11,70 @@ pub use super::labels::Labels;
 
 /// One condition on one label. Regular expressions match the whole value, as in Alertmanager.
 #[derive(Clone, Debug)]
-pub struct Matcher {
+pub struct LabelMatcher {
     label: String,
     value: String,
-    test: Test,
+    test: MatchOperator,
 }
 
 #[derive(Clone, Debug)]
-enum Test {
+enum MatchOperator {
     Is,
     IsNot,
-    Matches(Pattern),
-    MatchesNot(Pattern),
+    Matches(ValuePattern),
+    MatchesNot(ValuePattern),
 }
 
-/// A regular expression for whole values.
+/// A regular expression that must match the whole value.
 #[derive(Clone, Debug)]
-enum Pattern {
-    /// The value is plain words with `|` between them.
+enum ValuePattern {
+    /// The expression is only literal words separated by `|`, so no regex is compiled.
     Words,
     Regex(Regex),
 }
 
-impl Matcher {
+impl LabelMatcher {
     pub fn matches(&self, labels: &Labels) -> bool {
         let value = labels.get(&self.label).unwrap_or_default();
         match &self.test {
-            Test::Is => value == self.value,
-            Test::IsNot => value != self.value,
-            Test::Matches(pattern) => self.fits(pattern, value),
-            Test::MatchesNot(pattern) => !self.fits(pattern, value),
+            MatchOperator::Is => value == self.value,
+            MatchOperator::IsNot => value != self.value,
+            MatchOperator::Matches(pattern) => self.matches_pattern(pattern, value),
+            MatchOperator::MatchesNot(pattern) => !self.matches_pattern(pattern, value),
         }
     }
 
-    fn fits(&self, pattern: &Pattern, value: &str) -> bool {
+    fn matches_pattern(&self, pattern: &ValuePattern, value: &str) -> bool {
         match pattern {
-            Pattern::Words => self.value.split('|').any(|word| word == value),
-            Pattern::Regex(regex) => regex.is_match(value),
+            ValuePattern::Words => self.value.split('|').any(|word| word == value),
+            ValuePattern::Regex(regex) => regex.is_match(value),
         }
     }
 
-    fn operator(&self) -> &'static str {
+    fn operator_symbol(&self) -> &'static str {
         match self.test {
-            Test::Is => "=",
-            Test::IsNot => "!=",
-            Test::Matches(_) => "=~",
-            Test::MatchesNot(_) => "!~",
+            MatchOperator::Is => "=",
+            MatchOperator::IsNot => "!=",
+            MatchOperator::Matches(_) => "=~",
+            MatchOperator::MatchesNot(_) => "!~",
         }
     }
 }
 
 /// What is wrong with a matcher, and what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotAMatcher {
-    #[error(
-        "{0:?} is not a matcher; write label=\"value\", label!=\"value\", label=~\"regex\" or label!~\"regex\""
-    )]
+pub enum MatcherError {
+    #[error("{0:?} is not a matcher; write label=\"value\", label!=\"value\", label=~\"regex\" or label!~\"regex\"")]
     Shape(String),
     #[error("the regular expression of {label} does not compile: {why}")]
     Regex { label: String, why: String },
 }
 
-impl FromStr for Matcher {
-    type Err = NotAMatcher;
+impl FromStr for LabelMatcher {
+    type Err = MatcherError;
 
-    fn from_str(text: &str) -> Result<Self, NotAMatcher> {
-        let shape = || NotAMatcher::Shape(text.to_owned());
+    fn from_str(text: &str) -> Result<Self, MatcherError> {
+        let shape = || MatcherError::Shape(text.to_owned());
         let start = text.find(['=', '!']).ok_or_else(shape)?;
         let (label, rest) = text.split_at(start);
         let label = label.trim();
@@ -91,41 +89,41 @@ impl FromStr for Matcher {
         let value: String = serde_json::from_str(quoted).map_err(|_| shape())?;
         let pattern = |value: &str| {
             if value.chars().all(|c| word(c) || matches!(c, '-' | ' ' | '|')) {
-                return Ok(Pattern::Words);
+                return Ok(ValuePattern::Words);
             }
             Regex::new(&format!("^(?s:{value})$"))
-                .map(Pattern::Regex)
-                .map_err(|why| NotAMatcher::Regex { label: label.to_owned(), why: why.to_string() })
+                .map(ValuePattern::Regex)
+                .map_err(|why| MatcherError::Regex { label: label.to_owned(), why: why.to_string() })
         };
         let test = match operator {
-            "=" => Test::Is,
-            "!=" => Test::IsNot,
-            "=~" => Test::Matches(pattern(&value)?),
-            _ => Test::MatchesNot(pattern(&value)?),
+            "=" => MatchOperator::Is,
+            "!=" => MatchOperator::IsNot,
+            "=~" => MatchOperator::Matches(pattern(&value)?),
+            _ => MatchOperator::MatchesNot(pattern(&value)?),
         };
         Ok(Self { label: label.to_owned(), value, test })
     }
 }
 
-impl fmt::Display for Matcher {
+impl fmt::Display for LabelMatcher {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}{:?}", self.label, self.operator(), self.value)
+        write!(f, "{}{}{:?}", self.label, self.operator_symbol(), self.value)
     }
 }
 
-impl PartialEq for Matcher {
+impl PartialEq for LabelMatcher {
     fn eq(&self, other: &Self) -> bool {
-        self.label == other.label && self.operator() == other.operator() && self.value == other.value
+        self.label == other.label && self.operator_symbol() == other.operator_symbol() && self.value == other.value
     }
 }
 
-impl Serialize for Matcher {
+impl Serialize for LabelMatcher {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }
 }
 
-impl<'de> Deserialize<'de> for Matcher {
+impl<'de> Deserialize<'de> for LabelMatcher {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
     }
@@ -135,13 +133,13 @@ impl<'de> Deserialize<'de> for Matcher {
 mod tests {
     use super::*;
 
-    fn labels(pairs: &[(&str, &str)]) -> Labels {
+    fn test_labels(pairs: &[(&str, &str)]) -> Labels {
         pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect()
     }
 
     #[test]
     fn matchers_read_as_alertmanager_reads_them() {
-        let fan = labels(&[("alarm_class", "fan"), ("severity", "warning")]);
+        let fan = test_labels(&[("alarm_class", "fan"), ("severity", "warning")]);
         for (text, expected) in [
             (r#"alarm_class="fan""#, true),
             (r#"alarm_class!="fan""#, false),
@@ -150,29 +148,21 @@ mod tests {
             (r#"severity!~"warn""#, true),
             (r#"site="""#, true),
         ] {
-            assert_eq!(text.parse::<Matcher>().expect(text).matches(&fan), expected, "{text}");
+            assert_eq!(text.parse::<LabelMatcher>().expect(text).matches(&fan), expected, "{text}");
         }
     }
 
     #[test]
-    fn words_are_read_as_the_regular_expression_that_they_are() {
+    fn literal_alternatives_match_like_the_equivalent_regex() {
         for words in ["warning|critical", "node-down|node_down", "front panel", "a||b", "|", ""] {
-            let by_words = format!("class=~{words:?}").parse::<Matcher>().expect(words);
-            let by_regex = format!("class=~{:?}", format!("(?:{words})")).parse::<Matcher>().expect(words);
-            assert!(matches!(by_words.test, Test::Matches(Pattern::Words)), "{words}");
-            assert!(matches!(by_regex.test, Test::Matches(Pattern::Regex(_))), "{words}");
-            for value in [
-                "warning",
-                "critical",
-                "warning|critical",
-                "node_down",
-                "front panel",
-                "Warning",
-                "a",
-                "b",
-                "",
-            ] {
-                let of_it = labels(&[("class", value)]);
+            let by_words = format!("class=~{words:?}").parse::<LabelMatcher>().expect(words);
+            let by_regex = format!("class=~{:?}", format!("(?:{words})")).parse::<LabelMatcher>().expect(words);
+            assert!(matches!(by_words.test, MatchOperator::Matches(ValuePattern::Words)), "{words}");
+            assert!(matches!(by_regex.test, MatchOperator::Matches(ValuePattern::Regex(_))), "{words}");
+            for value in
+                ["warning", "critical", "warning|critical", "node_down", "front panel", "Warning", "a", "b", ""]
+            {
+                let of_it = test_labels(&[("class", value)]);
                 assert_eq!(by_words.matches(&of_it), by_regex.matches(&of_it), "{words}: {value:?}");
             }
         }
@@ -181,7 +171,7 @@ mod tests {
     #[test]
     fn a_bad_matcher_is_refused_with_a_remedy() {
         for text in ["", "fan", "=\"x\"", "a=b", "9a=\"b\"", "a==\"b\"", "a=~\"(\""] {
-            assert!(text.parse::<Matcher>().is_err(), "{text} must be refused");
+            assert!(text.parse::<LabelMatcher>().is_err(), "{text} must be refused");
         }
     }
 }

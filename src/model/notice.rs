@@ -1,7 +1,7 @@
-//! Notices: messages that people receive without asking. `Page` wakes a person; `Tell` can wait for the morning.
+//! Notices are messages that pitlane sends to operators. `Page` wakes a person; `Tell` can wait until morning.
 //!
-//! A notice is written in the commit that decides it, and delivered afterwards, at least once, under the same id. Its
-//! words never say that a machine is safe to touch: that is true for seconds, and mail lies around for years.
+//! A notice is stored in the commit that decides it, and then delivered at least once under the same ID. It never says
+//! that a machine is safe to touch, because that holds only for seconds and mail is kept for years.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,17 +10,18 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName};
-use super::seen::Trouble;
-use super::time::{Time, after};
+use super::seen::PortError;
+use super::time::{Time, time_after};
 
-/// Made from case or fault and subject, never from time or chance of ours (a fault's spell is named by its start, as
-/// Alertmanager tells it). Goes to the other side as idempotency key and as `Message-ID`.
+/// A notice's ID, sent as idempotency key and as `Message-ID`. It is derived from the case or fault and the subject,
+/// never from pitlane's clock or randomness. An occurrence of a fault is identified by the start time that Alertmanager
+/// reports.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct NoticeId(pub String);
 
 impl NoticeId {
-    pub fn of_case(case: CaseId, subject: &str) -> Self {
+    pub fn for_case(case: CaseId, subject: &str) -> Self {
         Self(format!("case-{case}/{subject}"))
     }
 }
@@ -32,9 +33,7 @@ impl fmt::Display for NoticeId {
 }
 
 /// A channel's name, from the configuration.
-#[derive(
-    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema,
-)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(transparent)]
 pub struct ChannelName(pub String);
 
@@ -50,17 +49,17 @@ impl From<&str> for ChannelName {
     }
 }
 
-/// How soon a person has to read it.
+/// How soon a person has to read a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Urgency {
-    /// Now, at any hour.
+pub enum NoticeUrgency {
+    /// Immediately, at any hour.
     Page,
-    /// When there is time.
+    /// At the next opportunity.
     Tell,
 }
 
-impl Urgency {
+impl NoticeUrgency {
     pub fn name(self) -> &'static str {
         match self {
             Self::Page => "page",
@@ -69,69 +68,71 @@ impl Urgency {
     }
 }
 
-/// One message to people.
+/// One message to operators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
     pub id: NoticeId,
     pub at: Time,
-    pub urgency: Urgency,
-    /// One line, the node first.
+    pub urgency: NoticeUrgency,
+    /// A single line that begins with the node's name.
     pub title: String,
-    /// What is, what pitlane does, what to do.
+    /// The situation, what pitlane is doing, and what the reader should do.
     pub body: String,
     pub node: Option<NodeName>,
     pub case: Option<CaseId>,
-    /// Empty: remembered and not sent. A recorded fault, or anything in mode observe.
+    /// The receiving channels. If empty, the notice is only stored, as for faults that are merely recorded and in mode
+    /// `observe`.
     pub to: Vec<ChannelName>,
-    /// Notices whose matter is over with this one.
+    /// Earlier notices that this one resolves.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ends: Vec<NoticeId>,
 }
 
-/// One notice that still has to reach one channel.
+/// A notice that has not yet reached one of its channels.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Undelivered {
+pub struct UndeliveredNotice {
     pub notice: Notice,
     pub channel: ChannelName,
-    /// Tries so far; all of them failed.
+    /// The number of failed attempts.
     pub tries: u32,
-    /// The last try; when the notice was written where there was none.
+    /// The time of the last attempt or, before the first, when the notice was stored.
     pub at: Time,
 }
 
-/// A channel that refuses or does not answer for long.
+/// A channel that has been refusing notices or not answering for a long time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Silent {
-    /// The oldest notice that does not arrive: it names the spell.
+pub struct FailingChannel {
+    /// The oldest undelivered notice, which identifies this period of failure.
     pub first: NoticeId,
-    pub trouble: Trouble,
+    pub trouble: PortError,
 }
 
-/// When a delivery or a step is due again that has failed so often: after 5 s, doubled each time, up to five minutes.
+/// When to retry a delivery or step that has failed `failures` times: after 5 s, doubling up to five minutes.
 pub fn retry_at(last: Time, failures: u32) -> Time {
     let pause = Duration::from_secs(5).saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
-    after(last, pause.min(Duration::from_secs(300)))
+    time_after(last, pause.min(Duration::from_secs(300)))
 }
 
-/// After so many tries (5 s, 10 s, 20 s, … between them: two minutes and a half) a channel counts as silent.
-pub const SILENT_TRIES: u32 = 6;
+/// The number of failed attempts after which a channel counts as failing. With pauses of 5 s, 10 s, 20 s and so on,
+/// this takes two and a half minutes.
+pub const FAILING_AFTER_ATTEMPTS: u32 = 6;
 
 /// Which channels receive which notices, and on which guests the channels run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotifyRules {
     pub page: Vec<ChannelName>,
     pub tell: Vec<ChannelName>,
-    /// Channels that depend on a node or a guest of this very cluster.
-    pub homes: BTreeMap<ChannelName, ChannelHome>,
+    /// The channels that depend on a node or guest of this cluster.
+    pub homes: BTreeMap<ChannelName, ChannelHost>,
     /// Channels where a notice opens an incident, which has to be closed again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub incidents: BTreeSet<ChannelName>,
 }
 
-/// What a channel runs on.
+/// The node or guest on which a channel runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ChannelHome {
+pub enum ChannelHost {
     Node(NodeName),
     Guest(GuestId),
 }
@@ -139,17 +140,19 @@ pub enum ChannelHome {
 /// Channels of the configuration's `notify.channels`. A list that is not given is the configuration's own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Recipients {
+#[schemars(rename = "Recipients")]
+pub struct NoticeRecipients {
     pub page: Option<Vec<ChannelName>>,
     pub tell: Option<Vec<ChannelName>>,
 }
 
 impl NotifyRules {
-    /// Who gets it. `policy`: the policy of the case or fault that it is about.
-    pub fn to(&self, urgency: Urgency, policy: Option<&Recipients>) -> Vec<ChannelName> {
+    /// The channels that receive a notice. `policy` holds the recipients of the case's or fault's policy, which take
+    /// precedence.
+    pub fn channels_for(&self, urgency: NoticeUrgency, policy: Option<&NoticeRecipients>) -> Vec<ChannelName> {
         let (own, all) = match urgency {
-            Urgency::Page => (policy.and_then(|own| own.page.as_ref()), &self.page),
-            Urgency::Tell => (policy.and_then(|own| own.tell.as_ref()), &self.tell),
+            NoticeUrgency::Page => (policy.and_then(|own| own.page.as_ref()), &self.page),
+            NoticeUrgency::Tell => (policy.and_then(|own| own.tell.as_ref()), &self.tell),
         };
         own.unwrap_or(all).clone()
     }

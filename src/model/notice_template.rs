@@ -1,12 +1,13 @@
-//! How a service takes notices, as data: one request for a notice, and one that ends an incident where the service has such.
-//! `docs/NOTICES.md` says how to write one; `src/adapters/notify/service.rs` sends the requests.
+//! Describes the HTTP API of a notification service as data: one request that sends a notice, and optionally one that
+//! closes an incident. `docs/NOTICES.md` explains how to write a template; `src/adapters/notify/service.rs` sends the
+//! requests.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::ticket_template::Pointer;
+use super::ticket_template::JsonPointer;
 
 /// Everything about one service. Texts are templates; in a path every value is percent-encoded, in a body it becomes JSON,
 /// quotes and all.
@@ -32,10 +33,10 @@ pub struct NoticeTemplate {
     pub ok: Vec<u16>,
     /// What a yes says beside its status; one of these has to hold.
     #[serde(default)]
-    pub taken: Vec<Taken>,
+    pub taken: Vec<AcceptanceCheck>,
     /// Where a no is explained; the first place where something stands.
     #[serde(default)]
-    pub why: Vec<Pointer>,
+    pub why: Vec<JsonPointer>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -59,8 +60,9 @@ pub struct EndTemplate {
 /// A place in an answer, and what has to be there. An answer that is no JSON is one text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Taken {
-    pub at: Pointer,
+#[schemars(rename = "Taken")]
+pub struct AcceptanceCheck {
+    pub at: JsonPointer,
     /// Not given: anything.
     pub is: Option<String>,
 }

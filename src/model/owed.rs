@@ -1,18 +1,19 @@
-//! What pitlane took from the cluster and has to give back. Written down before it is taken.
+//! The changes that pitlane made to the cluster and has to undo.
 //!
-//! A debt is made in the commit that plans the step. If we die between, the next turn sees the debt unpaid, or never
-//! taken; both are fine. What someone else set before us is never a debt of ours, so we never clear it.
+//! A debt is stored in the commit that plans its step, before the step runs. After a crash in between, the next turn
+//! finds the change either made or never made, and handles both. What somebody else set earlier is never a debt, so
+//! pitlane never clears it.
 
-mod tries;
+mod guest_failures;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use guest_failures::{FailedMigrations, GuestProblem, UnhealthyGuest};
 use serde::{Deserialize, Serialize};
-pub use tries::{Ill, Illness, Tries};
 
 use super::fault::FaultKey;
 use super::ids::{GuestId, HostName, NodeName, TicketRef};
-use super::observed::{GuestKind, LocateTarget, Power, pairs};
+use super::observed::{GuestKind, LocateTarget, PowerState, pairs};
 use super::silence::SilenceDebt;
 use super::time::Time;
 
@@ -23,76 +24,78 @@ pub struct Owed {
     pub noout: Option<(HostName, Debt)>,
     pub guests: BTreeMap<GuestId, GuestDebt>,
     pub work_order: Option<WorkOrderDebt>,
-    /// Locate LEDs that we lit.
+    /// Locate LEDs that pitlane switched on.
     #[serde(default, with = "pairs")]
     pub locate: BTreeMap<LocateTarget, Debt>,
-    /// Our silence in Alertmanager.
+    /// pitlane's silence in Alertmanager.
     #[serde(default)]
     pub silence: Option<Box<SilenceDebt>>,
-    /// Failed moves of these guests.
+    /// The failed migrations of each guest.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub tries: BTreeMap<GuestId, Tries>,
-    /// Guests that ran before and do not run.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub ill: BTreeMap<GuestId, Ill>,
-    /// Steps that a person lets begin anew → tries of them that no longer count.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub forgiven: BTreeMap<String, u32>,
-    /// Other nodes that guests are on or belong on, and that do not answer while everything goes back → since when.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub silent: BTreeMap<NodeName, Time>,
+    pub tries: BTreeMap<GuestId, FailedMigrations>,
+    /// Guests that were running before the case and are not running now.
+    #[serde(rename = "ill", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unhealthy: BTreeMap<GuestId, UnhealthyGuest>,
+    /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
+    #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub disregarded_attempts: BTreeMap<String, u32>,
+    /// Since when other nodes that host or should host owed guests have not answered during `GivingBack`.
+    #[serde(rename = "silent", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unreachable_nodes: BTreeMap<NodeName, Time>,
 }
 
-/// Something held.
+/// A setting that pitlane holds and has to release.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Debt {
     pub since: Time,
     pub reason: String,
-    /// When holding it becomes an alarm of its own.
+    /// When holding the setting any longer raises an alarm.
     pub alarm_at: Time,
-    /// Seen in the cluster at least once. A debt never seen was perhaps never taken.
+    /// The setting was observed in the cluster at least once. Otherwise it may never have been made.
     pub seen: bool,
-    /// One of our tries may have had its effect. While none may have, a mark that appears is not ours.
+    /// One of pitlane's attempts may have taken effect. While this is false, a setting that appears was made by
+    /// somebody else.
     #[serde(default)]
     pub unsure: bool,
 }
 
-/// A guest that has a way home.
+/// A guest that has to be returned to its home node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestDebt {
     pub name: String,
     pub kind: GuestKind,
     pub home: NodeName,
-    /// As it was when we found it; so it shall be again.
-    pub was: Power,
+    /// The power state before the case, which is to be restored.
+    pub was: PowerState,
     pub ha: bool,
-    /// It sees its node's own processor (`cpu: host`): live it goes only to a node that has what it sees.
+    /// The guest uses `cpu: host`, so it can migrate live only to a node with the same CPU features.
     #[serde(default)]
     pub native: bool,
-    /// HA leaves it where maintenance put it: its failback is off.
+    /// The guest's failback is off, so HA leaves it where maintenance mode put it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_failback: bool,
-    /// Another case took it from there before this one met it on `home`: there it belongs in the end.
+    /// The node to which the guest finally belongs, if another case had moved it to `home` before this case began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_home: Option<NodeName>,
-    pub at: Whereabouts,
-    /// No member lists it, look after look. `None`: it is listed, or that is unknown.
+    pub at: GuestLocation,
+    /// Set while no member lists the guest in consecutive observations. `None` if it is listed or that is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub missing: Option<Missing>,
+    pub missing: Option<GuestAbsence>,
 }
 
-/// Since when no member lists a guest, and how many looks have shown that.
+/// Since when no member has listed a guest, and in how many observations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Missing {
+pub struct GuestAbsence {
     pub since: Time,
     pub looks: u32,
 }
 
-/// Where an owed guest is on its way, as last seen.
+/// The last observed location of an owed guest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "is")]
-pub enum Whereabouts {
-    Aboard,
+pub enum GuestLocation {
+    #[serde(rename = "aboard")]
+    OnNode,
     Leaving {
         to: Option<NodeName>,
         since: Time,
@@ -100,31 +103,31 @@ pub enum Whereabouts {
     Away {
         node: NodeName,
     },
-    /// Shut down, on its own node.
+    /// The guest was shut down on its own node.
     ShutDown,
     Returning {
         from: NodeName,
         since: Time,
     },
     Home,
-    /// It cannot go home: a warning in the report, not a failure of the case.
+    /// The guest cannot return. This is a warning in the report and does not fail the case.
     Stays {
         node: Option<NodeName>,
         why: String,
     },
 }
 
-/// A work order that must end closed.
+/// A work order that has to be closed before the case ends.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkOrderDebt {
     pub since: Time,
-    /// 1 when first opened, one more for each time it was reopened.
+    /// Starts at 1 and increases each time the work order is reopened.
     pub round: u32,
     pub ticket: Option<TicketRef>,
-    /// Why it was reopened last.
+    /// Why the work order was last reopened.
     #[serde(default)]
     pub why: String,
-    /// The last warning on the work order that was not withdrawn, and how many there were.
+    /// The last warning added to the work order, unless it was withdrawn. `warned` counts all warnings.
     #[serde(default)]
     pub warning: Option<String>,
     #[serde(default)]
@@ -135,40 +138,40 @@ pub struct WorkOrderDebt {
 }
 
 impl WorkOrderDebt {
-    /// It was not done: another round.
-    pub fn again(&mut self, why: &str) {
+    /// Records that the work order is reopened because the work was not completed.
+    pub fn record_reopening(&mut self, why: &str) {
         self.round += 1;
         why.clone_into(&mut self.why);
     }
 }
 
 impl GuestDebt {
-    pub fn paid(&self) -> bool {
-        matches!(self.at, Whereabouts::Home | Whereabouts::Stays { .. })
+    pub fn is_settled(&self) -> bool {
+        matches!(self.at, GuestLocation::Home | GuestLocation::Stays { .. })
     }
 }
 
 impl Owed {
-    pub fn nothing(&self) -> bool {
-        self.work_order.is_none() && self.but_the_order()
+    pub fn is_settled(&self) -> bool {
+        self.work_order.is_none() && self.is_settled_except_order()
     }
 
-    /// Nothing, the work order aside.
-    pub fn but_the_order(&self) -> bool {
+    /// Whether nothing is owed, apart from the work order.
+    pub fn is_settled_except_order(&self) -> bool {
         self.maintenance.is_none()
             && self.noout.is_none()
             && self.locate.is_empty()
             && self.silence.as_ref().is_none_or(|silence| silence.left)
-            && self.guests.values().all(GuestDebt::paid)
+            && self.guests.values().all(GuestDebt::is_settled)
     }
 
-    /// Guests that stay away from home for good.
-    pub fn stay(&self) -> usize {
-        self.guests.values().filter(|debt| matches!(debt.at, Whereabouts::Stays { .. })).count()
+    /// The number of guests that will not return to their home node.
+    pub fn count_staying_guests(&self) -> usize {
+        self.guests.values().filter(|debt| matches!(debt.at, GuestLocation::Stays { .. })).count()
     }
 
-    /// Guests that still have to go home.
-    pub fn away(&self) -> impl Iterator<Item = (GuestId, &GuestDebt)> {
-        self.guests.iter().filter(|(_, debt)| !debt.paid()).map(|(id, debt)| (*id, debt))
+    /// The guests that still have to return to their home node.
+    pub fn guests_to_return(&self) -> impl Iterator<Item = (GuestId, &GuestDebt)> {
+        self.guests.iter().filter(|(_, debt)| !debt.is_settled()).map(|(id, debt)| (*id, debt))
     }
 }

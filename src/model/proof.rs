@@ -1,43 +1,41 @@
-//! Proofs: values that exist only if something was shown. Each is made in one place, here, by showing it; also when
-//! it is read back from the store, so that no file can claim what was never proved.
+//! Proofs: values that can only be constructed from the evidence they stand for. Deserializing `DrainedProof` and
+//! `SettledProof` checks the evidence again, so stored data cannot claim what was never proved.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::case::Approval;
+use super::case::PlanApproval;
 use super::ids::NodeName;
 use super::owed::Owed;
 use super::plan::Plan;
-use super::time::{Time, age};
+use super::time::{Time, age_at};
 use super::verdict::Verdict;
 
-/// Two sightings of an empty node closer together than this prove nothing: lists lag by seconds.
+/// The minimum time between two observations of an empty node. Closer ones prove nothing, because Proxmox's lists lag
+/// by seconds.
 pub const EMPTY_APART_MIN: Duration = Duration::from_secs(12);
 
-/// The verdict was clear, and the plan is approved where that is required: the node may leave.
+/// Proof that a node may be drained: the verdict was clear, and the plan is approved if that is required.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Clearance {
+pub struct DrainClearance {
     plan: Plan,
     at: Time,
-    approval: Option<Approval>,
+    approval: Option<PlanApproval>,
 }
 
-impl Clearance {
-    /// `approval`: needed for this very plan, or `None` where the policy acts by itself.
-    pub fn of(verdict: &Verdict, plan: Plan, approval: Option<Approval>) -> Option<Self> {
-        let approved = approval.as_ref().is_none_or(|a| a.hash == plan.hash());
-        (verdict.clear() && verdict.node == plan.node && approved).then_some(Self {
-            plan,
-            at: verdict.at,
-            approval,
-        })
+impl DrainClearance {
+    /// Returns `None` unless the verdict is clear and `approval` is for exactly this plan. Pass no approval if the
+    /// policy acts automatically.
+    pub fn from_verdict(verdict: &Verdict, plan: Plan, approval: Option<PlanApproval>) -> Option<Self> {
+        let approved = approval.as_ref().is_none_or(|a| a.hash == plan.approval_hash());
+        (verdict.is_clear() && verdict.node == plan.node && approved).then_some(Self { plan, at: verdict.at, approval })
     }
 
-    /// The same clearance for a plan that a person approved while the node was already leaving.
-    pub fn renewed(&self, plan: Plan, approval: Approval) -> Option<Self> {
-        (approval.hash == plan.hash() && plan.node == self.plan.node).then_some(Self {
+    /// A clearance for a new plan that was approved while the node was already being drained.
+    pub fn with_approved_plan(&self, plan: Plan, approval: PlanApproval) -> Option<Self> {
+        (approval.hash == plan.approval_hash() && plan.node == self.plan.node).then_some(Self {
             plan,
             at: approval.at,
             approval: Some(approval),
@@ -48,69 +46,70 @@ impl Clearance {
         &self.plan
     }
 
-    pub fn approval(&self) -> Option<&Approval> {
+    pub fn approval(&self) -> Option<&PlanApproval> {
         self.approval.as_ref()
     }
 }
 
-/// One sighting of a node without running guests.
+/// One observation of a node without running guests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EmptyRead {
+pub struct EmptyObservation {
     pub at: Time,
-    /// The person who said so.
+    /// The members that reported the node as empty.
     pub members: BTreeSet<NodeName>,
 }
 
-/// The node was seen empty twice, far enough apart, by as many members as could be asked.
+/// Proof that the node was seen empty twice, far enough apart, by as many members as could be asked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "StoredDrained", into = "StoredDrained")]
-pub struct Drained {
-    first: EmptyRead,
-    second: EmptyRead,
+pub struct DrainedProof {
+    first: EmptyObservation,
+    second: EmptyObservation,
 }
 
-impl Drained {
-    pub fn of(first: EmptyRead, second: EmptyRead) -> Option<Self> {
-        let apart = second.at > first.at && age(second.at, first.at) >= EMPTY_APART_MIN;
+impl DrainedProof {
+    pub fn from_observations(first: EmptyObservation, second: EmptyObservation) -> Option<Self> {
+        let apart = second.at > first.at && age_at(second.at, first.at) >= EMPTY_APART_MIN;
         (apart && !first.members.is_empty() && !second.members.is_empty()).then_some(Self { first, second })
     }
 
-    pub fn at(&self) -> Time {
+    pub fn proved_at(&self) -> Time {
         self.second.at
     }
 }
 
 #[derive(Clone, Serialize, Deserialize)]
 struct StoredDrained {
-    first: EmptyRead,
-    second: EmptyRead,
+    first: EmptyObservation,
+    second: EmptyObservation,
 }
 
-impl TryFrom<StoredDrained> for Drained {
+impl TryFrom<StoredDrained> for DrainedProof {
     type Error = &'static str;
 
     fn try_from(stored: StoredDrained) -> Result<Self, Self::Error> {
-        Self::of(stored.first, stored.second).ok_or("the stored case claims an emptiness that was not shown")
+        Self::from_observations(stored.first, stored.second)
+            .ok_or("the stored case claims an emptiness that was not shown")
     }
 }
 
-impl From<Drained> for StoredDrained {
-    fn from(drained: Drained) -> Self {
+impl From<DrainedProof> for StoredDrained {
+    fn from(drained: DrainedProof) -> Self {
         Self { first: drained.first, second: drained.second }
     }
 }
 
-/// Nothing is owed any more. No `Settled`, no closing.
+/// Proof that nothing is owed. A case cannot be closed without it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "StoredSettled", into = "StoredSettled")]
-pub struct Settled {
+pub struct SettledProof {
     owed: Owed,
 }
 
-impl Settled {
-    /// What was owed, if all of it is paid.
-    pub fn of(owed: &Owed) -> Option<Self> {
-        owed.nothing().then(|| Self { owed: owed.clone() })
+impl SettledProof {
+    /// Returns `None` if anything is still owed.
+    pub fn from_owed(owed: &Owed) -> Option<Self> {
+        owed.is_settled().then(|| Self { owed: owed.clone() })
     }
 }
 
@@ -119,16 +118,16 @@ struct StoredSettled {
     owed: Owed,
 }
 
-impl TryFrom<StoredSettled> for Settled {
+impl TryFrom<StoredSettled> for SettledProof {
     type Error = &'static str;
 
     fn try_from(stored: StoredSettled) -> Result<Self, Self::Error> {
-        Self::of(&stored.owed).ok_or("the stored case is closed and still owes something")
+        Self::from_owed(&stored.owed).ok_or("the stored case is closed and still owes something")
     }
 }
 
-impl From<Settled> for StoredSettled {
-    fn from(settled: Settled) -> Self {
+impl From<SettledProof> for StoredSettled {
+    fn from(settled: SettledProof) -> Self {
         Self { owed: settled.owed }
     }
 }
@@ -137,7 +136,7 @@ impl From<Settled> for StoredSettled {
 mod tests {
     use super::*;
 
-    fn plan(node: &str, maintenance: bool) -> Plan {
+    fn test_plan(node: &str, maintenance: bool) -> Plan {
         let json = serde_json::json!({
             "node": node, "maintenance": maintenance, "noout": null, "moves": [], "ha": {}, "stops": {}, "stays": {},
             "warnings": [],
@@ -145,16 +144,16 @@ mod tests {
         serde_json::from_value(json).expect("a plan")
     }
 
-    fn approval(of: &Plan) -> Approval {
+    fn approval_for(of: &Plan) -> PlanApproval {
         let at = "2026-03-01T10:00:00Z".parse().expect("a time");
-        Approval { by: "alice".into(), at, hash: of.hash(), second: None }
+        PlanApproval { by: "alice".into(), at, hash: of.approval_hash(), second: None }
     }
 
     #[test]
     fn a_clearance_is_renewed_only_for_the_plan_that_was_approved_and_only_for_its_node() {
-        let (first, second, elsewhere) = (plan("pve2", false), plan("pve2", true), plan("pve3", true));
-        let cleared = Clearance { at: approval(&first).at, plan: first, approval: None };
-        let renewed = |plan: &Plan, approved: &Plan| cleared.renewed(plan.clone(), approval(approved));
+        let (first, second, elsewhere) = (test_plan("pve2", false), test_plan("pve2", true), test_plan("pve3", true));
+        let cleared = DrainClearance { at: approval_for(&first).at, plan: first, approval: None };
+        let renewed = |plan: &Plan, approved: &Plan| cleared.with_approved_plan(plan.clone(), approval_for(approved));
         assert_eq!(renewed(&second, &second).map(|new| new.plan), Some(second.clone()));
         assert_eq!(renewed(&second, &elsewhere), None, "another plan was approved");
         assert_eq!(renewed(&elsewhere, &elsewhere), None, "another node");

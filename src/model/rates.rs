@@ -1,7 +1,7 @@
-//! How fast guests move in this cluster: what was measured of single migrations, and the figures that follow from it.
+//! Migration speeds in this cluster: measurements of single migrations, and the figures derived from them.
 //!
-//! A figure is a measurement or a default that argues its number, and it always says which of the two. Nothing here may
-//! ever decide whether something is safe: a wrong figure makes a forecast wrong, never a drain.
+//! Each figure is either measured or a documented default, and records which. Nothing here may decide whether something
+//! is safe: a wrong figure must only make a forecast wrong.
 
 mod summary;
 #[cfg(test)]
@@ -14,12 +14,12 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{GuestId, NodeName, Upid};
 use super::observed::GuestKind;
-use super::time::{Time, age, to_the_second};
+use super::time::{Time, age_at, format_timestamp};
 
-/// One migration that went well, by its task's log. What the log does not say is `None`.
+/// One successful migration, measured from its task log. Values that the log does not contain are `None`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Measured {
-    /// Measured once, however often it is read.
+pub struct MeasuredMigration {
+    /// Identifies the measurement, so that a log that is read again is not counted twice.
     pub task: Upid,
     pub guest: GuestId,
     pub kind: GuestKind,
@@ -27,179 +27,180 @@ pub struct Measured {
     pub to: NodeName,
     pub started: Time,
     pub ended: Time,
-    /// Running when it moved: live, or for a container with a restart.
+    /// The guest was running, so it migrated live or, as a container, with a restart.
     pub ran: bool,
-    pub memory: Option<Sent>,
-    pub disks: Option<Sent>,
-    /// Bytes per second at which the guest rewrote its memory. QEMU's log names it only where it is large.
+    pub memory: Option<MeasuredTransfer>,
+    pub disks: Option<MeasuredTransfer>,
+    /// Bytes per second at which the guest dirtied its memory. QEMU logs this only if it is high.
     pub dirty: Option<u64>,
-    /// Milliseconds without the guest. For a container from its shutdown to its start.
+    /// The guest's downtime in milliseconds; for a container, from its shutdown to its start.
     pub downtime_ms: Option<u64>,
-    /// Milliseconds that needed no wire: checks, the start of the other half, the handing over.
+    /// Milliseconds spent on anything but the transfer: checks, starting the target and switching over.
     pub fixed_ms: Option<u64>,
 }
 
-/// Something that went over the wire.
+/// The network transfer of a guest's memory or disks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sent {
-    /// What really was sent. Pages of zeros are not, so this is less than the guest's memory.
+pub struct MeasuredTransfer {
+    /// The bytes actually sent. Zero pages are skipped, so this is less than the guest's memory.
     pub bytes: u64,
-    /// For how long, stalls included.
+    /// The duration in milliseconds, including stalls.
     pub millis: u64,
-    /// Bytes per second while it flowed: a stall of the network is not the stream's rate. `None`: too short to tell.
+    /// Bytes per second, excluding network stalls; `None` if the transfer was too short to tell.
     pub rate: Option<u64>,
 }
 
-/// A figure, and how many migrations it rests on; none: it is a default.
+/// A value and the number of migrations it is based on. If that is 0, the value is a default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Figure {
+pub struct RateEstimate {
     pub value: u64,
     pub rests_on: u32,
 }
 
-impl Figure {
-    pub const fn default_of(value: u64) -> Self {
+impl RateEstimate {
+    pub const fn from_default(value: u64) -> Self {
         Self { value, rests_on: 0 }
     }
 
-    pub fn measured(&self) -> bool {
+    pub fn is_measured(&self) -> bool {
         self.rests_on > 0
     }
 }
 
 /// How fast guests move in one cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rates {
-    /// Bytes per second that one migration carries when no other slows it down.
-    pub stream: Figure,
-    /// Bytes per second that several migrations from one node carried together, where they slowed each other down: what
-    /// the network gives. Without an entry the limit was not seen, and the configuration's value counts.
-    pub wires: BTreeMap<NodeName, Figure>,
-    /// Bytes per second that were seen to leave a node together, limit or not.
-    pub carried: Option<Figure>,
-    /// Bytes per second at which local disks are copied along.
-    pub disk: Figure,
-    /// Bytes per second at which a guest rewrites its memory,
-    pub dirty: Figure,
-    /// and those of single guests that were measured themselves.
+pub struct MigrationRates {
+    /// Bytes per second of a single migration that no other one slows down.
+    pub stream: RateEstimate,
+    /// The network limit of each source node in bytes per second: the combined rate of migrations that slowed each
+    /// other down. Without an entry, no limit was observed and the configured value applies.
+    pub wires: BTreeMap<NodeName, RateEstimate>,
+    /// The combined rate in bytes per second that was seen to leave a node, whether or not it was the limit.
+    pub carried: Option<RateEstimate>,
+    /// Bytes per second at which local disks are copied.
+    pub disk: RateEstimate,
+    /// Bytes per second at which a typical guest dirties its memory.
+    pub dirty: RateEstimate,
+    /// The dirty rates of the guests that were measured individually.
     pub dirties: BTreeMap<GuestId, u64>,
-    /// Milliseconds for which a guest that moves live is away.
-    pub downtime_ms: Figure,
-    /// Milliseconds that need no wire: of a live migration,
-    pub setup_ms: Figure,
-    /// of a container that stops and starts,
-    pub restart_ms: Figure,
-    /// of a stopped guest.
-    pub offline_ms: Figure,
-    /// Migrations that all this rests on; 0: nothing was measured yet.
+    /// The downtime of a live migration in milliseconds.
+    pub downtime_ms: RateEstimate,
+    /// The fixed overhead of a live migration in milliseconds.
+    pub setup_ms: RateEstimate,
+    /// The fixed overhead of a container's restart migration in milliseconds.
+    pub restart_ms: RateEstimate,
+    /// The fixed overhead of an offline migration in milliseconds.
+    pub offline_ms: RateEstimate,
+    /// The number of migrations on which these figures are based.
     pub migrations: u32,
-    /// The time that these migrations are from, days: what is older says nothing of today's network.
+    /// The maximum age of those migrations in days. Older ones say little about the current network.
     pub window_days: u32,
 }
 
-/// What one SSH stream, encrypted on one core, carries on the processors that clusters are made of: 500 MiB/s. The
-/// network may well carry less; a plan uses the smaller of the two.
+/// What one SSH stream, encrypted on one core of a typical server, carries: 500 MiB/s. A plan uses the network's rate
+/// if that is lower.
 pub const STREAM_DEFAULT: u64 = 500 << 20;
-/// What Gigabit Ethernet carries, less headers: 112 MiB/s. For networks of which nothing is known: the slowest that
-/// Proxmox is run on, so that the first forecast is rather too long than too short.
+/// The payload rate of Gigabit Ethernet, 112 MiB/s, assumed for an unknown network. It is the slowest network on which
+/// Proxmox is run, so the first forecast errs on the long side.
 pub const WIRE_DEFAULT: u64 = 112 << 20;
-/// What an ordinary disk writes in one stream, and less than any network of 10 Gbit/s: 200 MiB/s.
+/// The sequential write rate of an ordinary disk, 200 MiB/s, which is less than a 10 Gbit/s network carries.
 const DISK_DEFAULT: u64 = 200 << 20;
-/// An idle Linux rewrites some MiB each second. Next to any network this changes a forecast by a few per cent.
+/// An idle Linux guest dirties a few MiB per second, which changes a forecast by only a few per cent.
 const DIRTY_DEFAULT: u64 = 4 << 20;
-/// Proxmox's own limit to begin with (`migrate_downtime`).
+/// Proxmox's initial downtime limit (`migrate_downtime`).
 const DOWNTIME_MS_DEFAULT: u64 = 100;
-/// Measured on a genuine 9.2.11: 4 s before the first byte, 3 s after the last.
+/// Measured on a real Proxmox 9.2.11: 4 s before the first byte and 3 s after the last.
 const SETUP_MS_DEFAULT: u64 = 7_000;
-/// A container that shuts down in good order and boots.
+/// The time for a container to shut down cleanly and boot again.
 const RESTART_MS_DEFAULT: u64 = 30_000;
-/// Measured on a genuine 9.2.11.
+/// Measured on a real Proxmox 9.2.11.
 const OFFLINE_MS_DEFAULT: u64 = 3_000;
-/// Seconds of a drain in which nothing moves: some turns, and HA that begins.
-const FIRST_SECS: u64 = 35;
-/// The time that a forecast speaks of while nothing was measured.
+/// The seconds of a drain in which nothing moves yet: a few turns, and HA's reaction time.
+const DRAIN_OVERHEAD_SECS: u64 = 35;
+/// The measurement window that is reported while nothing has been measured.
 const WINDOW_DAYS: u32 = 30;
-/// Measurements that are kept: some drains of a large node, or years of small ones.
+/// The number of measurements that are kept: a few drains of a large node, or years of small ones.
 pub const MEASURED_MAX: usize = 500;
 
-impl Default for Rates {
-    /// Nothing was measured yet.
+impl Default for MigrationRates {
+    /// The default figures, used until something is measured.
     fn default() -> Self {
         Self {
-            stream: Figure::default_of(STREAM_DEFAULT),
+            stream: RateEstimate::from_default(STREAM_DEFAULT),
             wires: BTreeMap::new(),
             carried: None,
-            disk: Figure::default_of(DISK_DEFAULT),
-            dirty: Figure::default_of(DIRTY_DEFAULT),
+            disk: RateEstimate::from_default(DISK_DEFAULT),
+            dirty: RateEstimate::from_default(DIRTY_DEFAULT),
             dirties: BTreeMap::new(),
-            downtime_ms: Figure::default_of(DOWNTIME_MS_DEFAULT),
-            setup_ms: Figure::default_of(SETUP_MS_DEFAULT),
-            restart_ms: Figure::default_of(RESTART_MS_DEFAULT),
-            offline_ms: Figure::default_of(OFFLINE_MS_DEFAULT),
+            downtime_ms: RateEstimate::from_default(DOWNTIME_MS_DEFAULT),
+            setup_ms: RateEstimate::from_default(SETUP_MS_DEFAULT),
+            restart_ms: RateEstimate::from_default(RESTART_MS_DEFAULT),
+            offline_ms: RateEstimate::from_default(OFFLINE_MS_DEFAULT),
             migrations: 0,
             window_days: WINDOW_DAYS,
         }
     }
 }
 
-impl Rates {
-    /// What these measurements say at `now`.
-    pub fn of(all: &[Measured], now: Time) -> Self {
-        summary::rates(all, now)
+impl MigrationRates {
+    /// Derives the figures from the measurements, weighted by their age at `now`.
+    pub fn from_measurements(all: &[MeasuredMigration], now: Time) -> Self {
+        summary::compute_rates(all, now)
     }
 
-    /// Bytes per second that leave this node together at most; `None`: the limit was not seen.
-    pub fn wire(&self, from: &NodeName) -> Option<Figure> {
+    /// The observed limit of this node's outgoing migrations in bytes per second, if one was reached.
+    pub fn observed_network_limit(&self, from: &NodeName) -> Option<RateEstimate> {
         self.wires.get(from).copied()
     }
 
-    /// Bytes per second of a node's network, each way: as measured; else as configured; else as another node's, because
-    /// a cluster has one network; else more than was seen so far by one more stream. Who took what was seen for the limit
-    /// would never again try for more.
-    pub fn nic(&self, node: &NodeName, configured: Option<u64>) -> u64 {
-        let measured = self.wire(node).map(|wire| wire.value);
+    /// A node's network bandwidth in bytes per second, in each direction. In order of preference: its measured limit,
+    /// the configured value, another node's limit (a cluster has one network), or the highest rate seen plus one more
+    /// stream. Without that extra stream, plans would never try for more.
+    pub fn network_bandwidth(&self, node: &NodeName, configured: Option<u64>) -> u64 {
+        let measured = self.observed_network_limit(node).map(|wire| wire.value);
         let others = || self.wires.values().map(|wire| wire.value).max();
         let seen = self.carried.map_or(0, |carried| carried.value.saturating_add(self.stream.value));
         measured.or(configured).or_else(others).unwrap_or(seen.max(WIRE_DEFAULT))
     }
 
-    /// Bytes per second at which this guest rewrites its memory.
-    pub fn dirty(&self, guest: GuestId) -> u64 {
+    /// Bytes per second at which this guest dirties its memory.
+    pub fn dirty_rate(&self, guest: GuestId) -> u64 {
         self.dirties.get(&guest).copied().unwrap_or(self.dirty.value)
     }
 
-    /// What is promised for moves that the planner predicts to take so long. Until enough was measured it is cautious: on a genuine
-    /// 9.2.11 a first drain took 81 s where 23 s were predicted. The loop has to see each end and HA's own guests leave in their time.
-    pub fn promised(&self, predicted: f64) -> u64 {
+    /// The forecast in seconds for moves that the planner predicts to take `predicted` seconds. It is padded until
+    /// enough was measured: on a real Proxmox 9.2.11, a first drain took 81 s instead of the predicted 23 s, because
+    /// the loop must observe each end and HA moves its guests at its own pace.
+    pub fn padded_forecast_secs(&self, predicted: f64) -> u64 {
         let secs = predicted.ceil() as u64;
         match usize::try_from(self.migrations) {
-            Ok(few) if few < summary::TRUSTED_MIN => secs.saturating_mul(2).saturating_add(FIRST_SECS),
+            Ok(few) if few < summary::TRUSTED_MIN => secs.saturating_mul(2).saturating_add(DRAIN_OVERHEAD_SECS),
             _ => secs,
         }
     }
 
-    pub fn basis(&self) -> Basis {
+    pub fn forecast_basis(&self) -> ForecastBasis {
         match self.migrations {
-            0 => Basis::Default,
-            migrations => Basis::Measured { migrations, days: self.window_days },
+            0 => ForecastBasis::Default,
+            migrations => ForecastBasis::Measured { migrations, days: self.window_days },
         }
     }
 }
 
-/// How long a drain is expected to take, and why we think so.
+/// How long a drain is expected to take, and the basis of that estimate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Forecast {
-    /// Seconds from the first guest's leaving until the node is empty.
+pub struct DrainForecast {
+    /// Seconds from the start of the first migration until the node is empty.
     pub secs: u64,
-    /// Bytes per second of one migration that it counts with.
+    /// The assumed rate of one migration in bytes per second.
     pub stream: u64,
-    pub basis: Basis,
+    pub basis: ForecastBasis,
 }
 
-/// What a forecast rests on.
+/// What a forecast is based on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "from")]
-pub enum Basis {
+pub enum ForecastBasis {
     /// Nothing was measured yet.
     Default,
     Measured {
@@ -208,59 +209,59 @@ pub enum Basis {
     },
 }
 
-impl fmt::Display for Forecast {
-    /// `about 14 min; from 37 migrations of the last 30 days, 1.1 GiB/s a stream`
+impl fmt::Display for DrainForecast {
+    /// For example: `about 14 min; from 37 migrations of the last 30 days, 1.1 GiB/s a stream`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "about {}; ", Span(self.secs))?;
-        let stream = PerSecond(self.stream);
+        write!(f, "about {}; ", RoundedSeconds(self.secs))?;
+        let stream = BytesPerSecond(self.stream);
         match self.basis {
-            Basis::Default => write!(f, "from the default of {stream} a stream, nothing measured yet"),
-            Basis::Measured { migrations: 1, days } => {
+            ForecastBasis::Default => write!(f, "from the default of {stream} a stream, nothing measured yet"),
+            ForecastBasis::Measured { migrations: 1, days } => {
                 write!(f, "from one migration of the last {days} days, {stream} a stream")
             }
-            Basis::Measured { migrations, days } => {
+            ForecastBasis::Measured { migrations, days } => {
                 write!(f, "from {migrations} migrations of the last {days} days, {stream} a stream")
             }
         }
     }
 }
 
-/// A drain as it was planned and as it went.
+/// The planned and the actual duration of a drain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainTimes {
-    /// Everything was held and the guests could begin to leave.
+    /// When maintenance mode and noout were in place, so that migrations could begin.
     pub since: Time,
-    /// The node was first seen empty; `None`: not yet.
+    /// When the node was first seen empty.
     pub until: Option<Time>,
-    /// What the plan that is carried out says; `None`: it has no forecast.
-    pub planned: Option<Forecast>,
-    /// From "the drain begins" to the hand-over, with the waits for HA and for the second look.
+    /// The forecast of the plan being executed, if it has one.
+    pub planned: Option<DrainForecast>,
+    /// Seconds from the start of the drain to the handover, including the waits for HA and for the second observation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total_secs: Option<u64>,
 }
 
 impl fmt::Display for DrainTimes {
-    /// `took 16 min in all; the moves took 15 min, planned 14 min`
+    /// For example: `took 16 min in all; the moves took 15 min, planned 14 min`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(total) = self.total_secs {
-            write!(f, "took {} in all; the moves ", Span(total))?;
+            write!(f, "took {} in all; the moves ", RoundedSeconds(total))?;
         }
-        let planned = self.planned.map(|forecast| Span(forecast.secs));
+        let planned = self.planned.map(|forecast| RoundedSeconds(forecast.secs));
         match (self.until, planned) {
             (Some(until), Some(planned)) => {
-                write!(f, "took {}, planned {planned}", Span(age(until, self.since).as_secs()))
+                write!(f, "took {}, planned {planned}", RoundedSeconds(age_at(until, self.since).as_secs()))
             }
-            (Some(until), None) => write!(f, "took {}", Span(age(until, self.since).as_secs())),
-            (None, Some(planned)) => write!(f, "planned {planned}, since {}", to_the_second(self.since)),
-            (None, None) => write!(f, "since {}", to_the_second(self.since)),
+            (Some(until), None) => write!(f, "took {}", RoundedSeconds(age_at(until, self.since).as_secs())),
+            (None, Some(planned)) => write!(f, "planned {planned}, since {}", format_timestamp(self.since)),
+            (None, None) => write!(f, "since {}", format_timestamp(self.since)),
         }
     }
 }
 
-/// Seconds as people say them: whole minutes from two minutes on, because a forecast is no better than that.
-pub struct Span(pub u64);
+/// Displays a duration in seconds. From two minutes on it is rounded to minutes, because forecasts are no more precise.
+pub struct RoundedSeconds(pub u64);
 
-impl fmt::Display for Span {
+impl fmt::Display for RoundedSeconds {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let minutes = (self.0 + 30) / 60;
         match self.0 {
@@ -271,10 +272,10 @@ impl fmt::Display for Span {
     }
 }
 
-/// Bytes per second as people say them: `1.1 GiB/s`, `112 MiB/s`.
-pub struct PerSecond(pub u64);
+/// Displays a rate in bytes per second: `1.1 GiB/s`, `112 MiB/s`.
+pub struct BytesPerSecond(pub u64);
 
-impl fmt::Display for PerSecond {
+impl fmt::Display for BytesPerSecond {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.0 as f64;
         match self.0 {

@@ -1,6 +1,8 @@
-//! Records: small documents that are stored by kind and key. A new kind implements [`Record`] and needs no migration.
+//! Records are small documents that are stored by kind and key. A new kind implements [`Record`] and needs no schema
+//! migration.
 //!
-//! Writing a key again replaces its document. So each record has one writer at a time, which its type names.
+//! Writing a key again replaces its document, so each record must have one writer at a time, which its type's
+//! documentation names.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -8,31 +10,32 @@ use serde::{Deserialize, Serialize};
 use super::ids::CaseId;
 
 pub trait Record: Serialize + DeserializeOwned {
-    /// Stored with each document: it never changes.
+    /// The kind under which documents are stored. It must never change.
     const KIND: &'static str;
 
     fn key(&self) -> String;
 
-    /// A record of a case is forgotten 400 days after the case is closed. Other records stay until they are removed.
-    fn case(&self) -> Option<CaseId> {
+    /// The case to which the record belongs. Such a record is deleted 400 days after the case is closed; others stay
+    /// until they are removed.
+    fn owning_case(&self) -> Option<CaseId> {
         None
     }
 
-    /// Work on it remains. Such records are found without reading the others.
-    fn pending(&self) -> bool {
+    /// Whether work on the record remains. Pending records can be selected without reading the others.
+    fn is_pending(&self) -> bool {
         false
     }
 
-    /// The write that stores it.
-    fn put(&self) -> RecordWrite {
+    /// Returns the write that stores this record.
+    fn to_write(&self) -> RecordWrite {
         let doc = serde_json::to_string(self).expect("texts, numbers and times always serialise");
-        RecordWrite { doc: Some(doc), ..self.remove() }
+        RecordWrite { doc: Some(doc), ..self.to_removal() }
     }
 
-    /// The write that removes it.
-    fn remove(&self) -> RecordWrite {
+    /// Returns the write that removes this record.
+    fn to_removal(&self) -> RecordWrite {
         let (kind, key) = (Self::KIND.to_owned(), self.key());
-        RecordWrite { kind, key, case: self.case(), pending: self.pending(), doc: None }
+        RecordWrite { kind, key, case: self.owning_case(), pending: self.is_pending(), doc: None }
     }
 }
 
@@ -42,16 +45,16 @@ pub struct RecordWrite {
     pub key: String,
     pub case: Option<CaseId>,
     pub pending: bool,
-    /// JSON; `None` removes the record.
+    /// The document as JSON; `None` removes the record.
     pub doc: Option<String>,
 }
 
 /// Which records of a kind are read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Select {
+pub enum RecordFilter {
     All,
     Key(String),
-    /// Their keys begin with this text.
+    /// The records whose keys begin with this text.
     Prefix(String),
     OfCase(CaseId),
     Pending,

@@ -1,6 +1,7 @@
-//! The report of one case: what happened, what was promised and what it took, what stood in the way, what was held and
-//! given back. From the journal alone, so that it can be made of any case, however old.
+//! The report of one case: what happened, the promised and actual durations, what blocked it, and what was held and
+//! released. It is built from the journal alone, so it works for cases of any age.
 
+mod guest_impact;
 mod list;
 mod people;
 mod post_mortem;
@@ -8,88 +9,87 @@ mod recovery;
 #[cfg(test)]
 mod tests;
 mod text;
-mod touched;
 
 use std::time::Duration;
 
-pub use list::{Reports, Summary};
+pub use guest_impact::GuestImpact;
+pub use list::{CaseReportList, CaseSummary};
 pub use post_mortem::PostMortem;
 use serde::{Deserialize, Serialize};
-pub use touched::GuestImpact;
 
 use super::case::PhaseName;
 use super::ids::{CaseId, NodeName};
 use super::note::{Note, Noted};
 use super::recovery::GuestOutcome;
-use super::time::{Period, Time, after, age};
+use super::time::{Period, Time, age_at, time_after};
 use super::wait::Wait;
 
-/// A longer part of a report is cut, and says so.
+/// The maximum number of lines in a section of a report. Longer sections are truncated.
 pub const LINES_MAX: usize = 500;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Report {
+pub struct CaseReport {
     pub case: CaseId,
     pub node: NodeName,
-    /// What failed, or what the person gave as the reason.
+    /// The failed parts, or the reason that the operator gave.
     #[serde(default)]
     pub why: String,
     pub opened_at: Option<Time>,
-    /// `None`: it is open still.
+    /// `None` while the case is open.
     pub closed_at: Option<Time>,
-    /// How it ended, in words; empty while it is open.
+    /// A description of the ending; empty while the case is open.
     pub ending: String,
-    pub promises: Vec<Promise>,
-    /// Checks and other things that stood in the way, the longest first.
+    pub promises: Vec<PromisedDuration>,
+    /// The checks and other waits that blocked the case, longest first.
     pub waits: Vec<WaitSummary>,
-    /// What was taken, and when it was given back.
+    /// What pitlane held, and when it was released.
     pub held: Vec<HeldItem>,
-    pub guests: Guests,
-    /// What single guests went through, the longest break first.
+    pub guests: GuestCounts,
+    /// The impact on each guest, longest interruption first.
     #[serde(default)]
     pub touched: Vec<GuestImpact>,
-    /// What became of each guest of an outage.
+    /// The outcome for each guest of an outage.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recovered: Vec<GuestOutcome>,
-    /// Each setting of the vendor's clock.
+    /// Each update of the vendor's support case.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub vendor: Vec<Line>,
-    /// When it was known that something does not go as planned, and until when there was a way back.
+    pub vendor: Vec<TimelineEntry>,
+    /// Journal entries that show when the case went off plan, and until when it could be aborted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub late: Vec<Line>,
-    /// What people wrote about the work.
+    pub late: Vec<TimelineEntry>,
+    /// The notes that people wrote about the work.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub written: Vec<Line>,
-    /// How long each phase took, in its order.
+    pub written: Vec<TimelineEntry>,
+    /// The duration of each phase, in order.
     pub phases: Vec<PhaseSpan>,
-    /// The whole story.
-    pub timeline: Vec<Line>,
-    /// Lines of the story that are left out.
+    /// The case's journal.
+    pub timeline: Vec<TimelineEntry>,
+    /// The number of journal entries omitted from `timeline`.
     pub cut: usize,
 }
 
-/// Something that was expected, and what became of it.
+/// A promised duration and the actual one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Promise {
+pub struct PromisedDuration {
     pub what: String,
     pub promised: Period,
-    /// The instant that a notice named, if one did.
+    /// The deadline that a notice named, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<Time>,
-    /// `None`: it did not come to its end.
+    /// The actual duration; `None` if the activity did not finish.
     pub took: Option<Period>,
     pub kept: Option<bool>,
 }
 
-/// One thing that stood in the way.
+/// One reason that blocked the case.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WaitSummary {
     pub what: String,
     pub first: Time,
-    /// All its spells together.
+    /// The total time for which this reason blocked the case.
     pub took: Period,
     pub times: u32,
-    /// It was a check of the verdict; what would have happened without it.
+    /// For a check of the verdict: what would have happened without it.
     pub would_have: Option<String>,
 }
 
@@ -97,22 +97,22 @@ pub struct WaitSummary {
 pub struct HeldItem {
     pub what: String,
     pub since: Time,
-    /// `None`: it is still held, by the journal.
+    /// `None` if the journal records no release.
     pub until: Option<Time>,
 }
 
-/// What customers could have noticed.
+/// Counts of what happened to guests that customers could have noticed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Guests {
-    /// Moved away, by us or by HA.
+pub struct GuestCounts {
+    /// Guests migrated off the node by pitlane or by HA.
     pub moved: usize,
-    /// Of these, with a restart.
+    /// The moved guests that were restarted.
     pub restarted: usize,
     pub shut_down: usize,
     pub home: usize,
     pub stay: usize,
     pub moves_failed: usize,
-    /// The node died with so many aboard.
+    /// Guests that were on the node when it failed.
     pub aboard_when_it_died: usize,
 }
 
@@ -124,50 +124,51 @@ pub struct PhaseSpan {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Line {
+pub struct TimelineEntry {
     pub at: Time,
     pub text: String,
 }
 
-impl Report {
-    /// Of one case's notes, oldest first. `now`: how long what is not over has lasted.
-    pub fn of(case: CaseId, node: NodeName, notes: &[Note], now: Time) -> Self {
-        let closed = notes.iter().rev().find_map(|note| match &note.what {
-            Noted::Closed { ending, .. } => Some((note.at, ending.to_string())),
+impl CaseReport {
+    /// Builds the report from one case's journal entries, oldest first. Unfinished activities are measured until `now`.
+    pub fn from_journal(case: CaseId, node: NodeName, entries: &[Note], now: Time) -> Self {
+        let closed = entries.iter().rev().find_map(|entry| match &entry.what {
+            Noted::Closed { ending, .. } => Some((entry.at, ending.to_string())),
             _ => None,
         });
         let end = closed.as_ref().map_or(now, |(at, _)| *at);
-        let promises = [promises(notes, end, closed.is_some()), recovery::promises(notes, end)].concat();
+        let promises =
+            [collect_promises(entries, end, closed.is_some()), recovery::recovery_promises(entries, end)].concat();
         Self {
             case,
             node,
-            why: people::why(notes),
-            opened_at: notes.first().map(|note| note.at),
+            why: people::describe_reason(entries),
+            opened_at: entries.first().map(|entry| entry.at),
             closed_at: closed.as_ref().map(|(at, _)| *at),
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
             promises,
-            waits: waits(notes, end),
-            held: held(notes),
-            guests: guests(notes),
-            touched: touched::touched(notes, end),
-            recovered: recovery::outcomes(notes),
-            vendor: recovery::vendor(notes),
-            written: people::written(notes),
-            phases: phases(notes, end),
-            late: notes.iter().filter(|note| tells_late(&note.what)).map(Line::from).collect(),
-            timeline: notes.iter().take(LINES_MAX).map(Line::from).collect(),
-            cut: notes.len().saturating_sub(LINES_MAX),
+            waits: summarize_waits(entries, end),
+            held: collect_held_items(entries),
+            guests: count_guests(entries),
+            touched: guest_impact::collect_guest_impacts(entries, end),
+            recovered: recovery::guest_outcomes(entries),
+            vendor: recovery::vendor_updates(entries),
+            written: people::written_notes(entries),
+            phases: phase_spans(entries, end),
+            late: entries.iter().filter(|entry| is_off_plan_event(&entry.what)).map(TimelineEntry::from).collect(),
+            timeline: entries.iter().take(LINES_MAX).map(TimelineEntry::from).collect(),
+            cut: entries.len().saturating_sub(LINES_MAX),
         }
     }
 }
 
-impl From<&Note> for Line {
-    fn from(note: &Note) -> Self {
-        Self { at: note.at, text: note.what.to_string() }
+impl From<&Note> for TimelineEntry {
+    fn from(entry: &Note) -> Self {
+        Self { at: entry.at, text: entry.what.to_string() }
     }
 }
 
-fn tells_late(what: &Noted) -> bool {
+fn is_off_plan_event(what: &Noted) -> bool {
     matches!(
         what,
         Noted::LastSafeAbort { .. }
@@ -181,85 +182,84 @@ fn tells_late(what: &Noted) -> bool {
     )
 }
 
-fn span(from: Time, to: Time) -> Period {
-    Period::secs(age(to, from).as_secs())
+fn period_between(from: Time, to: Time) -> Period {
+    Period::secs(age_at(to, from).as_secs())
 }
 
-/// A span that was promised, and how long it took.
-fn within(what: &str, promised: Period, took: Period) -> Promise {
-    let in_time = took.0 <= promised.0 + slack(promised);
-    Promise { what: what.to_owned(), promised, by: None, took: Some(took), kept: Some(in_time) }
+/// Compares a promised duration with the actual one.
+fn evaluate_promise(what: &str, promised: Period, took: Period) -> PromisedDuration {
+    let in_time = took.0 <= promised.0 + promise_tolerance(promised);
+    PromisedDuration { what: what.to_owned(), promised, by: None, took: Some(took), kept: Some(in_time) }
 }
 
-/// An end is seen by the next turn, some seconds later. That breaks no promise, nor does a minute one of hours.
-fn slack(promised: Period) -> Duration {
+/// The tolerance for a promise: 5 % of it, between 15 s and one minute. An end is only observed by the next turn.
+fn promise_tolerance(promised: Period) -> Duration {
     (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
 }
 
-fn promises(notes: &[Note], end: Time, closed: bool) -> Vec<Promise> {
+fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDuration> {
     let mut all = Vec::new();
     let mut soaking: Option<(Time, Period)> = None;
-    for note in notes {
-        match &note.what {
+    for entry in entries {
+        match &entry.what {
             Noted::Took { took, .. } => {
                 if let (Some(until), Some(planned)) = (took.until, took.planned) {
-                    let (promised, took) = (Period::secs(planned.secs), span(took.since, until));
-                    all.push(within("emptying the node", promised, took));
+                    let (promised, took) = (Period::secs(planned.secs), period_between(took.since, until));
+                    all.push(evaluate_promise("emptying the node", promised, took));
                 }
             }
-            Noted::ProofBegins { soak } => {
-                soaking = Some((soaking.map_or(note.at, |(first, _)| first), *soak))
-            }
+            Noted::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
             Noted::Proved { .. } => {
                 if let Some((since, promised)) = soaking.take() {
-                    // Longer than promised: it was interrupted, and began anew.
-                    let took = span(since, note.at);
-                    all.push(within("watching the repair", promised, took));
+                    // This is longer than promised if the soak was interrupted and restarted.
+                    let took = period_between(since, entry.at);
+                    all.push(evaluate_promise("watching the repair", promised, took));
                 }
             }
             Noted::ProofBroken { .. } => {
                 if let Some((_, promised)) = soaking.take() {
                     let what = "watching the repair".to_owned();
-                    all.push(Promise { what, promised, by: None, took: None, kept: Some(false) });
+                    all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
                 }
             }
             _ => {}
         }
     }
-    let within = notes.iter().find_map(|note| match &note.what {
+    let within = entries.iter().find_map(|entry| match &entry.what {
         Noted::LastSafeAbort { within, .. } | Noted::Overrun { time_box: within } => Some(*within),
         _ => None,
     });
-    if let (Some(promised), Some(since)) = (within, held(notes).iter().map(|held| held.since).min()) {
-        let took = span(since, end);
+    if let (Some(promised), Some(since)) = (within, collect_held_items(entries).iter().map(|held| held.since).min()) {
+        let took = period_between(since, end);
         let what = "the time box".to_owned();
-        let by = notes.iter().rev().find_map(|note| match &note.what {
+        let by = entries.iter().rev().find_map(|entry| match &entry.what {
             Noted::LastSafeAbort { ends, .. } => Some(*ends),
             _ => None,
         });
-        let in_time =
-            by.map_or(took.0 <= promised.0 + slack(promised), |by| end <= after(by, slack(promised)));
-        // While it is open it can only be broken.
+        let in_time = by.map_or(took.0 <= promised.0 + promise_tolerance(promised), |by| {
+            end <= time_after(by, promise_tolerance(promised))
+        });
+        // While the case is open, the promise can be broken but not yet kept.
         let (took, in_time) = if closed || !in_time { (Some(took), Some(in_time)) } else { (None, None) };
-        all.push(Promise { what, promised, by, took, kept: in_time });
+        all.push(PromisedDuration { what, promised, by, took, kept: in_time });
     }
     all
 }
 
-/// Each wait: from its line in the journal to the next line that is not a remark.
-fn waits(notes: &[Note], end: Time) -> Vec<WaitSummary> {
+/// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
+fn summarize_waits(entries: &[Note], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
-    for (n, note) in notes.iter().enumerate() {
-        let Noted::Waits { wait } = &note.what else { continue };
-        let over = notes[n + 1..].iter().find(|later| ends_a_wait(&later.what)).map_or(end, |later| later.at);
+    for (n, entry) in entries.iter().enumerate() {
+        let Noted::Waits { wait } = &entry.what else { continue };
+        let over = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
             Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => reasons.iter().collect(),
-            // A case that waits for a technician's work blocks nothing.
+            // Waiting for the technician is the work itself, not a blocker.
             Wait::Technician | Wait::DisksWithTechnician { .. } => continue,
             other => vec![other],
         };
         let judged = matches!(wait, Wait::Verdict { .. } | Wait::NotInPlaceNow { .. });
-        let took = age(over, note.at);
+        let took = age_at(over, entry.at);
         for reason in reasons {
             let what = reason.to_string();
             let would_have = judged.then(|| reason.would_have()).flatten();
@@ -270,7 +270,7 @@ fn waits(notes: &[Note], end: Time) -> Vec<WaitSummary> {
                 }
                 None => all.push(WaitSummary {
                     what,
-                    first: note.at,
+                    first: entry.at,
                     took: Period::secs(took.as_secs()),
                     times: 1,
                     would_have: would_have.map(str::to_owned),
@@ -283,8 +283,8 @@ fn waits(notes: &[Note], end: Time) -> Vec<WaitSummary> {
     all
 }
 
-/// `false` for notes that are written while a wait goes on.
-fn ends_a_wait(what: &Noted) -> bool {
+/// Returns `false` for events that can occur while a wait continues.
+fn is_end_of_wait(what: &Noted) -> bool {
     !matches!(
         what,
         Noted::Remark { .. }
@@ -303,14 +303,14 @@ fn ends_a_wait(what: &Noted) -> bool {
     )
 }
 
-fn held(notes: &[Note]) -> Vec<HeldItem> {
+fn collect_held_items(entries: &[Note]) -> Vec<HeldItem> {
     let mut all: Vec<HeldItem> = Vec::new();
     let give = |all: &mut Vec<HeldItem>, what: &str, at: Time| {
         if let Some(held) = all.iter_mut().rev().find(|held| held.what == what && held.until.is_none()) {
             held.until = Some(at);
         }
     };
-    for Note { at, what, .. } in notes {
+    for Note { at, what, .. } in entries {
         let taken = match what {
             Noted::MaintenanceAsked { .. } => Some("HA maintenance".to_owned()),
             Noted::NooutAsked { host } => Some(format!("noout on {host}")),
@@ -339,13 +339,13 @@ fn held(notes: &[Note]) -> Vec<HeldItem> {
     all
 }
 
-fn guests(notes: &[Note]) -> Guests {
-    let mut seen = Guests::default();
+fn count_guests(entries: &[Note]) -> GuestCounts {
+    let mut seen = GuestCounts::default();
     let mut moved = std::collections::BTreeSet::new();
     let mut restarted = std::collections::BTreeSet::new();
-    for Note { what, .. } in notes {
+    for Note { what, .. } in entries {
         match what {
-            Noted::Leaves { guest, how, .. } if how.restarts() => {
+            Noted::Leaves { guest, how, .. } if how.is_restart() => {
                 restarted.insert(*guest);
             }
             Noted::Arrived { guest, .. } | Noted::MovedByOthers { guest, .. } => {
@@ -355,24 +355,21 @@ fn guests(notes: &[Note]) -> Guests {
             Noted::Home { .. } | Noted::StaysDown { .. } => seen.home += 1,
             Noted::StaysAway { .. } | Noted::LeftThere { .. } => seen.stay += 1,
             Noted::MoveFailed { .. } => seen.moves_failed += 1,
-            Noted::Died { aboard, .. } => seen.aboard_when_it_died += aboard,
-            Noted::RecoveryBegun { guests, .. } => {
-                seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests)
-            }
+            Noted::Died { aboard: on_node, .. } => seen.aboard_when_it_died += on_node,
+            Noted::RecoveryBegun { guests, .. } => seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests),
             _ => {}
         }
     }
-    Guests { moved: moved.len(), restarted: restarted.len(), ..seen }
+    GuestCounts { moved: moved.len(), restarted: restarted.len(), ..seen }
 }
 
-/// The phase that begins with this note. Each begins with a line of its own.
-pub fn phase_that_begins(what: &Noted) -> Option<PhaseName> {
+/// The phase that starts with this event, if any. The start of every phase is recorded in the journal.
+pub fn phase_started_by(what: &Noted) -> Option<PhaseName> {
     Some(match what {
         Noted::AlarmOpened { .. } => PhaseName::Confirming,
-        Noted::Steady { .. }
-        | Noted::Flapping { .. }
-        | Noted::PersonOpened { .. }
-        | Noted::Outgrown { .. } => PhaseName::Preparing,
+        Noted::Steady { .. } | Noted::Flapping { .. } | Noted::PersonOpened { .. } | Noted::Outgrown { .. } => {
+            PhaseName::Preparing
+        }
         Noted::DrainBegins { .. } | Noted::ServiceBegins { .. } => PhaseName::Draining,
         Noted::HandedOver { .. }
         | Noted::HandedOverInPlace { .. }
@@ -387,11 +384,11 @@ pub fn phase_that_begins(what: &Noted) -> Option<PhaseName> {
     })
 }
 
-fn phases(notes: &[Note], end: Time) -> Vec<PhaseSpan> {
-    let begins = |note: &Note| Some((phase_that_begins(&note.what)?, note.at));
-    let mut begun: Vec<(PhaseName, Time)> = notes.iter().filter_map(begins).collect();
+fn phase_spans(entries: &[Note], end: Time) -> Vec<PhaseSpan> {
+    let begins = |entry: &Note| Some((phase_started_by(&entry.what)?, entry.at));
+    let mut begun: Vec<(PhaseName, Time)> = entries.iter().filter_map(begins).collect();
     begun.dedup_by_key(|(phase, _)| *phase);
     let ends = begun.iter().skip(1).map(|(_, at)| *at).chain([end]).collect::<Vec<_>>();
-    let spells = begun.into_iter().zip(ends);
-    spells.map(|((phase, since), until)| PhaseSpan { phase, since, took: span(since, until) }).collect()
+    let spans = begun.into_iter().zip(ends);
+    spans.map(|((phase, since), until)| PhaseSpan { phase, since, took: period_between(since, until) }).collect()
 }

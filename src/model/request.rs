@@ -1,34 +1,35 @@
-//! What people ask of pitlane. Faces write requests; only `decide` answers them.
+//! Operators' requests. The front ends store them, and only `decide` answers them.
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
-use super::recovery::{RecoveryAsk, VendorEntry};
-use super::round::RoundAsk;
+use super::recovery::{RecoveryRequest, VendorEntry};
+use super::round::RoundRequest;
 use super::time::{Period, Time};
 
-/// How long a request that [expires](Ask::expires) waits for a turn. Enough for a restart, or for another instance to take over.
+/// How long a request that [expires](RequestKind::has_expiry) may wait for a turn. This is enough for a restart or for
+/// another instance to take over.
 pub const REQUEST_VALID_FOR: Period = Period::mins(10);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Request {
+pub struct OperatorRequest {
     pub id: RequestId,
     pub by: Person,
     pub at: Time,
-    pub ask: Ask,
+    pub ask: RequestKind,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "ask")]
-pub enum Ask {
-    /// Take this node out. `yes`: the person who asks approves any plan.
+pub enum RequestKind {
+    /// Drains this node. `yes` approves any plan in advance.
     Drain {
         node: NodeName,
         reason: String,
         yes: bool,
     },
-    /// The same at a date, or another date for work that has not begun. A request of its own, so that an older service refuses
-    /// it and does not drain at once.
+    /// Drains the node at a date, or reschedules work that has not begun. This is a separate variant so that an older
+    /// service rejects it instead of draining at once.
     Schedule {
         node: NodeName,
         reason: String,
@@ -37,7 +38,7 @@ pub enum Ask {
         #[serde(default)]
         lasts: Option<Period>,
     },
-    /// Go on without the customers' missing answers; in an emergency also before the date and against objections.
+    /// Continues without the customers' missing answers. In an emergency, this also overrides the date and objections.
     Proceed {
         case: CaseId,
         reason: String,
@@ -52,7 +53,7 @@ pub enum Ask {
         case: CaseId,
         reason: String,
     },
-    /// The work is done; with `hands_off` after a cancellation: the machine is left alone.
+    /// Reports the work as done. After a cancellation, `hands_off` confirms that nobody works on the machine.
     Done {
         case: CaseId,
         note: String,
@@ -61,26 +62,26 @@ pub enum Ask {
     Note {
         case: CaseId,
         text: String,
-        /// A person has to hear of it now: whoever wrote it stands at the machine.
+        /// Notifies an operator at once, because the author is waiting at the machine.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         call: bool,
     },
-    /// Close a case whose node does not come back.
+    /// Closes a case whose node will not return.
     Retire {
         case: CaseId,
         reason: String,
     },
-    /// A difference in the machine's parts is meant: a part by its name, a source (`bmc`), or the `led`.
+    /// Accepts a difference in the machine's parts. `part` is a part's name, a source (`bmc`), or `led`.
     Accept {
         case: CaseId,
         part: String,
         reason: String,
     },
-    /// Give noout back although OSDs are down, so that Ceph heals.
+    /// Releases noout although OSDs are down, so that Ceph heals.
     Heal {
         case: CaseId,
     },
-    /// Try failed moves and starts again now: of this guest, or of all.
+    /// Retries the failed migrations and starts of one guest, or of all.
     Retry {
         case: CaseId,
         #[serde(default)]
@@ -90,9 +91,9 @@ pub enum Ask {
         reason: String,
     },
     Resume,
-    Round(RoundAsk),
-    Recovery(RecoveryAsk),
-    /// Set the vendor's clock.
+    Round(RoundRequest),
+    Recovery(RecoveryRequest),
+    /// Updates the vendor's support case.
     Vendor {
         case: CaseId,
         #[serde(flatten)]
@@ -100,23 +101,23 @@ pub enum Ask {
     },
 }
 
-impl Ask {
-    /// It begins or releases something, so it counts only for [`REQUEST_VALID_FOR`]. Requests that stop work or record a fact
-    /// count however late they are answered.
-    pub fn expires(&self) -> bool {
+impl RequestKind {
+    /// Whether the request expires after [`REQUEST_VALID_FOR`], as those do that start or release something. Requests
+    /// that stop work or record a fact never expire.
+    pub fn has_expiry(&self) -> bool {
         !matches!(
             self,
             Self::Abort { .. }
                 | Self::Pause { .. }
                 | Self::Note { .. }
                 | Self::Vendor { .. }
-                | Self::Round(RoundAsk::Pause { .. } | RoundAsk::Stop { .. })
-                | Self::Recovery(RecoveryAsk::Failed { .. } | RecoveryAsk::Tried { .. })
+                | Self::Round(RoundRequest::Pause { .. } | RoundRequest::Stop { .. })
+                | Self::Recovery(RecoveryRequest::Failed { .. } | RecoveryRequest::Tried { .. })
         )
     }
 
-    /// The command that makes it, without options.
-    pub fn command(&self) -> String {
+    /// The CLI command that makes this request, without options.
+    pub fn cli_command(&self) -> String {
         match self {
             Self::Drain { node, .. } | Self::Schedule { node, .. } => format!("drain {node}"),
             Self::Proceed { case, .. } => format!("proceed {case}"),
@@ -131,32 +132,32 @@ impl Ask {
             Self::Vendor { case, .. } => format!("vendor {case}"),
             Self::Pause { .. } => "pause".to_owned(),
             Self::Resume => "resume".to_owned(),
-            Self::Round(ask) => match ask {
-                RoundAsk::Start { file, .. } => format!("round start {}", file.round),
-                RoundAsk::Approve { round, .. } => format!("round approve {round}"),
-                RoundAsk::Pause { round, .. } => format!("round pause {round}"),
-                RoundAsk::Resume { round, .. } => format!("round resume {round}"),
-                RoundAsk::Stop { round, .. } => format!("round stop {round}"),
-                RoundAsk::Skip { round, node, .. } => format!("round skip {round} {node}"),
-                RoundAsk::Again { round, node } => format!("round again {round} {node}"),
+            Self::Round(request) => match request {
+                RoundRequest::Start { file, .. } => format!("round start {}", file.round),
+                RoundRequest::Approve { round, .. } => format!("round approve {round}"),
+                RoundRequest::Pause { round, .. } => format!("round pause {round}"),
+                RoundRequest::Resume { round, .. } => format!("round resume {round}"),
+                RoundRequest::Stop { round, .. } => format!("round stop {round}"),
+                RoundRequest::Skip { round, node, .. } => format!("round skip {round} {node}"),
+                RoundRequest::Again { round, node } => format!("round again {round} {node}"),
             },
-            Self::Recovery(ask) => match ask {
-                RecoveryAsk::Begin { node, .. } => format!("recovery begin {node}"),
-                RecoveryAsk::Off { node, .. } => format!("recovery off {node}"),
-                RecoveryAsk::Close { node } => format!("recovery close {node}"),
-                RecoveryAsk::Done { guest } => format!("recovery done {guest}"),
-                RecoveryAsk::Failed { guest, .. } => format!("recovery failed {guest}"),
-                RecoveryAsk::Skip { guest, .. } => format!("recovery skip {guest}"),
-                RecoveryAsk::Tried { guest, .. } => format!("recovery tried {guest}"),
+            Self::Recovery(request) => match request {
+                RecoveryRequest::Begin { node, .. } => format!("recovery begin {node}"),
+                RecoveryRequest::Off { node, .. } => format!("recovery off {node}"),
+                RecoveryRequest::Close { node } => format!("recovery close {node}"),
+                RecoveryRequest::Done { guest } => format!("recovery done {guest}"),
+                RecoveryRequest::Failed { guest, .. } => format!("recovery failed {guest}"),
+                RecoveryRequest::Skip { guest, .. } => format!("recovery skip {guest}"),
+                RecoveryRequest::Tried { guest, .. } => format!("recovery tried {guest}"),
             },
         }
     }
 }
 
-/// What became of a request.
+/// The answer to a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "reply")]
-pub enum Reply {
+pub enum RequestReply {
     Accepted { case: Option<CaseId> },
     Refused { why: String },
 }

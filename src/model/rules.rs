@@ -1,4 +1,5 @@
-//! What the operator decided beforehand: policies, budgets, limits. Everything `decide` needs to know that is not seen.
+//! The operator's configuration: policies, budgets and limits. It is everything that `decide` needs apart from
+//! observations and stored state.
 
 mod policy;
 
@@ -6,51 +7,51 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 pub use policy::{
-    Confirm, ContainerPolicy, Correlate, ImmovablePolicy, Memory, OnOverrun, Policy, ProofCheck, Prove,
-    Respond, Response, Scope, SensorQuery, WorkOrderText, no_reading,
+    ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse, ImmovablePolicy, OnOverrun, Policy,
+    ProofCheck, ProofRule, RecurrenceRule, ResponseRule, SensorQuery, WorkOrderText, is_datasource_error,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::alert::site::Site;
+use super::alert::site::AlertSite;
 use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
 use super::notice::NotifyRules;
 use super::observed::GuestKind;
 use super::recovery::RecoveryRules;
 use super::round::RoundRules;
-use super::shared::SharedRules;
+use super::shared_budget::SharedBudgetRules;
 use super::silence::SilenceRules;
 use super::time::Period;
 
 /// The rules of one cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Rules {
-    /// The cluster's ceiling: no policy acts more freely than this.
-    pub mode: Mode,
-    /// In the order of their files; the first whose matchers fit takes the alert.
+    /// The cluster's mode, which caps the mode of every policy.
+    pub mode: AutomationMode,
+    /// The policies in file order. An alert belongs to the first one that matches it.
     pub policies: Vec<Policy>,
-    pub mapping: Mapping,
+    pub mapping: NodeMapping,
     pub ceph: CephSetup,
     #[serde(rename = "hand")]
     pub helper: HelperSetup,
     #[serde(default)]
     pub alarms: AlarmsSetup,
     pub budgets: Budgets,
-    pub limits: Limits,
-    pub packing: Packing,
+    pub limits: LoopLimits,
+    pub packing: PackingRules,
     #[serde(default)]
     pub notify: NotifyRules,
     /// Where pitlane itself runs.
     #[serde(default)]
-    pub own: OwnHome,
-    /// What may be silenced in Alertmanager while a node is out; `None`: nothing.
+    pub own: OwnLocation,
+    /// What may be silenced in Alertmanager while a node is out; `None` disables silences.
     #[serde(default)]
     pub silences: Option<SilenceRules>,
-    /// Budgets that count over other clusters, too; `None`: this cluster has no part in any.
+    /// The budgets shared with other clusters; `None` if this cluster has no part in any.
     #[serde(default)]
-    pub shared: Option<SharedRules>,
-    /// Work is announced on public pages.
+    pub shared: Option<SharedBudgetRules>,
+    /// Work is announced on the status page.
     #[serde(default)]
     pub public: bool,
     #[serde(default)]
@@ -62,21 +63,21 @@ pub struct Rules {
 }
 
 impl Rules {
-    pub fn policy(&self, name: &PolicyName) -> Option<&Policy> {
+    pub fn find_policy(&self, name: &PolicyName) -> Option<&Policy> {
         self.policies.iter().find(|p| &p.name == name)
     }
 
-    /// The policy that speaks for a fault of a case: the case's own where the class is its own, else the first of
-    /// that class.
-    pub fn policy_of(&self, case: &PolicyName, class: &str) -> Option<&Policy> {
-        let own = self.policy(case);
+    /// The policy for a fault of `class` in a case whose policy is `case`: that policy if its class matches, otherwise
+    /// the first one of that class, otherwise the case's policy.
+    pub fn policy_for_fault(&self, case: &PolicyName, class: &str) -> Option<&Policy> {
+        let own = self.find_policy(case);
         own.filter(|policy| policy.class == class)
             .or_else(|| self.policies.iter().find(|policy| policy.class == class))
             .or(own)
     }
 
-    /// The policy's mode under the cluster's ceiling.
-    pub fn mode_of(&self, policy: &Policy) -> Mode {
+    /// The policy's mode, capped by the cluster's mode.
+    pub fn effective_mode(&self, policy: &Policy) -> AutomationMode {
         policy.respond.mode.min(self.mode)
     }
 }
@@ -84,7 +85,8 @@ impl Rules {
 /// How freely pitlane acts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Mode {
+#[schemars(rename = "Mode")]
+pub enum AutomationMode {
     /// Journal what it would do; touch nothing, send nothing.
     #[default]
     Observe,
@@ -94,7 +96,7 @@ pub enum Mode {
     Act,
 }
 
-impl fmt::Display for Mode {
+impl fmt::Display for AutomationMode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Observe => "observe",
@@ -104,22 +106,22 @@ impl fmt::Display for Mode {
     }
 }
 
-/// How an alert names a node; see the resolver in `decide`.
+/// How alerts are mapped to nodes; see the resolver in `decide`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mapping {
-    /// Labels whose value may be a member's name, in order.
+pub struct NodeMapping {
+    /// The labels that may contain a member's name, in order of priority.
     pub node_labels: Vec<String>,
-    /// BMC address or chassis serial → node.
+    /// Maps a BMC address or chassis serial number to a node.
     pub map: BTreeMap<String, NodeName>,
-    /// How alerts name this site, where one Alertmanager serves several.
+    /// How alerts identify this site if one Alertmanager serves several.
     #[serde(default)]
-    pub site: Site,
+    pub site: AlertSite,
 }
 
-impl Default for Mapping {
+impl Default for NodeMapping {
     fn default() -> Self {
         let labels = ["node", "nodename", "hostname", "pve_node"];
-        Self { node_labels: labels.map(str::to_owned).to_vec(), map: BTreeMap::new(), site: Site::default() }
+        Self { node_labels: labels.map(str::to_owned).to_vec(), map: BTreeMap::new(), site: AlertSite::default() }
     }
 }
 
@@ -143,7 +145,7 @@ pub enum HelperSetup {
     Installed,
 }
 
-/// Whether Alertmanager is asked what fires. Where it is, a delivered alarm alone takes no node out.
+/// Whether Alertmanager is polled. If it is, a webhook delivery alone never drains a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AlarmsSetup {
@@ -168,13 +170,14 @@ pub struct Budgets {
     /// Members that are meant to be off: they do not count as out. Their votes and OSDs are missing all the same.
     pub spare_nodes: BTreeSet<NodeName>,
     /// How often alarms may take one and the same node out; then a person decides.
-    pub attempts_per_node: Option<Attempts>,
+    pub attempts_per_node: Option<AttemptLimit>,
 }
 
 /// So many times within so long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Attempts {
+#[schemars(rename = "Attempts")]
+pub struct AttemptLimit {
     #[schemars(range(min = 1))]
     pub max: u32,
     /// Not more than 400d: what is older is forgotten.
@@ -182,9 +185,9 @@ pub struct Attempts {
     pub within: Period,
 }
 
-impl Attempts {
-    /// Three drains of one machine in a month did not help it; a fourth will not either.
-    pub fn some() -> Option<Self> {
+impl AttemptLimit {
+    /// If three drains in a month did not fix a machine, a fourth will not either.
+    pub fn default_limit() -> Option<Self> {
         Some(Self { max: 3, within: Period::hours(30 * 24) })
     }
 }
@@ -197,7 +200,7 @@ impl Default for Budgets {
             nodes_alarming_max: 3,
             domains: BTreeMap::new(),
             spare_nodes: BTreeSet::new(),
-            attempts_per_node: Attempts::some(),
+            attempts_per_node: AttemptLimit::default_limit(),
         }
     }
 }
@@ -206,7 +209,8 @@ impl Default for Budgets {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(deny_unknown_fields)]
-pub struct Limits {
+#[schemars(rename = "Limits")]
+pub struct LoopLimits {
     /// A fact older than this is not acted on.
     #[schemars(extend(
         "formatMinimum" = "1s",
@@ -250,25 +254,25 @@ pub struct Limits {
     pub recovery: RecoveryLimits,
 }
 
-/// Where pitlane itself runs: as declared, and as this machine's network cards say.
+/// Where pitlane itself runs, according to the configuration and to this machine's network cards.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OwnHome {
-    pub declared: Declared,
-    /// Addresses of this machine's network cards, lower case. A guest that has one of them is the machine that we run on.
+pub struct OwnLocation {
+    pub declared: DeclaredLocation,
+    /// The MAC addresses of this machine, in lower case. A guest that has one of them is the one on which pitlane runs.
     #[serde(default)]
     pub macs: BTreeSet<String>,
 }
 
-impl OwnHome {
-    /// On a machine that is no part of the cluster.
-    pub fn outside() -> Self {
-        Self { declared: Declared::Outside, macs: BTreeSet::new() }
+impl OwnLocation {
+    /// pitlane runs on a machine that is not part of the cluster.
+    pub fn outside_cluster() -> Self {
+        Self { declared: DeclaredLocation::Outside, macs: BTreeSet::new() }
     }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Declared {
+pub enum DeclaredLocation {
     #[default]
     Unset,
     Outside,
@@ -285,18 +289,18 @@ pub struct RecoveryLimits {
     /// A guest whose replication is further behind is warned of.
     pub replication_max_lag: Period,
     /// Bytes of whole disks that a restore brings back each second, where no trial and none of `recovery.rates` tells it.
-    #[schemars(with = "Option<Size>")]
+    #[schemars(with = "Option<SizeText>")]
     pub restore_rate: Option<u64>,
     /// Without a good backup of every guest, away from what would be lost with it, a node does not leave. A warning
     /// if not.
     #[schemars(rename = "require_backup", with = "bool", default = "bool::default")]
-    pub required: Required,
+    pub required: BackupRequired,
 }
 
-/// Is lacking it a warning, or a no?
+/// Whether a missing backup blocks a drain or only causes a warning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Required {
+pub enum BackupRequired {
     #[default]
     No,
     Yes,
@@ -304,15 +308,15 @@ pub enum Required {
 
 impl Default for RecoveryLimits {
     fn default() -> Self {
-        // A nightly backup, and half a day for the one that failed.
+        // One nightly backup, plus half a day in case it fails.
         let backup_max_age = Period::hours(36);
-        // Proxmox's own schedule is a quarter of an hour, and a failed job is tried again half an hour later.
+        // Proxmox replicates every 15 minutes by default and retries a failed job after half an hour.
         let replication_max_lag = Period::hours(1);
-        Self { backup_max_age, replication_max_lag, restore_rate: None, required: Required::No }
+        Self { backup_max_age, replication_max_lag, restore_rate: None, required: BackupRequired::No }
     }
 }
 
-impl Default for Limits {
+impl Default for LoopLimits {
     fn default() -> Self {
         Self {
             fresh_for: Period::secs(15),
@@ -336,7 +340,8 @@ impl Default for Limits {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(deny_unknown_fields)]
-pub struct Packing {
+#[schemars(rename = "Packing")]
+pub struct PackingRules {
     /// vCPUs allowed per core.
     #[schemars(range(min = 0.1, max = 100))]
     pub cpu_overcommit: f64,
@@ -344,13 +349,13 @@ pub struct Packing {
     #[schemars(range(min = 1, max = 20))]
     pub memory_overcommit: f64,
     /// Memory of each node that is listed as in use and is given up when guests need it, such as a part of ZFS's cache.
-    #[schemars(with = "Size")]
+    #[schemars(with = "SizeText")]
     pub reclaimable_memory: u64,
     /// Memory that each node keeps for itself.
-    #[schemars(with = "Size")]
+    #[schemars(with = "SizeText")]
     pub node_reserve: u64,
     /// What a virtual machine costs beyond its memory: a fixed part, and …
-    #[schemars(with = "Size")]
+    #[schemars(with = "SizeText")]
     pub guest_overhead: u64,
     /// … a share in percent.
     #[schemars(range(max = 100))]
@@ -376,22 +381,22 @@ pub struct Packing {
 /// How an amount of memory is written in the configuration, which is read as bytes.
 #[derive(JsonSchema)]
 #[schemars(inline, extend("format" = "size", "examples" = ["2GiB"]))]
-pub struct Size(pub String);
+pub struct SizeText(pub String);
 
 /// How the speed of a network is written in the configuration, which is read as bytes per second.
 #[derive(JsonSchema)]
 #[schemars(inline, extend("format" = "mbps"))]
 pub struct Mbps(pub u32);
 
-impl Packing {
-    /// Memory that a running guest costs its node, bytes.
-    pub fn cost(&self, kind: GuestKind, memory: u64) -> u64 {
+impl PackingRules {
+    /// The bytes of its node's memory that a running guest needs, including overhead.
+    pub fn memory_cost(&self, kind: GuestKind, memory: u64) -> u64 {
         let overhead = self.guest_overhead + memory / 100 * u64::from(self.guest_overhead_percent);
         if kind == GuestKind::Qemu { memory.saturating_add(overhead) } else { memory }
     }
 
-    /// The network of one node, bytes per second, as far as the configuration says.
-    pub fn nic(&self, node: &NodeName) -> Option<u64> {
+    /// The configured network bandwidth of a node in bytes per second.
+    pub fn configured_bandwidth(&self, node: &NodeName) -> Option<u64> {
         self.nics.get(node).copied().or(self.nic)
     }
 }
@@ -407,7 +412,7 @@ pub enum NPlusOne {
     Off,
 }
 
-impl Default for Packing {
+impl Default for PackingRules {
     fn default() -> Self {
         Self {
             cpu_overcommit: 4.0,

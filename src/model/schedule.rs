@@ -1,4 +1,5 @@
-//! Planned work: its date, what was approved for that date, and what lets it begin without the customers' answers.
+//! Scheduled work: its date, what was approved for that date, and what allows it to begin without the customers'
+//! answers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,30 +7,31 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
-use super::case::Approval;
+use super::case::PlanApproval;
 use super::fault::FaultKey;
 use super::ids::GuestId;
-use super::maintenance::Harm;
-use super::time::{Period, Time, after, age};
+use super::maintenance::GuestHarm;
+use super::time::{Period, Time, age_at, time_after};
 
-/// Empty for a case that begins as soon as it may, in a cluster without customers.
+/// The scheduling state of a case. It is empty if the case begins as soon as possible and the cluster has no customers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Schedule {
+pub struct WorkSchedule {
     pub date: Option<WorkDate>,
-    /// Faults that a person knows of: they wait for the date.
+    /// Faults that an operator knows about. They do not start the work before its date.
     pub known_faults: BTreeSet<FaultKey>,
     pub approved: Option<ApprovedEffect>,
-    /// When an operator let it go on without the answers that were missing then.
+    /// When an operator allowed the work to proceed without the answers that were missing then.
     pub waived_at: Option<Time>,
-    /// Guests whose unknown owners the operator went on without.
+    /// Guests without a known owner for which the operator allowed the work to proceed.
     pub waived_guests: BTreeSet<GuestId>,
-    /// It waits for no customer. The journal has the reason.
+    /// The work does not wait for any customer. The journal records the reason.
     pub emergency: bool,
-    /// When guests began to leave. From then on neither date nor answers stop it …
+    /// When the guests began to migrate. From then on, neither the date nor answers stop the work, unless a new plan
+    /// exceeds `harm_begun`.
     pub begun_at: Option<Time>,
-    /// … unless a new plan does more harm than this.
-    pub harm_begun: BTreeMap<GuestId, Harm>,
+    /// The harm to each guest according to the plan with which the work began.
+    pub harm_begun: BTreeMap<GuestId, GuestHarm>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,59 +40,61 @@ pub struct WorkDate {
     pub ends: Time,
 }
 
-/// Within a week the targets of a plan change many times. So the approval of planned work covers every plan that does no more
-/// harm and has no new warning.
+/// The approval of scheduled work. A plan's targets change many times within a week, so it covers every plan that does
+/// no more harm and has no new warning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApprovedEffect {
-    pub approval: Approval,
-    /// Only the guests that notice something.
-    pub harm: BTreeMap<GuestId, Harm>,
-    /// By their names.
+    pub approval: PlanApproval,
+    /// The approved harm to each guest that is affected at all.
+    pub harm: BTreeMap<GuestId, GuestHarm>,
+    /// The names of the approved warnings.
     pub warnings: BTreeSet<String>,
 }
 
-impl Schedule {
+impl WorkSchedule {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
-    pub fn begun(&self) -> bool {
+    pub fn has_begun(&self) -> bool {
         self.begun_at.is_some()
     }
 
-    /// The date, until the work has begun.
-    pub fn awaited(&self) -> Option<WorkDate> {
-        self.date.filter(|_| !self.begun())
+    /// The scheduled date, if the work has not begun yet.
+    pub fn pending_date(&self) -> Option<WorkDate> {
+        self.date.filter(|_| !self.has_begun())
     }
 }
 
 impl WorkDate {
-    /// Work that began in the second half of its time would end far from what was announced.
-    pub fn missed(&self, now: Time) -> bool {
-        now > after(self.begins, age(self.ends, self.begins) / 2)
+    /// Whether more than half of the announced window has passed. Work that began later would end far from the
+    /// announced time.
+    pub fn is_missed(&self, now: Time) -> bool {
+        now > time_after(self.begins, age_at(self.ends, self.begins) / 2)
     }
 }
 
-/// A time as people type it: `2027-01-12 22:00` in `zone`, the same with an offset or `[Europe/Berlin]`, or `+7d`.
+/// Parses a time that a person typed: `2027-01-12 22:00` in `zone`, the same with an offset or `[Europe/Berlin]`, or
+/// `+7d`.
 ///
 /// # Errors
-/// It is none of these, or the clocks of the zone skip or repeat it.
-pub fn typed_time(text: &str, zone: &TimeZone, now: Time) -> Result<Time, String> {
+/// Fails for any other format, and for a local time that the zone skips or repeats.
+pub fn parse_typed_time(text: &str, zone: &TimeZone, now: Time) -> Result<Time, String> {
     let text = text.trim();
     if let Some(Ok(Period(span))) = text.strip_prefix('+').map(str::parse) {
-        return Ok(Time::from_second(after(now, span).as_second()).unwrap_or(Time::MAX));
+        return Ok(Time::from_second(time_after(now, span).as_second()).unwrap_or(Time::MAX));
     }
     if let Ok(at) = text.parse::<Time>() {
         return Ok(at);
     }
-    let wrong = || {
-        format!("{text:?} is no time; write 2027-01-12 22:00, 2027-01-12T21:00Z, or +7d for a week from now")
-    };
-    // A date alone would mean midnight.
+    let wrong =
+        || format!("{text:?} is no time; write 2027-01-12 22:00, 2027-01-12T21:00Z, or +7d for a week from now");
+    // Reject a date without a time, which would silently mean midnight.
     let local: DateTime = text.parse().ok().filter(|_| text.contains(':')).ok_or_else(wrong)?;
     let zone = match text.strip_suffix(']').and_then(|text| text.split_once('[')) {
-        Some((_, name)) => TimeZone::get(name)
-            .map_err(|_| format!("{name:?} is no time zone; write one like Europe/Berlin"))?,
+        Some((_, name)) => {
+            TimeZone::get(name).map_err(|_| format!("{name:?} is no time zone; write one like Europe/Berlin"))?
+        }
         None => zone.clone(),
     };
     let changes = |_| format!("the clocks change at {text}; write it with its offset, such as +01:00");
@@ -103,18 +107,12 @@ mod tests {
 
     #[test]
     fn a_typed_time_means_one_instant_or_is_refused() {
-        let (zone, now) = (
-            TimeZone::get("Europe/Berlin").expect("a zone"),
-            "2027-01-05T21:00:00.5Z".parse().expect("a time"),
-        );
-        let read = |text| typed_time(text, &zone, now).map(|at| at.to_string());
-        for text in [
-            "2027-01-12 22:00",
-            " 2027-01-12T22:00",
-            "2027-01-12T21:00Z",
-            "2027-01-12 16:00[America/New_York]",
-            "+7d",
-        ] {
+        let (zone, now) =
+            (TimeZone::get("Europe/Berlin").expect("a zone"), "2027-01-05T21:00:00.5Z".parse().expect("a time"));
+        let read = |text| parse_typed_time(text, &zone, now).map(|at| at.to_string());
+        for text in
+            ["2027-01-12 22:00", " 2027-01-12T22:00", "2027-01-12T21:00Z", "2027-01-12 16:00[America/New_York]", "+7d"]
+        {
             assert_eq!(read(text).as_deref(), Ok("2027-01-12T21:00:00Z"), "{text}");
         }
         for (text, why) in [

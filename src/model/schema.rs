@@ -1,8 +1,8 @@
 //! JSON schemas of the types that are written as strings in configuration files.
 
-use crate::calendar::{ClockTime, Date, Zone};
+use crate::calendar::{CalendarDate, ClockTime, NamedTimeZone};
 use crate::ids::{BudgetName, CalendarName, ClusterName, NodeName, PolicyName};
-use crate::matcher::Matcher;
+use crate::matcher::LabelMatcher;
 use crate::time::Period;
 
 /// Implements `JsonSchema` for a type that is written as a string. The configuration reader checks values by the format's name.
@@ -26,12 +26,12 @@ macro_rules! text_format {
 }
 
 text_format!(Period, "Period", "duration", "10m");
-text_format!(Matcher, "Matcher", "matcher", r#"alarm_class="fan""#);
+text_format!(LabelMatcher, "Matcher", "matcher", r#"alarm_class="fan""#);
 text_format!(NodeName, "NodeName", "node-name", "pve1");
 text_format!(ClusterName, "ClusterName", "cluster-name", "lab");
 text_format!(BudgetName, "BudgetName", "budget-name", "row-7");
 text_format!(PolicyName, "PolicyName", "policy-name", "fan");
 text_format!(CalendarName, "CalendarName", "calendar-name", "staffed-hours");
 text_format!(ClockTime, "ClockTime", "time-of-day", "07:00");
-text_format!(Date, "Date", "day", "2026-12-24");
-text_format!(Zone, "Zone", "time-zone", "Europe/Berlin");
+text_format!(CalendarDate, "Date", "day", "2026-12-24");
+text_format!(NamedTimeZone, "Zone", "time-zone", "Europe/Berlin");

@@ -1,111 +1,113 @@
-//! Not seeing is something we know. A blind spot is a value with a reason, never an empty list.
+//! Readings that may be unknown. A failed read is a value with a reason, never an empty list.
 
 use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::time::{Period, Time, age};
+use super::time::{Period, Time, age_at};
 
-/// What a look at one source brought home.
+/// The result of reading one source.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Seen<T> {
-    /// It was so at `at`: when the fact was true at its source, not when we fetched it.
+    /// The value was true at its source at `at`, which may be earlier than the time of the fetch.
     Known { value: T, at: Time },
-    /// We looked and could not see.
-    Unknown { why: Trouble },
+    /// The read failed.
+    Unknown { why: PortError },
     /// Not needed in this turn, so not read.
     #[default]
     NotAsked,
 }
 
-/// Why a source gave no answer, or an effect did not happen. What an adapter's own error becomes at its port.
+/// Why a read or an action failed. Adapters convert their own errors to this type at their port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "kind", content = "text")]
-pub enum Trouble {
-    /// No connection, no route, wrong certificate: no answer.
+pub enum PortError {
+    /// No connection could be made: no route, no listener, or a wrong certificate.
     Unreachable(String),
-    /// It answered no: missing rights, a lock, a rule.
+    /// The system refused the request because of missing rights, a lock or a rule.
     Refused(String),
-    /// It answered something that we do not understand.
-    Nonsense(String),
-    /// It did not answer in time. An effect asked for may have happened all the same.
+    /// The response could not be understood.
+    #[serde(rename = "nonsense")]
+    BadResponse(String),
+    /// The request timed out. A requested action may still have taken effect.
     TooSlow(String),
-    /// It answered, and there is nothing of the kind: no sample, no such part. No source sees it.
-    NoTrace(String),
-    /// How to reach it is not configured.
+    /// The system answered, but has no such sample or part.
+    #[serde(rename = "no-trace")]
+    NotFound(String),
+    /// Access to the system is not configured.
     NotConfigured(String),
-    /// It is being read for the first time, which takes it minutes.
+    /// The first read, which can take minutes, has not finished.
     NotYet(String),
 }
 
-impl Trouble {
-    /// The words for people.
-    pub fn text(&self) -> &str {
+impl PortError {
+    /// The error message without its category.
+    pub fn message(&self) -> &str {
         match self {
             Self::Unreachable(t)
             | Self::Refused(t)
-            | Self::Nonsense(t)
+            | Self::BadResponse(t)
             | Self::TooSlow(t)
-            | Self::NoTrace(t)
+            | Self::NotFound(t)
             | Self::NotConfigured(t)
             | Self::NotYet(t) => t,
         }
     }
 
-    /// One word, for metric labels.
-    pub fn kind(&self) -> &'static str {
+    /// The error's category as a metric label.
+    pub fn metric_label(&self) -> &'static str {
         match self {
             Self::Unreachable(_) => "unreachable",
             Self::Refused(_) => "refused",
-            Self::Nonsense(_) => "nonsense",
+            Self::BadResponse(_) => "nonsense",
             Self::TooSlow(_) => "too_slow",
-            Self::NoTrace(_) => "no_trace",
+            Self::NotFound(_) => "no_trace",
             Self::NotConfigured(_) => "not_configured",
             Self::NotYet(_) => "not_yet",
         }
     }
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for PortError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match self {
             Self::Unreachable(_) => "not reachable",
             Self::Refused(_) => "refused",
-            Self::Nonsense(_) => "answered nonsense",
+            Self::BadResponse(_) => "answered nonsense",
             Self::TooSlow(_) => "did not answer in time",
-            Self::NoTrace(_) => "nothing to be seen",
+            Self::NotFound(_) => "nothing to be seen",
             Self::NotConfigured(_) => "not configured",
             Self::NotYet(_) => "not yet known",
         };
-        write!(f, "{what}: {}", self.text())
+        write!(f, "{what}: {}", self.message())
     }
 }
 
-/// Why a fact cannot be used now.
+/// Why a reading cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Blind {
-    Unknown(Trouble),
+pub enum UnseenReason {
+    Unknown(PortError),
     Stale {
         age: Period,
     },
-    /// Dated later than now.
+    /// The reading is dated in the future.
     Ahead {
         by: Period,
     },
     NotAsked,
 }
 
-impl Blind {
-    /// Only because the first reading is not over yet.
-    pub fn passes(&self) -> bool {
-        matches!(self, Self::Unknown(Trouble::NotYet(_)))
+impl UnseenReason {
+    /// Whether the only cause is that the first read has not finished.
+    pub fn is_first_read_pending(&self) -> bool {
+        matches!(self, Self::Unknown(PortError::NotYet(_)))
     }
 }
 
-impl fmt::Display for Blind {
+impl fmt::Display for UnseenReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unknown(why) => why.fmt(f),
@@ -124,29 +126,29 @@ impl<T> Seen<T> {
     /// The value, if it was true no longer than `limit` ago.
     ///
     /// # Errors
-    /// Says why it cannot be used: never seen, or too old.
-    pub fn fresh(&self, now: Time, limit: Duration) -> Result<&T, Blind> {
+    /// Fails if the value is unknown, too old or dated in the future.
+    pub fn fresh_value(&self, now: Time, limit: Duration) -> Result<&T, UnseenReason> {
         match self {
-            // A reading from the future is from before a clock was set back: its age is unknown.
-            Self::Known { at, .. } if age(*at, now) > limit => {
-                Err(Blind::Ahead { by: Period::secs(age(*at, now).as_secs()) })
+            // A reading from the future was taken before a clock was set back, so its age is unknown.
+            Self::Known { at, .. } if age_at(*at, now) > limit => {
+                Err(UnseenReason::Ahead { by: Period::secs(age_at(*at, now).as_secs()) })
             }
-            Self::Known { value, at } if age(now, *at) <= limit => Ok(value),
-            Self::Known { at, .. } => Err(Blind::Stale { age: Period::secs(age(now, *at).as_secs()) }),
-            Self::Unknown { why } => Err(Blind::Unknown(why.clone())),
-            Self::NotAsked => Err(Blind::NotAsked),
+            Self::Known { value, at } if age_at(now, *at) <= limit => Ok(value),
+            Self::Known { at, .. } => Err(UnseenReason::Stale { age: Period::secs(age_at(now, *at).as_secs()) }),
+            Self::Unknown { why } => Err(UnseenReason::Unknown(why.clone())),
+            Self::NotAsked => Err(UnseenReason::NotAsked),
         }
     }
 
-    /// The value whatever its age: for showing, never for acting.
-    pub fn any_age(&self) -> Option<&T> {
+    /// The value regardless of its age. Use it for display, never to justify an action.
+    pub fn last_value(&self) -> Option<&T> {
         match self {
             Self::Known { value, .. } => Some(value),
             _ => None,
         }
     }
 
-    pub fn at(&self) -> Option<Time> {
+    pub fn observed_at(&self) -> Option<Time> {
         match self {
             Self::Known { at, .. } => Some(*at),
             _ => None,
@@ -154,8 +156,8 @@ impl<T> Seen<T> {
     }
 }
 
-impl<T> From<Trouble> for Seen<T> {
-    fn from(why: Trouble) -> Self {
+impl<T> From<PortError> for Seen<T> {
+    fn from(why: PortError) -> Self {
         Self::Unknown { why }
     }
 }
@@ -163,16 +165,16 @@ impl<T> From<Trouble> for Seen<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::time::after;
+    use crate::time::time_after;
 
     #[test]
     fn what_is_stale_is_not_used() {
         let then: Time = "2026-01-01T00:00:00Z".parse().expect("a valid instant");
         let seen = Seen::known(7, then);
         let limit = Duration::from_secs(15);
-        assert_eq!(seen.fresh(after(then, limit), limit), Ok(&7));
-        let late = after(then, Duration::from_secs(16));
-        assert_eq!(seen.fresh(late, limit), Err(Blind::Stale { age: Period::secs(16) }));
+        assert_eq!(seen.fresh_value(time_after(then, limit), limit), Ok(&7));
+        let late = time_after(then, Duration::from_secs(16));
+        assert_eq!(seen.fresh_value(late, limit), Err(UnseenReason::Stale { age: Period::secs(16) }));
     }
 
     #[test]
@@ -181,8 +183,8 @@ mod tests {
         let limit = Duration::from_secs(15);
         let seen = Seen::known(7, then);
         let back = then - jiff::SignedDuration::from_secs(3600);
-        assert_eq!(seen.fresh(back, limit), Err(Blind::Ahead { by: Period::hours(1) }));
+        assert_eq!(seen.fresh_value(back, limit), Err(UnseenReason::Ahead { by: Period::hours(1) }));
         let skew = then - jiff::SignedDuration::from_secs(2);
-        assert_eq!(seen.fresh(skew, limit), Ok(&7), "two clocks are never quite the same");
+        assert_eq!(seen.fresh_value(skew, limit), Ok(&7), "two clocks are never quite the same");
     }
 }

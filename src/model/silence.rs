@@ -1,7 +1,7 @@
-//! Silences in Alertmanager: what pitlane's own look like, and how they differ from those of people.
+//! pitlane's silences in Alertmanager, and how they are told apart from those of people.
 //!
-//! A lease: short, renewed while the work goes on, and over by itself without a renewal. It spares people
-//! calls about what our own work raises; nothing safe may ever depend on it.
+//! A silence works like a lease: it is short, is renewed while the work continues, and otherwise expires. It spares
+//! operators the alerts that pitlane's own work causes. Safety must never depend on it.
 
 use std::fmt;
 
@@ -13,30 +13,33 @@ use super::owed::Debt;
 use super::time::{Period, Time};
 use crate::hex;
 
-/// The creator that Alertmanager shows.
+/// The creator's name that Alertmanager shows for pitlane's silences.
 pub const CREATED_BY: &str = "pitlane";
-/// Shorter ones could end before a failed renewal is tried again; longer ones are no lease.
+/// A shorter silence could expire before a failed renewal is retried. One longer than `LEASE_MAX` would outlast its
+/// purpose.
 pub const LEASE_MIN: Period = Period::mins(10);
 pub const LEASE_MAX: Period = Period::hours(4);
-/// Alertmanager compares each of them with each alert.
+/// The number of alert names is limited because Alertmanager compares each of them with every alert.
 pub const ALERTNAMES_MAX: usize = 50;
 
 /// What may be silenced while a node is out, and for how long at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SilenceRules {
-    /// Several clusters may share an Alertmanager: each ends only its own.
+    /// The cluster's name. Several clusters may share an Alertmanager, and each ends only its own silences.
     pub cluster: String,
     pub lease: Period,
-    /// The label that names the cluster, where several share an Alertmanager. Nodes of the same name are in each.
+    /// The label that names the cluster. It is needed if clusters with equally named nodes share an Alertmanager.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_label: Option<String>,
     /// The label that holds the node's name.
     pub label: String,
-    /// Whole names, no patterns. Never all alerts of a node.
+    /// The exact names of the alerts to silence. Patterns are not allowed, so a silence never covers all alerts of a
+    /// node.
     pub alertnames: Vec<String>,
 }
 
-/// Whose silence it is. It stands in the comment: all that a new process has to find it by.
+/// Identifies the cluster, case and node of a silence. It is stored in the silence's comment, where a restarted process
+/// finds it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SilenceMark {
     pub cluster: String,
@@ -44,9 +47,9 @@ pub struct SilenceMark {
     pub node: NodeName,
 }
 
-/// One that is wanted.
+/// A silence that pitlane wants to exist.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Silence {
+pub struct DesiredSilence {
     pub mark: SilenceMark,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_label: Option<String>,
@@ -61,47 +64,42 @@ pub struct SilenceMatcher {
     pub name: String,
     pub value: String,
     pub is_regex: bool,
-    /// Before 0.22 there was only "is equal", and the field was missing.
-    #[serde(default = "yes")]
+    /// Defaults to true, because Alertmanager before 0.22 had only equality matchers and omits this field.
+    #[serde(default = "default_is_equal")]
     pub is_equal: bool,
 }
 
-fn yes() -> bool {
+fn default_is_equal() -> bool {
     true
 }
 
-impl Silence {
-    /// One node, and of it the named alerts alone.
+impl DesiredSilence {
+    /// Matchers that select only the configured alerts of this node.
     pub fn matchers(&self) -> Vec<SilenceMatcher> {
         let names: Vec<String> = self.alertnames.iter().map(|name| regex::escape(name)).collect();
-        let matcher = |name: &str, value, is_regex| SilenceMatcher {
-            name: name.into(),
-            value,
-            is_regex,
-            is_equal: true,
-        };
-        let mut all = vec![
-            matcher("alertname", names.join("|"), true),
-            matcher(&self.label, self.mark.node.to_string(), false),
-        ];
+        let matcher =
+            |name: &str, value, is_regex| SilenceMatcher { name: name.into(), value, is_regex, is_equal: true };
+        let mut all =
+            vec![matcher("alertname", names.join("|"), true), matcher(&self.label, self.mark.node.to_string(), false)];
         all.extend(self.cluster_label.iter().map(|label| matcher(label, self.mark.cluster.clone(), false)));
         all
     }
 
-    /// For people, and at its end for us.
-    pub fn comment(&self) -> String {
+    /// The silence's comment: an explanation for people, followed by pitlane's mark.
+    pub fn render_comment(&self) -> String {
         let SilenceMark { cluster, case, node } = &self.mark;
         format!(
-            "{node} is under maintenance (case {case}); pitlane renews this silence and ends it. {OPEN}{cluster}/{case}/{node}/{}]",
-            seal(&self.matchers())
+            "{node} is under maintenance (case {case}); pitlane renews this silence and ends it. {MARK_PREFIX}{cluster}/{case}/{node}/{}]",
+            matchers_checksum(&self.matchers())
         )
     }
 }
 
-const OPEN: &str = "[pitlane ";
+const MARK_PREFIX: &str = "[pitlane ";
 
-/// Of the matchers, whatever their order: a silence whose matchers no longer have the seal of its comment was changed.
-fn seal(matchers: &[SilenceMatcher]) -> String {
+/// An order-independent checksum of the matchers. If it differs from the one in the comment, somebody edited the
+/// silence.
+fn matchers_checksum(matchers: &[SilenceMatcher]) -> String {
     let mut sorted = matchers.to_vec();
     sorted.sort();
     let mut hash = Sha256::new();
@@ -115,19 +113,20 @@ fn seal(matchers: &[SilenceMatcher]) -> String {
 }
 
 impl SilenceMark {
-    /// Reads the mark of a silence, and whether its matchers were changed since. `None`: not one of pitlane's.
-    pub fn read(created_by: &str, comment: &str, matchers: &[SilenceMatcher]) -> Option<(Self, bool)> {
+    /// Parses a silence's mark, and reports whether its matchers were edited. Returns `None` if the silence is not
+    /// pitlane's.
+    pub fn parse_from_comment(created_by: &str, comment: &str, matchers: &[SilenceMatcher]) -> Option<(Self, bool)> {
         if created_by != CREATED_BY {
             return None;
         }
-        let (_, mark) = comment.rsplit_once(OPEN)?;
+        let (_, mark) = comment.rsplit_once(MARK_PREFIX)?;
         let mut parts = mark.strip_suffix(']')?.split('/');
         let (cluster, case, node, sealed) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
         if parts.next().is_some() {
             return None;
         }
         let mark = Self { cluster: cluster.to_owned(), case: CaseId(case.parse().ok()?), node: node.into() };
-        Some((mark, seal(matchers) != sealed))
+        Some((mark, matchers_checksum(matchers) != sealed))
     }
 }
 
@@ -137,52 +136,53 @@ impl fmt::Display for SilenceMark {
     }
 }
 
-/// Everything with a mark of ours that Alertmanager lists, of all clusters.
+/// All silences in Alertmanager that carry a pitlane mark, of any cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SilencesView {
-    pub silences: Vec<Silenced>,
-    /// For people: which members did not answer. What a pair gossips is known from one of them.
+    pub silences: Vec<ListedSilence>,
+    /// Messages about Alertmanager instances that did not answer. One answer suffices, because the instances share
+    /// their silences.
     pub silent: Vec<String>,
 }
 
-/// One of them.
+/// A silence with a pitlane mark, as Alertmanager lists it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Silenced {
+pub struct ListedSilence {
     pub id: String,
     pub mark: SilenceMark,
-    /// A person changed its matchers: it is theirs now.
+    /// A person changed the matchers, so pitlane leaves this silence alone.
     pub edited: bool,
-    /// It holds alerts back, or will.
+    /// The silence is active or pending.
     pub active: bool,
     pub ends_at: Time,
 }
 
 impl SilencesView {
-    /// Ours that hold alerts back for this mark.
-    pub fn active<'a>(&'a self, mark: &'a SilenceMark) -> impl Iterator<Item = &'a Silenced> {
+    /// The active, unedited silences with this mark.
+    pub fn active_silences<'a>(&'a self, mark: &'a SilenceMark) -> impl Iterator<Item = &'a ListedSilence> {
         self.silences.iter().filter(move |silence| silence.active && !silence.edited && silence.mark == *mark)
     }
 
-    pub fn by_id(&self, id: &str) -> Option<&Silenced> {
+    pub fn find_by_id(&self, id: &str) -> Option<&ListedSilence> {
         self.silences.iter().find(|silence| silence.id == id)
     }
 }
 
-/// One that is held.
+/// A silence that pitlane has requested and has to end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SilenceDebt {
     pub debt: Debt,
-    /// As it was asked for, whatever the configuration says by now.
-    pub silence: Silence,
-    /// The latest end that was ever requested: then it is over, whether or not that can be seen.
+    /// The silence as it was requested, regardless of later configuration changes.
+    pub silence: DesiredSilence,
+    /// The latest end ever requested. After it, the silence has expired even if Alertmanager cannot be read.
     pub until: Time,
-    /// What Alertmanager calls it, once it was seen.
+    /// Alertmanager's ID for the silence, once it has been observed.
     pub id: Option<String>,
-    /// The end that Alertmanager showed last.
+    /// The end that Alertmanager last reported.
     pub shown_until: Option<Time>,
-    /// The journal says that it cannot be set.
+    /// The journal already records that the silence cannot be set.
     pub told: bool,
-    /// A person ended or changed it: it is not set again, and not ours to end.
+    /// A person ended or edited the silence, so pitlane neither sets it again nor ends it.
     pub left: bool,
 }
 
@@ -190,48 +190,47 @@ pub struct SilenceDebt {
 mod tests {
     use super::*;
 
-    fn silence() -> Silence {
+    fn test_silence() -> DesiredSilence {
         let mark = SilenceMark { cluster: "lab".into(), case: CaseId(7), node: "pve2".into() };
         let alertnames = ["NodeDown", "Ceph.Osd-Down"].map(str::to_owned).to_vec();
-        Silence { mark, cluster_label: None, label: "node".into(), alertnames }
+        DesiredSilence { mark, cluster_label: None, label: "node".into(), alertnames }
     }
 
     #[test]
-    fn one_of_ours_is_known_again_whatever_the_order_of_its_matchers() {
-        let silence = silence();
+    fn own_silence_is_recognized_in_any_matcher_order() {
+        let silence = test_silence();
         let mut matchers = silence.matchers();
         assert_eq!(
-            SilenceMark::read("pitlane", &silence.comment(), &matchers),
+            SilenceMark::parse_from_comment("pitlane", &silence.render_comment(), &matchers),
             Some((silence.mark.clone(), false))
         );
         matchers.reverse();
-        assert_eq!(SilenceMark::read("pitlane", &silence.comment(), &matchers), Some((silence.mark, false)));
+        assert_eq!(
+            SilenceMark::parse_from_comment("pitlane", &silence.render_comment(), &matchers),
+            Some((silence.mark, false))
+        );
     }
 
     #[test]
-    fn what_a_person_changed_or_made_is_theirs() {
-        let silence = silence();
-        let comment = silence.comment();
+    fn edited_and_foreign_silences_are_detected() {
+        let silence = test_silence();
+        let comment = silence.render_comment();
         let mut wider = silence.matchers();
         wider[0].value = ".+".to_owned();
-        let read = SilenceMark::read("pitlane", &comment, &wider);
+        let read = SilenceMark::parse_from_comment("pitlane", &comment, &wider);
         assert_eq!(read.map(|(_, edited)| edited), Some(true));
         let whole = silence.matchers();
-        assert_eq!(SilenceMark::read("alice", &comment, &whole), None);
-        for foreign in [
-            "",
-            "maintenance of pve2",
-            "[pitlane lab/7/pve2]",
-            "[pitlane lab/x/pve2/00]",
-            "[pitlane a/1/b/c/d]",
-        ] {
-            assert_eq!(SilenceMark::read("pitlane", foreign, &whole), None, "{foreign}");
+        assert_eq!(SilenceMark::parse_from_comment("alice", &comment, &whole), None);
+        for foreign in
+            ["", "maintenance of pve2", "[pitlane lab/7/pve2]", "[pitlane lab/x/pve2/00]", "[pitlane a/1/b/c/d]"]
+        {
+            assert_eq!(SilenceMark::parse_from_comment("pitlane", foreign, &whole), None, "{foreign}");
         }
     }
 
     #[test]
-    fn names_are_names_and_no_patterns() {
-        let [names, node] = &silence().matchers()[..] else { panic!("two conditions") };
+    fn alert_names_are_escaped_in_the_regex() {
+        let [names, node] = &test_silence().matchers()[..] else { panic!("two conditions") };
         assert_eq!((names.value.as_str(), names.is_regex), (r"NodeDown|Ceph\.Osd\-Down", true));
         assert_eq!((node.name.as_str(), node.value.as_str(), node.is_regex), ("node", "pve2", false));
     }

@@ -1,90 +1,90 @@
-//! What pitlane remembers, and what one turn adds to it.
+//! The stored state, and the decision by which one turn changes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::case::Case;
-use super::customers::{Answers, Letter, Outlook};
-use super::fault::{Fault, FaultKey, Unplaced};
+use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook};
+use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
-use super::maintenance::Maintenance;
+use super::maintenance::PublicMaintenance;
 use super::note::Note;
-use super::notice::{ChannelName, Notice, NoticeId, Silent};
+use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
 use super::plan::Plan;
-use super::rates::Rates;
+use super::rates::MigrationRates;
 use super::record::RecordWrite;
-use super::recovery::{CardCounts, Outage, Trial, VendorCase, VendorEntry};
-use super::request::{Reply, Request};
+use super::recovery::{CardCounts, Outage, RestoreTest, VendorCase, VendorEntry};
+use super::request::{OperatorRequest, RequestReply};
 use super::round::Round;
 use super::rules::ProofCheck;
-use super::shared::Place;
-use super::step::{Ledger, Step};
+use super::shared_budget::BudgetSlot;
+use super::step::{AttemptLog, Step};
 use super::time::{Period, Time};
 use super::time_box::TimeBox;
 use super::verdict::Verdict;
 
-/// Everything remembered that a decision needs.
+/// All stored data that a decision needs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct State {
-    /// Open cases only.
+pub struct StoredState {
+    /// The open cases.
     pub cases: Vec<Case>,
-    /// Cases closed within the memory of faults, newest last.
+    /// The cases that closed within the retention period of faults, oldest first.
     pub past: Vec<ClosedCase>,
-    /// Closed cases of the nodes that have an open one, as far back as any policy may ask, oldest first.
+    /// The closed cases of nodes that have an open one, as far back as any policy may need, oldest first.
     #[serde(default)]
     pub earlier: Vec<ArchivedCase>,
-    /// Not yet answered, oldest first.
-    pub requests: Vec<Request>,
-    pub paused: Option<Pause>,
-    /// Steps of the open cases.
-    pub ledger: Ledger,
+    /// The unanswered requests, oldest first.
+    pub requests: Vec<OperatorRequest>,
+    pub paused: Option<OperatorPause>,
+    /// The last attempt of each step of the open cases.
+    pub ledger: AttemptLog,
     /// The number that the next case gets.
     pub next_case: u64,
-    /// Notices of open cases, and those of the memory of faults: what was sent already.
+    /// The notices already issued, for open cases and within the retention period of faults.
     #[serde(default)]
     pub told: BTreeSet<NoticeId>,
-    /// Channels that notices do not reach.
+    /// The channels to which notices cannot be delivered.
     #[serde(default)]
-    pub silent: BTreeMap<ChannelName, Silent>,
-    /// How fast guests move here.
+    pub silent: BTreeMap<ChannelName, FailingChannel>,
+    /// The migration speeds of this cluster.
     #[serde(default)]
-    pub rates: Rates,
-    /// What people outside know of the open cases.
+    pub rates: MigrationRates,
+    /// The public maintenances of the open cases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub maintenances: Vec<Maintenance>,
-    /// Of the open cases. Like all data of customers they are left out of what the API shows of a turn.
+    pub maintenances: Vec<PublicMaintenance>,
+    /// The letters of the open cases. Like all customer data, they are left out when the API shows a turn.
     #[serde(skip)]
-    pub letters: Vec<Letter>,
+    pub letters: Vec<CustomerLetter>,
     #[serde(skip)]
-    pub answers: Vec<Answers>,
-    /// The one that is not over.
+    pub answers: Vec<AnswerHistory>,
+    /// The unfinished round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<Round>,
-    /// Oldest first. They name customers.
+    /// The outages, oldest first. They are not serialized because they name customers.
     #[serde(skip)]
     pub outages: Vec<Outage>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub trials: Vec<Trial>,
+    pub trials: Vec<RestoreTest>,
     #[serde(skip)]
     pub card_counts: CardCounts,
-    /// Of the open cases.
+    /// The vendor support cases of the open cases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vendors: Vec<VendorCase>,
 }
 
-impl State {
-    pub fn vendor(&self, case: CaseId) -> Option<&VendorEntry> {
+impl StoredState {
+    pub fn vendor_entry(&self, case: CaseId) -> Option<&VendorEntry> {
         self.vendors.iter().find(|vendor| vendor.case == case).map(|vendor| &vendor.entry)
     }
 
-    /// It has a line in a plan that is not closed.
-    pub fn in_outage(&self, guest: GuestId) -> bool {
-        self.outages.iter().any(|outage| !outage.closed && outage.line(guest).is_some())
+    /// Whether the guest is part of an outage that is not closed.
+    pub fn is_in_outage(&self, guest: GuestId) -> bool {
+        self.outages.iter().any(|outage| !outage.closed && outage.find_restore(guest).is_some())
     }
 
-    /// Node → how its newest outage stands.
-    pub fn shown_outages(&self) -> BTreeMap<NodeName, String> {
+    /// The headline of each node's newest visible outage.
+    pub fn outage_headlines(&self) -> BTreeMap<NodeName, String> {
         self.outages
             .iter()
             .filter(|outage| outage.is_shown())
@@ -93,115 +93,121 @@ impl State {
     }
 }
 
-/// What is remembered of a closed case.
+/// The summary that is kept of a recently closed case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClosedCase {
     pub case: CaseId,
     pub node: NodeName,
     pub faults: BTreeSet<FaultKey>,
     pub closed_at: Time,
-    /// When it began to drain, if it did: the daily budget counts these.
+    /// When the drain began, if there was one. The daily budget counts these.
     pub drained_at: Option<Time>,
-    /// Its faults open no new case, but nothing was repaired.
+    /// The case was cancelled: its faults open no new case, although nothing was repaired.
     #[serde(default)]
     pub called_off: bool,
 }
 
-/// What is remembered of a machine's cases for long: a part that comes back has a history.
+/// The long-term summary of a closed case, used to detect recurring faults.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchivedCase {
     pub case: CaseId,
     pub node: NodeName,
     pub faults: BTreeSet<FaultKey>,
     pub closed_at: Time,
-    /// When it began to drain, if it did.
+    /// When the drain began, if there was one.
     pub drained_at: Option<Time>,
-    /// It was worked on, and proved to be good.
+    /// The part was repaired, and the proof passed.
     pub served: bool,
-    /// An alarm opened it, no person.
+    /// An alarm opened the case, not a person.
     pub by_alarm: bool,
 }
 
-/// How far back cases are remembered for that: no policy's window may be longer.
-pub const EARLIER_MAX: Period = Period::hours(400 * 24);
-/// And how many of them, the newest.
-pub const EARLIER_COUNT_MAX: usize = 500;
+/// How long archived cases are considered. No policy's window may be longer.
+pub const ARCHIVED_AGE_MAX: Period = Period::hours(400 * 24);
+/// The maximum number of archived cases that are considered, newest first.
+pub const ARCHIVED_COUNT_MAX: usize = 500;
 
-/// The kill switch, pulled by a person through CLI or API. (The file is seen, not remembered.)
+/// The kill switch as set through the CLI or API. The kill switch file is observed instead of stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pause {
+pub struct OperatorPause {
     pub by: Person,
     pub at: Time,
     pub reason: String,
 }
 
-/// What one turn decided. Cases, notes, steps and replies are committed together, before any step is taken.
+/// What one turn decided. Cases, journal entries, steps and replies are committed together, before any step is
+/// executed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Decision {
-    /// New and changed cases, with the revision they were read at (0: new).
+pub struct TurnDecision {
+    /// New and changed cases, each with the revision at which it was read (0 for a new one).
     pub cases: Vec<Case>,
     pub notes: Vec<Note>,
-    /// Written with the notes, each id once; delivered afterwards.
+    /// Notices to store with the journal entries, once per ID, and to deliver afterwards.
     #[serde(default)]
     pub notices: Vec<Notice>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<RecordWrite>,
-    /// In the order in which they are to be taken.
+    /// The steps, in the order of execution.
     pub steps: Vec<Step>,
-    pub replies: BTreeMap<RequestId, Reply>,
+    pub replies: BTreeMap<RequestId, RequestReply>,
     /// Set by a pause or resume request.
-    pub pause: Option<Option<Pause>>,
-    /// Silences of ours that no case owes, to be ended after the steps. Visible, and safe to end twice: not stored.
+    pub pause: Option<Option<OperatorPause>>,
+    /// pitlane's silences that no case owes, to be ended after the steps. They are not stored, because they can be
+    /// observed and ending one twice is harmless.
     #[serde(default)]
     pub leaked: BTreeSet<String>,
-    /// The places in shared budgets that this cluster is to hold. Taken before the rest is committed, given back after it.
+    /// The slots in shared budgets that this cluster should hold. New ones are claimed before the commit, and others
+    /// are released after it.
     #[serde(default)]
-    pub places: Vec<Place>,
-    /// For showing: not stored.
-    pub show: Show,
-    /// When to look again at the latest. Zero: at once, the world is expected to have changed.
+    pub places: Vec<BudgetSlot>,
+    /// Results for display, which are not stored.
+    #[serde(rename = "show")]
+    pub display: DisplayState,
+    /// The maximum time until the next turn. Zero means immediately, because the cluster is expected to have changed.
     pub pace: Period,
 }
 
-/// What a turn saw and judged, for faces: never an input to a later decision.
+/// The results of a turn for the front ends. They are never an input to a later decision.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Show {
+pub struct DisplayState {
     pub faults: Vec<Fault>,
-    /// What closed cases have dealt with, as long as it is remembered.
+    /// The faults that closed cases have handled, for as long as they are stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repaired: Vec<Fault>,
-    /// The first thousand.
-    pub unplaced: Vec<Unplaced>,
-    /// How many more there are, by kind.
+    /// The first thousand unmapped alerts.
+    pub unplaced: Vec<UnmappedAlert>,
+    /// The number of further unmapped alerts, by category.
     #[serde(default)]
     pub unplaced_more: BTreeMap<String, usize>,
-    /// Why not every alert may be known or placed.
+    /// The reasons why alerts may be missing or unmapped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub alerts_unseen: Vec<String>,
     pub verdicts: BTreeMap<NodeName, Verdict>,
-    /// What would be done to the nodes of cases that wait for it: what an approval is asked for.
+    /// The plans of cases that have not begun, for which approval is requested.
     #[serde(default)]
     pub plans: BTreeMap<NodeName, Plan>,
-    /// Cases whose node is empty and may be switched off, judged at this instant. Not older than 15 s when shown.
+    /// For each handed-over case, when it was assessed as safe to switch off, or why it is not. It is shown for at most
+    /// 15 s.
     pub safe_to_power_off: BTreeMap<CaseId, Result<Time, String>>,
-    /// How each case that holds something stands with its time box.
+    /// The time box of each case that owes something.
     #[serde(default)]
     pub time_boxes: BTreeMap<CaseId, TimeBox>,
-    /// Cases served in place: may the disk be taken out at this instant? Not older than 15 s when shown.
+    /// For each in-place repair, when it was assessed as safe to remove the disk, or why it is not. It is shown for at
+    /// most 15 s.
     #[serde(default)]
     pub safe_to_pull: BTreeMap<CaseId, Result<Time, String>>,
-    /// Cases whose repair is being proved: how each check stands.
+    /// The state of each check, for the cases in `Proving`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub proofs: BTreeMap<CaseId, Vec<ProofLine>>,
-    /// Cases that have not begun: which customers they concern.
+    pub proofs: BTreeMap<CaseId, Vec<ProofCheckStatus>>,
+    /// The affected customers of each case that has not begun.
     #[serde(skip)]
-    pub outlooks: BTreeMap<CaseId, Outlook>,
+    pub outlooks: BTreeMap<CaseId, CustomerOutlook>,
 }
 
-/// One check of a proof.
+/// The state of one check of a proof.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ProofLine {
+pub struct ProofCheckStatus {
     pub check: ProofCheck,
-    /// Why it is not good yet; `None`: it is.
+    /// Why the check does not pass yet; `None` if it passes.
     pub why: Option<String>,
 }

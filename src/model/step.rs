@@ -1,8 +1,8 @@
-//! Steps: the difference between the desired and the observed world, as things to do.
+//! Steps are the actions that take the cluster from the observed to the desired state.
 //!
-//! A *setting* (a flag, a guest's place) can be looked at and repeated, so it is not remembered. A *message* (a work order,
-//! a comment) cannot: its id goes to the other side as idempotency key, and the ledger remembers it. Every step has a
-//! `not_after`, because a late step may contradict a newer decision.
+//! A *setting* (a flag, a guest's location) can be observed and repeated, so its result need not be stored. A *message*
+//! (a work order, a comment) cannot: its ID is sent as idempotency key, and the attempt log records it. Every step has
+//! a `not_after`, because a late step may contradict a newer decision.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,13 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use super::observed::{GuestKind, LocateTarget};
-use super::plan::How;
-use super::round::Job;
-use super::seen::Trouble;
-use super::silence::Silence;
+use super::plan::MoveMethod;
+use super::round::HelperJob;
+use super::seen::PortError;
+use super::silence::DesiredSilence;
 use super::time::Time;
 
-/// Made from case and subject, never from time or chance: the same step has the same id after every crash.
+/// A step's ID. It is derived from the case and the subject, never from time or randomness, so it is the same after a
+/// crash.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct StepId(pub String);
@@ -38,35 +39,35 @@ impl fmt::Display for StepId {
 pub struct Step {
     pub id: StepId,
     pub case: CaseId,
-    /// The node under maintenance: never used as the way in.
+    /// The node under maintenance. The step's calls are never sent through it.
     pub node: NodeName,
-    pub action: Action,
-    /// Not begun after this.
+    pub action: StepAction,
+    /// The step is not started after this time.
     pub not_after: Time,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Switch {
+pub enum OnOff {
     On,
     Off,
 }
 
-/// Everything pitlane can do to the world. There is nothing here that destroys.
+/// Every action that pitlane can take on other systems. None of them destroys anything.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "do")]
-pub enum Action {
-    /// Let another Ceph manager take over, so that PG states stay true while the node is down.
+pub enum StepAction {
+    /// Fails over to another Ceph manager, so that PG states stay current while the node is down.
     FailMgr {
         mgr: String,
     },
     Maintenance {
         node: NodeName,
-        to: Switch,
+        to: OnOff,
     },
     Noout {
         host: HostName,
-        to: Switch,
+        to: OnOff,
     },
     Migrate {
         guest: GuestId,
@@ -74,46 +75,46 @@ pub enum Action {
         kind: GuestKind,
         from: NodeName,
         to: NodeName,
-        how: How,
+        how: MoveMethod,
     },
-    /// Cancel a migration of ours that does not end.
+    /// Cancels a migration that pitlane started and that takes too long.
     CancelTask {
         upid: Upid,
         on: NodeName,
         guest: GuestId,
     },
-    /// Start a guest that was running before we moved it or shut it down.
+    /// Starts a guest that was running before pitlane moved it or shut it down.
     Start {
         guest: GuestId,
         kind: GuestKind,
         on: NodeName,
     },
-    /// Shut a guest down that cannot move: by policy and approval only.
+    /// Shuts down a guest that cannot migrate. This requires both the policy and an approval.
     Shutdown {
         guest: GuestId,
         kind: GuestKind,
         on: NodeName,
     },
-    /// The machine's own lamp, so that the technician finds it in the rack.
+    /// Switches a locate LED, so that the technician finds the machine in the rack.
     Locate {
         node: NodeName,
         target: LocateTarget,
-        to: Switch,
+        to: OnOff,
     },
-    /// Set one that ends then, or make the one that is there end then.
+    /// Creates a silence that ends at `until`, or moves the end of the existing one to that time.
     Silence {
-        silence: Silence,
+        silence: DesiredSilence,
         until: Time,
     },
-    /// End it now.
+    /// Ends the silence immediately.
     EndSilence {
-        silence: Silence,
+        silence: DesiredSilence,
     },
-    /// Only in a round. The node runs each id once.
+    /// Starts a job of a round. The node runs each ID only once.
     BeginJob {
         node: NodeName,
         id: String,
-        job: Job,
+        job: HelperJob,
     },
     OpenWorkOrder {
         order: WorkOrder,
@@ -130,21 +131,21 @@ pub enum Action {
     },
 }
 
-impl Action {
-    /// From a closed set: a metric label.
+impl StepAction {
+    /// The action's name from a fixed set, for use as a metric label.
     pub fn name(&self) -> &'static str {
         match self {
             Self::FailMgr { .. } => "fail_mgr",
-            Self::Maintenance { to: Switch::On, .. } => "maintenance_on",
-            Self::Maintenance { to: Switch::Off, .. } => "maintenance_off",
-            Self::Noout { to: Switch::On, .. } => "noout_on",
-            Self::Noout { to: Switch::Off, .. } => "noout_off",
+            Self::Maintenance { to: OnOff::On, .. } => "maintenance_on",
+            Self::Maintenance { to: OnOff::Off, .. } => "maintenance_off",
+            Self::Noout { to: OnOff::On, .. } => "noout_on",
+            Self::Noout { to: OnOff::Off, .. } => "noout_off",
             Self::Migrate { .. } => "migrate",
             Self::CancelTask { .. } => "cancel_task",
             Self::Start { .. } => "start",
             Self::Shutdown { .. } => "shutdown",
-            Self::Locate { to: Switch::On, .. } => "locate_on",
-            Self::Locate { to: Switch::Off, .. } => "locate_off",
+            Self::Locate { to: OnOff::On, .. } => "locate_on",
+            Self::Locate { to: OnOff::Off, .. } => "locate_off",
             Self::Silence { .. } => "silence_on",
             Self::EndSilence { .. } => "silence_off",
             Self::BeginJob { job, .. } => job.name(),
@@ -156,7 +157,7 @@ impl Action {
     }
 }
 
-/// What the technician gets.
+/// The instructions that a technician receives.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkOrder {
     pub node: NodeName,
@@ -165,28 +166,28 @@ pub struct WorkOrder {
     pub checklist: Vec<String>,
 }
 
-/// Step → what became of it, last try.
-pub type Ledger = BTreeMap<StepId, Attempt>;
+/// The last attempt of each step.
+pub type AttemptLog = BTreeMap<StepId, StepAttempt>;
 
-/// The last try of a step.
+/// The last attempt of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Attempt {
+pub struct StepAttempt {
     pub tries: u32,
     pub at: Time,
-    pub outcome: Outcome,
+    pub outcome: StepOutcome,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "outcome")]
-pub enum Outcome {
-    /// Planned and committed; whether it happened is not known. After a crash all of them look like this.
+pub enum StepOutcome {
+    /// The step is committed, but it is unknown whether it was executed. A crash leaves unfinished steps in this state.
     Owed,
     Done {
         ticket: Option<TicketRef>,
     },
     Failed {
-        trouble: Trouble,
+        trouble: PortError,
     },
-    /// Its time was over before it began.
+    /// The step's `not_after` passed before it was started.
     Expired,
 }

@@ -1,22 +1,23 @@
-//! A ticket system's API as data: which requests make, find, read and change a ticket, and where in an answer each value
-//! is. `docs/TICKETS.md` says how to write one; `src/adapters/tickets/http` sends the requests.
+//! Describes a ticket system's API as data: the requests that create, find, read and change a ticket, and where each
+//! value is in the response. `docs/TICKETS.md` explains how to write a template; `src/adapters/tickets/http` sends the
+//! requests.
 //!
-//! Data and no code: many of these systems cannot be run here, so adapters for them could not be tested, and a script
-//! could do anything. The rules of `contract.rs` are the same for all, and a template cannot weaken them.
+//! Templates are data rather than code because many of these systems cannot be run here to test an adapter, and a
+//! script could do anything. The rules in `contract.rs` apply to all systems, and a template cannot weaken them.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::tickets::StatusWords;
+use super::tickets::TicketStatusNames;
 use super::time::Period;
 
 /// A place in a JSON answer (RFC 6901): `/issues/0/key`; the empty text is the whole answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 #[schemars(inline, extend("format" = "json-pointer", "examples" = ["/issues"]))]
-pub struct Pointer(pub String);
+pub struct JsonPointer(pub String);
 
 /// Everything about one system.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -46,17 +47,17 @@ pub struct TicketTemplate {
     /// Harmless requests that work only when everything is set up: sent by `config check --send`.
     #[serde(default)]
     pub check: Vec<RequestTemplate>,
-    pub statuses: StatusWords,
+    pub statuses: TicketStatusNames,
     /// Where people read a ticket. May use `ticket`.
     pub page: Option<String>,
     /// So long may the search hide a new ticket.
     pub index_lag: Option<Period>,
     /// Where a no is explained; the first place where something stands.
     #[serde(default)]
-    pub why: Vec<Pointer>,
+    pub why: Vec<JsonPointer>,
     /// What means no in an answer whose status is good.
     #[serde(default)]
-    pub refusals: Vec<Pointer>,
+    pub refusals: Vec<JsonPointer>,
 }
 
 /// One request. Texts are templates; in a path every value is percent-encoded, in a body it becomes JSON, quotes and all.
@@ -92,13 +93,13 @@ pub enum MethodName {
 #[serde(deny_unknown_fields)]
 pub struct LookupTemplate {
     pub path: String,
-    pub list: Pointer,
+    pub list: JsonPointer,
     /// In an entry: what is compared …
-    pub by: Pointer,
+    pub by: JsonPointer,
     /// … with this. A template.
     pub is: String,
     /// In the entry that is the one: what is taken.
-    pub take: Pointer,
+    pub take: JsonPointer,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -106,7 +107,7 @@ pub struct LookupTemplate {
 pub struct SessionTemplate {
     pub open: RequestTemplate,
     /// In the answer: what is `session` afterwards.
-    pub token: Pointer,
+    pub token: JsonPointer,
     pub close: RequestTemplate,
 }
 
@@ -115,9 +116,9 @@ pub struct SessionTemplate {
 pub struct FindTemplate {
     /// May use `id`. Must search in all statuses.
     pub request: RequestTemplate,
-    pub list: Pointer,
+    pub list: JsonPointer,
     /// Where the answer counts, for systems that leave the list out when it would be empty.
-    pub count: Option<Pointer>,
+    pub count: Option<JsonPointer>,
     /// Nothing found is an empty object, `{}`.
     #[serde(default)]
     pub empty: bool,
@@ -130,7 +131,7 @@ pub struct FindTemplate {
 pub struct CreateTemplate {
     /// May use `id`, `case`, `node`, `title`, `body` and `checklist`.
     pub request: RequestTemplate,
-    pub number: Pointer,
+    pub number: JsonPointer,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -146,9 +147,9 @@ pub struct ReadTemplate {
 pub struct CommentsTemplate {
     /// May use `ticket`.
     pub request: RequestTemplate,
-    pub list: Pointer,
+    pub list: JsonPointer,
     /// In an entry: what was written.
-    pub text: Pointer,
+    pub text: JsonPointer,
 }
 
 /// Where in a ticket what stands.
@@ -156,12 +157,12 @@ pub struct CommentsTemplate {
 #[serde(deny_unknown_fields)]
 pub struct TicketTemplateParts {
     /// What the system's own requests call it, `ticket` in the templates; a number or a text.
-    pub number: Pointer,
+    pub number: JsonPointer,
     /// What people call it, where that is another one.
-    pub name: Option<Pointer>,
-    pub title: Pointer,
-    pub status: Pointer,
-    pub owner: Option<Pointer>,
+    pub name: Option<JsonPointer>,
+    pub title: JsonPointer,
+    pub status: JsonPointer,
+    pub owner: Option<JsonPointer>,
     /// The field with the correlation id; a text, or a list of them. Not given: the id in the title counts.
-    pub id: Option<Pointer>,
+    pub id: Option<JsonPointer>,
 }

@@ -1,4 +1,5 @@
-//! How a ticket system's statuses are read, and what correlation ids look like. Data only; `src/adapters/tickets` makes the calls.
+//! The mapping of a ticket system's statuses, and the format of correlation IDs. The calls are made in
+//! `src/adapters/tickets`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,8 @@ use super::observed::WorkOrderStatus;
 /// that pitlane sets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct StatusWords {
+#[schemars(rename = "StatusWords")]
+pub struct TicketStatusNames {
     /// Nobody says that it is done.
     #[schemars(length(min = 1))]
     pub open: Vec<String>,
@@ -25,9 +27,9 @@ pub struct StatusWords {
     pub cancelled: Vec<String>,
 }
 
-impl StatusWords {
-    /// Request Tracker's default lifecycle. `open` first: that is what a reopened ticket becomes.
-    pub fn request_tracker() -> Self {
+impl TicketStatusNames {
+    /// Request Tracker's default lifecycle. `open` comes first because a reopened ticket gets that status.
+    pub fn request_tracker_defaults() -> Self {
         let words = |all: &[&str]| all.iter().map(|word| (*word).to_owned()).collect();
         Self {
             open: words(&["open", "new", "stalled"]),
@@ -37,8 +39,8 @@ impl StatusWords {
         }
     }
 
-    /// `None`: a word that nobody told us. Then the status is unknown, never "open".
-    pub fn read(&self, word: &str) -> Option<WorkOrderStatus> {
+    /// Returns `None` for a status name that is not configured. Such a status is unknown, never "open".
+    pub fn parse_status(&self, word: &str) -> Option<WorkOrderStatus> {
         let has = |words: &[String]| words.iter().any(|w| w.eq_ignore_ascii_case(word));
         [
             (&self.open, WorkOrderStatus::Open),
@@ -51,8 +53,8 @@ impl StatusWords {
         .map(|(_, status)| status)
     }
 
-    /// A word that stands in two lists would make the answer depend on their order.
-    pub fn twice(&self) -> Option<&str> {
+    /// Finds a status name that is listed twice, which would make its meaning depend on the order of the lists.
+    pub fn find_duplicate(&self) -> Option<&str> {
         let all: Vec<&String> =
             [&self.open, &self.in_progress, &self.done, &self.cancelled].into_iter().flatten().collect();
         all.iter()
@@ -62,13 +64,13 @@ impl StatusWords {
     }
 }
 
-/// What finds a case's ticket again, whatever was lost: `pitlane:CLUSTER:case-7`.
-pub fn correlation(cluster: &str, case: CaseId) -> String {
+/// The ID by which a case's ticket can be found even if stored data is lost: `pitlane:CLUSTER:case-7`.
+pub fn correlation_id(cluster: &str, case: CaseId) -> String {
     format!("pitlane:{cluster}:case-{case}")
 }
 
-/// May stand in a correlation id: plain enough for every query language.
-pub fn fit_for_correlation(cluster: &str) -> bool {
+/// Whether a cluster's name can be used in a correlation ID without escaping in any query language.
+pub fn is_valid_in_correlation_id(cluster: &str) -> bool {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     (1..=40).contains(&cluster.len()) && cluster.chars().all(plain)
 }
@@ -79,26 +81,26 @@ mod tests {
 
     #[test]
     fn an_unconfigured_status_is_unknown() {
-        let words = StatusWords::request_tracker();
-        assert_eq!(words.read("Resolved"), Some(WorkOrderStatus::Done));
-        assert_eq!(words.read("new"), Some(WorkOrderStatus::Open));
-        assert_eq!(words.read("waiting"), None);
+        let words = TicketStatusNames::request_tracker_defaults();
+        assert_eq!(words.parse_status("Resolved"), Some(WorkOrderStatus::Done));
+        assert_eq!(words.parse_status("new"), Some(WorkOrderStatus::Open));
+        assert_eq!(words.parse_status("waiting"), None);
     }
 
     #[test]
-    fn a_word_has_one_meaning() {
-        let mut words = StatusWords::request_tracker();
-        assert_eq!(words.twice(), None);
+    fn a_status_name_listed_twice_is_found() {
+        let mut words = TicketStatusNames::request_tracker_defaults();
+        assert_eq!(words.find_duplicate(), None);
         words.cancelled.push("NEW".into());
-        assert_eq!(words.twice(), Some("NEW"));
+        assert_eq!(words.find_duplicate(), Some("NEW"));
     }
 
     #[test]
     fn a_correlation_id_is_plain() {
-        assert_eq!(correlation("lab", CaseId(7)), "pitlane:lab:case-7");
-        assert!(fit_for_correlation("dc1.lab_2-a"));
+        assert_eq!(correlation_id("lab", CaseId(7)), "pitlane:lab:case-7");
+        assert!(is_valid_in_correlation_id("dc1.lab_2-a"));
         for bad in ["", "a b", "a'b", "a:b", "zürich"] {
-            assert!(!fit_for_correlation(bad), "{bad}");
+            assert!(!is_valid_in_correlation_id(bad), "{bad}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Time as the model sees it: instants are given, never asked for.
+//! Instants and durations. The model receives the current time as an argument and never reads a clock.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,24 +8,23 @@ use std::time::Duration;
 pub use jiff::Timestamp as Time;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// How long ago `then` was. Zero when a clock says that `then` is still to come.
-pub fn age(now: Time, then: Time) -> Duration {
+/// The time from `then` to `now`, or zero if `then` is in the future.
+pub fn age_at(now: Time, then: Time) -> Duration {
     Duration::try_from(now.duration_since(then)).unwrap_or(Duration::ZERO)
 }
 
-/// `then` plus `span`; the end of time where that would overflow.
-pub fn after(then: Time, span: Duration) -> Time {
-    then.saturating_add(jiff::SignedDuration::try_from(span).unwrap_or(jiff::SignedDuration::MAX))
-        .unwrap_or(Time::MAX)
+/// Adds `span` to `then`, saturating at the maximum time.
+pub fn time_after(then: Time, span: Duration) -> Time {
+    then.saturating_add(jiff::SignedDuration::try_from(span).unwrap_or(jiff::SignedDuration::MAX)).unwrap_or(Time::MAX)
 }
 
-/// An instant as people read it: `2026-01-01T12:00:00Z`. Nanoseconds matter to no reader.
-pub fn to_the_second(at: Time) -> String {
+/// Formats an instant in whole seconds: `2026-01-01T12:00:00Z`.
+pub fn format_timestamp(at: Time) -> String {
     at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
-/// A span of several whole days as people say it: `90 days`; any other as it is written.
-pub fn in_days(span: Period) -> String {
+/// Formats two or more whole days as `90 days`, and any other period in its usual notation.
+pub fn format_in_days(span: Period) -> String {
     const DAY: u64 = 24 * 3600;
     match span.0.as_secs() {
         secs if secs >= 2 * DAY && secs % DAY == 0 => format!("{} days", secs / DAY),
@@ -33,18 +32,19 @@ pub fn in_days(span: Period) -> String {
     }
 }
 
-/// `then` is less than `within` ago. What is still to come is from before a clock was set back: its age is unknown.
-pub fn just(now: Time, then: Time, within: Duration) -> bool {
-    then <= now && age(now, then) < within
+/// Whether `then` is less than `within` ago. A time in the future predates a clock reset and has an unknown age, so it
+/// does not count.
+pub fn is_within_last(now: Time, then: Time, within: Duration) -> bool {
+    then <= now && age_at(now, then) < within
 }
 
-/// A span as people and Prometheus write it: `10m`, `1h30m`, `500ms`.
+/// A duration in Prometheus' notation: `10m`, `1h30m`, `500ms`.
 ///
-/// Units are Prometheus': `y` = 365 d, `w`, `d`, `h`, `m`, `s`, `ms`, largest first, whole numbers only.
+/// The units are `y` (365 days), `w`, `d`, `h`, `m`, `s` and `ms`, largest first, with whole numbers only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Period(pub Duration);
 
-/// Largest first, as the notation demands; milliseconds each.
+/// The units with their length in milliseconds, largest first as the notation requires.
 const UNITS: [(&str, u64); 7] = [
     ("y", 31_536_000_000),
     ("w", 604_800_000),
@@ -64,16 +64,17 @@ impl Period {
         Self::secs(mins * 60)
     }
 
-    /// Rounded up, and at least one.
-    pub fn whole_minutes(span: Duration) -> Self {
+    /// Rounds up to whole minutes, and to at least one.
+    pub fn rounded_up_to_minutes(span: Duration) -> Self {
         Self::secs(span.as_secs().div_ceil(60).max(1).saturating_mul(60))
     }
 
-    /// Reads a measured time, whose last number may have a fraction as in bash's `0m2.202s`. Rounded up to seconds.
+    /// Parses a measured duration, whose last number may have a fraction as in bash's `0m2.202s`, and rounds it up to
+    /// seconds.
     ///
     /// # Errors
-    /// It is no duration, with or without the fraction.
-    pub fn from_measurement(text: &str) -> Result<Self, NotAPeriod> {
+    /// Fails if the text is not a duration, with or without the fraction.
+    pub fn from_measurement(text: &str) -> Result<Self, ParsePeriodError> {
         let Some((whole, rest)) = text.split_once(['.', ',']) else { return text.parse() };
         let unit = rest.trim_start_matches(|c: char| c.is_ascii_digit());
         let read = || {
@@ -84,7 +85,7 @@ impl Period {
             Some(Self::secs(span.as_secs() + u64::from(span.subsec_nanos() > 0)))
         };
         let ends_in_digit = whole.ends_with(|c: char| c.is_ascii_digit());
-        read().filter(|_| ends_in_digit).ok_or_else(|| NotAPeriod { text: text.to_owned() })
+        read().filter(|_| ends_in_digit).ok_or_else(|| ParsePeriodError { text: text.to_owned() })
     }
 
     pub const fn hours(hours: u64) -> Self {
@@ -109,20 +110,18 @@ impl fmt::Display for Period {
     }
 }
 
-/// What is wrong with a span, and what to write instead.
+/// The error for a text that is not a valid duration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "{text:?} is not a duration; write whole numbers with units, largest first, such as 10m, 1h30m or 45s"
-)]
-pub struct NotAPeriod {
+#[error("{text:?} is not a duration; write whole numbers with units, largest first, such as 10m, 1h30m or 45s")]
+pub struct ParsePeriodError {
     text: String,
 }
 
 impl FromStr for Period {
-    type Err = NotAPeriod;
+    type Err = ParsePeriodError;
 
-    fn from_str(text: &str) -> Result<Self, NotAPeriod> {
-        let wrong = || NotAPeriod { text: text.to_owned() };
+    fn from_str(text: &str) -> Result<Self, ParsePeriodError> {
+        let wrong = || ParsePeriodError { text: text.to_owned() };
         if text == "0" {
             return Ok(Self(Duration::ZERO));
         }
@@ -132,16 +131,14 @@ impl FromStr for Period {
         while !rest.is_empty() {
             let digits = rest.len() - rest.trim_start_matches(|c: char| c.is_ascii_digit()).len();
             let count: u64 = rest[..digits].parse().map_err(|_| wrong())?;
-            let letters =
-                rest[digits..].find(|c: char| !c.is_ascii_lowercase()).unwrap_or(rest.len() - digits);
+            let letters = rest[digits..].find(|c: char| !c.is_ascii_lowercase()).unwrap_or(rest.len() - digits);
             let unit = &rest[digits..digits + letters];
             let place = UNITS.iter().position(|(name, _)| *name == unit).ok_or_else(wrong)?;
             if smallest != usize::MAX && place <= smallest {
                 return Err(wrong());
             }
             smallest = place;
-            total =
-                count.checked_mul(UNITS[place].1).and_then(|ms| total.checked_add(ms)).ok_or_else(wrong)?;
+            total = count.checked_mul(UNITS[place].1).and_then(|ms| total.checked_add(ms)).ok_or_else(wrong)?;
             rest = &rest[digits + letters..];
         }
         if smallest == usize::MAX { Err(wrong()) } else { Ok(Self(Duration::from_millis(total))) }
@@ -183,29 +180,29 @@ mod tests {
     }
 
     #[test]
-    fn days_are_said_as_days() {
-        assert_eq!(in_days(Period::hours(90 * 24)), "90 days");
-        assert_eq!(in_days(Period::hours(36)), "1d12h");
+    fn whole_days_are_formatted_as_days() {
+        assert_eq!(format_in_days(Period::hours(90 * 24)), "90 days");
+        assert_eq!(format_in_days(Period::hours(36)), "1d12h");
     }
 
     #[test]
-    fn what_is_still_to_come_did_not_just_happen() {
+    fn a_future_instant_is_not_recent() {
         let now: Time = "2026-01-01T00:00:00Z".parse().expect("a valid instant");
         let within = Duration::from_secs(15);
-        assert!(just(after(now, Duration::from_secs(14)), now, within));
-        assert!(!just(after(now, within), now, within));
-        assert!(!just(now, after(now, Duration::from_secs(5)), within));
+        assert!(is_within_last(time_after(now, Duration::from_secs(14)), now, within));
+        assert!(!is_within_last(time_after(now, within), now, within));
+        assert!(!is_within_last(now, time_after(now, Duration::from_secs(5)), within));
     }
 
     #[test]
-    fn people_read_no_nanoseconds() {
+    fn timestamps_are_formatted_without_fractions() {
         let at: Time = "2026-01-01T12:00:00.123456789Z".parse().expect("a valid instant");
-        assert_eq!(to_the_second(at), "2026-01-01T12:00:00Z");
+        assert_eq!(format_timestamp(at), "2026-01-01T12:00:00Z");
     }
 
     #[test]
     fn an_instant_still_to_come_has_no_age() {
         let now: Time = "2026-01-01T00:00:00Z".parse().expect("a valid instant");
-        assert_eq!(age(now, after(now, Duration::from_secs(5))), Duration::ZERO);
+        assert_eq!(age_at(now, time_after(now, Duration::from_secs(5))), Duration::ZERO);
     }
 }

@@ -1,62 +1,59 @@
-//! How a case stands with its time box: until when it may be called off and everything be home in time. Made anew each
-//! turn from what is seen, for showing and telling; nothing here says that anything is safe.
+//! A case's time box: until when it can be cancelled with everything restored in time. It is recomputed in each turn
+//! for display and notices, and never says that anything is safe.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::rates::Basis;
-use super::time::{Period, Time, to_the_second};
+use super::rates::ForecastBasis;
+use super::time::{Period, Time, format_timestamp};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimeBox {
     /// How long the node may be out.
     pub within: Period,
-    /// When the first thing was taken.
+    /// When the first debt was taken.
     pub since: Time,
     pub ends: Time,
-    /// From "called off" to everything home, as far as one can tell now.
+    /// The estimated time from a cancellation until everything is restored.
     pub way_back: Period,
-    /// Called off later than this, not everything is home when the box ends.
+    /// The latest cancellation after which everything is still restored within the time box.
     pub abort_by: Time,
-    /// While a technician has it: "done" later than this, and the whole soak ends after the box.
+    /// While a technician has the node: the latest "done" after which the soak still ends within the time box.
     pub done_by: Option<Time>,
-    /// When everything is expected to be home as it goes now; `None`: that depends on people.
+    /// When everything is expected to be restored; `None` if that depends on people.
     pub home: Option<Time>,
-    /// When the node is expected to be empty, while it drains.
+    /// During the drain: when the node is expected to be empty.
     pub empty: Option<Time>,
-    /// What the spans of moving guests rest on.
-    pub basis: Basis,
+    /// The basis of the estimated migration times.
+    pub basis: ForecastBasis,
 }
 
 impl TimeBox {
-    pub fn over(&self, now: Time) -> bool {
+    pub fn is_exceeded(&self, now: Time) -> bool {
         now > self.ends
     }
 
-    /// The latest safe abort has passed.
-    pub fn late(&self, now: Time) -> bool {
+    pub fn is_past_safe_abort(&self, now: Time) -> bool {
         now >= self.abort_by
     }
 }
 
 impl fmt::Display for TimeBox {
-    /// `4h until 2026-01-01T16:00:00Z; the way back takes about 5m: latest safe abort 2026-01-01T15:55:00Z`
+    /// For example: `4h until 2026-01-01T16:00:00Z; the way back takes about 5m: latest safe abort
+    /// 2026-01-01T15:55:00Z`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { within, ends, way_back, abort_by, .. } = self;
-        let (ends, abort_by) = (to_the_second(*ends), to_the_second(*abort_by));
-        write!(
-            f,
-            "{within} until {ends}; the way back takes about {way_back}: latest safe abort {abort_by}"
-        )?;
+        let (ends, abort_by) = (format_timestamp(*ends), format_timestamp(*abort_by));
+        write!(f, "{within} until {ends}; the way back takes about {way_back}: latest safe abort {abort_by}")?;
         if let Some(at) = self.done_by {
-            write!(f, ", latest \"done\" {}", to_the_second(at))?;
+            write!(f, ", latest \"done\" {}", format_timestamp(at))?;
         }
         if let Some(at) = self.empty {
-            write!(f, "; empty about {}", to_the_second(at))?;
+            write!(f, "; empty about {}", format_timestamp(at))?;
         }
         if let Some(at) = self.home {
-            write!(f, "; everything home about {}", to_the_second(at))?;
+            write!(f, "; everything home about {}", format_timestamp(at))?;
         }
         Ok(())
     }

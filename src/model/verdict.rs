@@ -1,4 +1,4 @@
-//! "May this node leave now, yes or no, and why": the answer, check by check.
+//! The verdict on whether a node may be drained now, with the result of each check.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -6,53 +6,53 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::ids::NodeName;
-use super::recovery::Card;
+use super::recovery::RecoverabilityCard;
 use super::time::{Period, Time};
 use super::wait::Wait;
 
-/// All checks of one node at one instant. Unknown is no.
+/// The results of all checks for one node at one instant. An unknown result blocks the drain.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Verdict {
     pub node: NodeName,
     pub at: Time,
-    pub checks: Vec<Check>,
-    /// What could be brought back of each of its guests, if it were lost. Empty where that was not read.
+    pub checks: Vec<VerdictCheck>,
+    /// The recoverability of each guest if the node were lost. Empty if that was not read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub cards: Vec<Card>,
+    pub cards: Vec<RecoverabilityCard>,
 }
 
 impl Verdict {
-    /// Nothing blocks and nothing is unknown.
-    pub fn clear(&self) -> bool {
-        !self.checks.is_empty() && self.reasons().is_empty()
+    /// Whether no check blocks and none is unknown.
+    pub fn is_clear(&self) -> bool {
+        !self.checks.is_empty() && self.blocking_reasons().is_empty()
     }
 
-    /// Why not, each thing once: several checks may stumble over one blind spot.
-    pub fn reasons(&self) -> Vec<Wait> {
+    /// The reasons against a drain, without duplicates: several checks may fail on the same missing reading.
+    pub fn blocking_reasons(&self) -> Vec<Wait> {
         let mut subjects = BTreeSet::new();
-        let all = self.checks.iter().filter(|c| c.answer.stops()).flat_map(|c| &c.reasons);
+        let all = self.checks.iter().filter(|c| c.answer.is_blocking()).flat_map(|c| &c.reasons);
         all.filter(|wait| subjects.insert(wait.subject())).cloned().collect()
     }
 
     pub fn warnings(&self) -> impl Iterator<Item = &Wait> {
-        self.checks.iter().filter(|c| c.answer == Answer::Warn).flat_map(|c| &c.reasons)
+        self.checks.iter().filter(|c| c.answer == CheckAnswer::Warn).flat_map(|c| &c.reasons)
     }
 }
 
-/// One question and its answer.
+/// The result of one check of a verdict.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Check {
+pub struct VerdictCheck {
     pub name: CheckName,
-    pub answer: Answer,
-    /// What was read, for people.
+    pub answer: CheckAnswer,
+    /// A description of the data on which the check is based.
     pub reading: String,
-    /// How old the reading was: since when it is true, not since when we have it.
+    /// The age of that data, counted from when it was true rather than when it was fetched.
     pub age: Option<Period>,
-    /// Why it does not pass; several when several things are in the way. Never empty on warn, block or unknown.
+    /// Why the check does not pass. Never empty if it warns, blocks or is unknown.
     pub reasons: Vec<Wait>,
 }
 
-impl Check {
+impl VerdictCheck {
     pub fn remedies(&self) -> Vec<String> {
         let mut all: Vec<String> = self.reasons.iter().map(Wait::remedy).collect();
         all.dedup();
@@ -62,23 +62,23 @@ impl Check {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Answer {
+pub enum CheckAnswer {
     Pass,
     Warn,
     Block,
-    /// We could not see it, so: no.
+    /// The data could not be read, which blocks the drain.
     Unknown,
-    /// Declared absent, and seen to be absent.
+    /// The checked component is configured as absent and was observed to be absent.
     NotApplicable,
 }
 
-impl Answer {
-    pub fn stops(self) -> bool {
+impl CheckAnswer {
+    pub fn is_blocking(self) -> bool {
         matches!(self, Self::Block | Self::Unknown)
     }
 }
 
-impl fmt::Display for Answer {
+impl fmt::Display for CheckAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Pass => "pass",
@@ -90,7 +90,7 @@ impl fmt::Display for Answer {
     }
 }
 
-/// The questions, one file each in `decide/preflight/`.
+/// The checks of a verdict. Each has its own file in `decide/preflight/`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CheckName {
@@ -107,11 +107,11 @@ pub enum CheckName {
     CephFlags,
     OkToStop,
     Redundancy,
-    /// Does the node, or one of its guests, serve a storage?
+    /// Whether the node or one of its guests provides a storage.
     Storage,
     Budgets,
     Channels,
-    /// Which OSDs the broken disks carry.
+    /// Which OSDs are on the failed disks.
     Disks,
     Recoverability,
     Movers,
@@ -119,9 +119,9 @@ pub enum CheckName {
     Neighbours,
     CephVersions,
     Mds,
-    /// Is it an hour at which work may begin?
+    /// Whether the calendar allows work to begin now.
     Window,
-    /// Does pitlane itself run on the node?
+    /// Whether pitlane itself runs on the node.
     #[serde(rename = "self")]
     Itself,
 }

@@ -1,11 +1,11 @@
-//! Small words of sentences: lists, counts, and what follows from a number.
+//! Helpers that format lists, counts and plurals in English sentences.
 
 use std::fmt;
 
 use super::ids::{GuestId, OsdId};
 
-/// `101, 102 and 103`; beyond eight the rest is counted.
-pub fn list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
+/// Formats `101, 102 and 103`. Items after the eighth are only counted.
+pub fn format_list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     match all.as_slice() {
         [] => "none".to_owned(),
@@ -15,8 +15,8 @@ pub fn list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     }
 }
 
-/// `3 guests`, `1 guest`, `no guests`.
-pub fn count(n: usize, one: &str) -> String {
+/// Formats a count with its noun: `3 guests`, `1 guest`, `no guests`.
+pub fn format_count(n: usize, one: &str) -> String {
     match n {
         0 => format!("no {one}s"),
         1 => format!("1 {one}"),
@@ -24,42 +24,40 @@ pub fn count(n: usize, one: &str) -> String {
     }
 }
 
-/// `guest 101`, `guests 101 and 102`.
-pub fn guests(ids: &[GuestId]) -> String {
-    format!("{} {}", if ids.len() == 1 { "guest" } else { "guests" }, list(ids))
+/// Formats `guest 101` or `guests 101 and 102`.
+pub fn format_guest_ids(ids: &[GuestId]) -> String {
+    format!("{} {}", if ids.len() == 1 { "guest" } else { "guests" }, format_list(ids))
 }
 
-/// `OSD 3 and OSD 4`.
-pub fn osds<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
-    list(ids.into_iter().map(|id| format!("OSD {id}")))
+/// Formats `OSD 3 and OSD 4`.
+pub fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
+    format_list(ids.into_iter().map(|id| format!("OSD {id}")))
 }
 
-/// `OSD 3 is`, `OSDs 3 and 4 are`.
-pub fn osds_are<T: fmt::Display>(ids: &[T]) -> String {
+/// Formats `OSD 3 is` or `OSDs 3 and 4 are`.
+pub fn format_osds_with_verb<T: fmt::Display>(ids: &[T]) -> String {
     match ids {
         [one] => format!("OSD {one} is"),
-        all => format!("OSDs {} are", list(all)),
+        all => format!("OSDs {} are", format_list(all)),
     }
 }
 
-/// `it` or `them`.
-pub fn them<T>(all: &[T]) -> &'static str {
+pub fn it_or_them<T>(all: &[T]) -> &'static str {
     if all.len() == 1 { "it" } else { "them" }
 }
 
-/// `: no room`; nothing where no reason was given.
-pub fn because(reason: &str) -> String {
+/// Formats a reason as a suffix such as `: no room`, or returns an empty string if there is none.
+pub fn reason_suffix(reason: &str) -> String {
     if reason.is_empty() { String::new() } else { format!(": {reason}") }
 }
 
-/// The first letter as at the beginning of a sentence.
-pub fn upper(text: &str) -> String {
+pub fn capitalize_first(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
-/// `40.0 GiB`, `120 MiB`.
-pub fn size(bytes: u64) -> String {
+/// Formats a size as `40.0 GiB` or `120 MiB`.
+pub fn format_size(bytes: u64) -> String {
     const GIB: u64 = 1 << 30;
     match bytes {
         GIB.. => format!("{:.1} GiB", bytes as f64 / GIB as f64),

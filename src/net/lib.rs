@@ -1,20 +1,20 @@
-//! How pitlane reaches other machines: one HTTP client, and whom TLS believes. Nothing here knows any system.
+//! The HTTP client and TLS trust settings that all adapters share. Nothing here is specific to one external system.
 
 pub mod http;
 pub mod tls;
 
 use std::error::Error;
 
-/// An error with everything below it that its own words do not tell, for one line.
-pub fn in_full(error: &dyn Error) -> String {
+/// Formats an error and its sources on one line, skipping sources that the message already contains.
+pub fn format_error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
-    let mut below = error.source();
-    while let Some(cause) = below {
-        let words = cause.to_string();
-        if !text.contains(&words) {
-            text = format!("{text}: {words}");
+    let mut source = error.source();
+    while let Some(cause) = source {
+        let message = cause.to_string();
+        if !text.contains(&message) {
+            text = format!("{text}: {message}");
         }
-        below = cause.source();
+        source = cause.source();
     }
     text
 }

@@ -1,42 +1,44 @@
-//! What the planner is given: a cluster, and which guests have to move. Names are for people; everything else is an index.
+//! The planner's input: a cluster, and which guests have to move. Names are only for display; everything refers to
+//! indices.
 //!
-//! The live cluster and the offline file are both turned into this, so that there is one planner and not two. Nothing in
-//! here is a wish of the planner: it only says what is.
+//! The live cluster and the offline file are both converted to this form, so that one planner serves both. It describes
+//! facts only, and no planner options.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Index into [`Instance::nodes`].
-pub type NodeAt = usize;
-/// Index into [`Instance::guests`].
-pub type GuestAt = usize;
-/// Index into [`Instance::storages`].
-pub type StorageAt = usize;
-/// Index into [`Instance::devices`].
-pub type DeviceAt = usize;
+/// Index into [`PlannerInstance::nodes`].
+pub type NodeIndex = usize;
+/// Index into [`PlannerInstance::guests`].
+pub type GuestIndex = usize;
+/// Index into [`PlannerInstance::storages`].
+pub type StorageIndex = usize;
+/// Index into [`PlannerInstance::devices`].
+pub type DeviceIndex = usize;
 
-/// Mbit in one MiB: memory is counted in MiB, wires in Mbit/s.
+/// Memory is counted in MiB, and network rates in Mbit/s.
 pub const MBIT_PER_MIB: f64 = 8.388_608;
-/// Share of its rate that a migration still gains while the guest is slowed down because it writes too fast.
+/// The share of its rate at which a migration still progresses while the guest is throttled for writing too fast.
 pub const THROTTLED_GAIN: f64 = 0.2;
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Instance {
+pub struct PlannerInstance {
     pub id: String,
-    pub kind: Kind,
-    pub params: Params,
-    pub storages: Vec<Storage>,
+    pub kind: PlanKind,
+    pub params: PlannerParams,
+    pub storages: Vec<PlannerStorage>,
     /// Names of mapped devices.
     pub devices: Vec<String>,
-    pub nodes: Vec<Node>,
-    pub guests: Vec<Guest>,
-    pub rules: Vec<Rule>,
+    pub nodes: Vec<PlannerNode>,
+    pub guests: Vec<PlannerGuest>,
+    pub rules: Vec<PlannerAffinityRule>,
 }
 
 /// Which way the guests go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Kind {
+#[schemars(rename = "Kind")]
+pub enum PlanKind {
     /// Off the nodes whose role is [`Role::Leaving`].
     Drain,
     /// Back to their [`Guest::home`].
@@ -44,34 +46,35 @@ pub enum Kind {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Params {
+pub struct PlannerParams {
     /// vCPUs allowed per core.
     pub cpu_overcommit: f64,
-    pub n_plus_one: NPlusOne,
+    pub n_plus_one: PlannerNPlusOne,
     /// Migrations that one node may send at a time.
     pub slots_out: usize,
     /// Migrations that one node may receive at a time.
     pub slots_in: usize,
-    /// Migrations in the whole cluster at a time.
+    /// The most migrations in the whole cluster at a time.
     pub max_parallel: Option<usize>,
-    /// What one migration can carry at most, Mbit/s.
+    /// The highest rate of a single migration, in Mbit/s.
     pub stream: f64,
-    /// Seconds that need no wire: starting a live migration,
+    /// Seconds of fixed overhead to set up a live migration.
     pub setup: f64,
-    /// stopping and starting a container,
+    /// Seconds of fixed overhead to stop and start a container.
     pub restart: f64,
-    /// a guest that must be off because of its device,
+    /// Seconds of fixed overhead for a guest that must be off to move because of its device.
     pub cold: f64,
-    /// the configuration of a stopped guest.
+    /// Seconds of fixed overhead to move a stopped guest's configuration.
     pub offline: f64,
-    /// How many times slower local disks are sent than memory: they have to be read and written.
+    /// How many times slower local disks are sent than memory, because they have to be read and written.
     pub disk_slower: f64,
 }
 
 /// Must the loss of any one more node be survivable afterwards?
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum NPlusOne {
+#[schemars(rename = "NPlusOne")]
+pub enum PlannerNPlusOne {
     Required,
     /// As far as no guest is left behind for it.
     Preferred,
@@ -79,71 +82,72 @@ pub enum NPlusOne {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Storage {
+pub struct PlannerStorage {
     pub name: String,
-    /// Reached from every node that has it: nothing is copied.
+    /// Whether all nodes that have the storage reach the same data, so that nothing is copied.
     pub shared: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Node {
+pub struct PlannerNode {
     pub id: String,
     pub cores: f64,
-    /// MiB for guests, the hypervisor's own share taken off.
+    /// MiB available to guests, after the hypervisor's own share.
     pub memory: i64,
-    /// Migration network, Mbit/s, each way.
+    /// The migration network's rate in each direction, in Mbit/s.
     pub nic: f64,
-    pub role: Role,
-    /// Storages it has, with free MiB; `None` where that does not count (shared ones).
-    pub storages: Vec<(StorageAt, Option<i64>)>,
-    /// Devices it has, taken ones included.
-    pub devices: Vec<(DeviceAt, i64)>,
+    pub role: PlannerNodeRole,
+    /// The node's storages with their free MiB; `None` for shared ones, where free space does not matter.
+    pub storages: Vec<(StorageIndex, Option<i64>)>,
+    /// The node's devices and their numbers, including those in use.
+    pub devices: Vec<(DeviceIndex, i64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum PlannerNodeRole {
     Open,
-    /// Takes nothing: in maintenance, offline.
+    /// The node accepts no guests, for example because it is in maintenance or offline.
     Closed,
-    /// Shall be empty.
+    /// The node is to be emptied.
     Leaving,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Guest {
+pub struct PlannerGuest {
     pub id: String,
-    pub node: NodeAt,
+    pub node: NodeIndex,
     pub running: bool,
-    /// vCPUs.
+    /// The number of vCPUs.
     pub cpus: u32,
-    /// MiB that it costs its node while it runs.
+    /// MiB that the guest takes on its node while it runs.
     pub memory: i64,
-    /// MiB that have to be sent.
+    /// MiB of memory that a live migration has to send.
     pub used: f64,
-    /// Mbit/s at which it rewrites its memory.
+    /// The rate at which the guest rewrites its memory, in Mbit/s.
     pub dirty: f64,
-    pub way: Way,
-    /// May be shut down where it cannot move.
+    pub way: PlannerMoveMethod,
+    /// Whether the guest may be shut down if it cannot move.
     pub may_stop: bool,
-    /// Has to be started elsewhere when its node is lost.
+    /// Whether the guest must restart elsewhere if its node fails.
     pub ha: bool,
-    /// Storage and MiB.
-    pub disks: Vec<(StorageAt, i64)>,
-    pub devices: Vec<(DeviceAt, i64)>,
-    /// Nothing else will do, ascending; `None`: any.
-    pub allowed: Option<Vec<NodeAt>>,
-    /// Where it may be started again when its node is lost, ascending; `None`: anywhere. A rule that is only a wish
-    /// binds HA while one of its nodes is there, and no longer.
-    pub restarts: Option<Vec<NodeAt>>,
-    /// Better there, ascending; empty: no matter.
-    pub prefer: Vec<NodeAt>,
-    pub home: Option<NodeAt>,
+    /// Each disk's storage and size in MiB.
+    pub disks: Vec<(StorageIndex, i64)>,
+    pub devices: Vec<(DeviceIndex, i64)>,
+    /// The only nodes that the guest may move to, in ascending order; `None` allows all.
+    pub allowed: Option<Vec<NodeIndex>>,
+    /// The nodes on which the guest may restart after its node fails, in ascending order; `None` allows all. A rule
+    /// that is not strict binds HA only while one of its nodes is online.
+    pub restarts: Option<Vec<NodeIndex>>,
+    /// The guest's preferred nodes, in ascending order; empty if it has no preference.
+    pub prefer: Vec<NodeIndex>,
+    pub home: Option<NodeIndex>,
 }
 
 /// How a guest moves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Way {
+#[schemars(rename = "Way")]
+pub enum PlannerMoveMethod {
     Live,
     Restart,
     Cold,
@@ -153,102 +157,100 @@ pub enum Way {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rule {
+pub struct PlannerAffinityRule {
     pub id: String,
-    pub kind: RuleKind,
-    pub guests: Vec<GuestAt>,
-    /// Only a wish if not.
+    pub kind: PlannerAffinityKind,
+    pub guests: Vec<GuestIndex>,
+    /// If `false`, the rule is only a preference.
     pub strict: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-pub enum RuleKind {
+#[schemars(rename = "RuleKind")]
+pub enum PlannerAffinityKind {
     #[serde(rename = "affinity")]
     Together,
     #[serde(rename = "anti-affinity")]
     Apart,
 }
 
-/// What a move costs, apart from where it goes.
+/// What a move costs, regardless of its target.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Work {
-    /// Seconds without wire.
+pub struct MoveCost {
+    /// Seconds of overhead that need no network.
     pub fixed: f64,
-    /// Mbit, sent once.
+    /// Mbit of disk data, which is sent once.
     pub disk: f64,
-    /// Mbit, rewritten while they are sent.
+    /// Mbit of memory, which the guest rewrites while it is sent.
     pub memory: f64,
-    /// Mbit/s.
+    /// The rate at which the guest rewrites its memory, in Mbit/s.
     pub dirty: f64,
 }
 
-impl Instance {
-    pub fn work(&self, guest: &Guest) -> Work {
-        let local: i64 =
-            guest.disks.iter().filter(|(at, _)| !self.storages[*at].shared).map(|(_, mib)| mib).sum();
+impl PlannerInstance {
+    pub fn move_cost(&self, guest: &PlannerGuest) -> MoveCost {
+        let local: i64 = guest.disks.iter().filter(|(at, _)| !self.storages[*at].shared).map(|(_, mib)| mib).sum();
         let p = &self.params;
         let disk = local as f64 * MBIT_PER_MIB * p.disk_slower;
-        let still = |fixed| Work { fixed, disk, memory: 0.0, dirty: 0.0 };
+        let still = |fixed| MoveCost { fixed, disk, memory: 0.0, dirty: 0.0 };
         match guest.way {
             _ if !guest.running => still(p.offline),
-            Way::Restart => still(p.restart),
-            Way::Cold => still(p.cold),
-            _ => Work { fixed: p.setup, disk, memory: guest.used * MBIT_PER_MIB, dirty: guest.dirty },
+            PlannerMoveMethod::Restart => still(p.restart),
+            PlannerMoveMethod::Cold => still(p.cold),
+            _ => MoveCost { fixed: p.setup, disk, memory: guest.used * MBIT_PER_MIB, dirty: guest.dirty },
         }
     }
 
-    /// Thousandths of a vCPU that a node may promise.
-    pub fn cpus(&self, node: NodeAt) -> i64 {
+    /// The most that a node's guests may have, in thousandths of a vCPU.
+    pub fn millicpu_limit(&self, node: NodeIndex) -> i64 {
         (self.nodes[node].cores * self.params.cpu_overcommit * 1000.0 + 1e-6) as i64
     }
 
-    /// Guests that shall move, in their order.
-    pub fn leavers(&self) -> impl Iterator<Item = GuestAt> + '_ {
-        (0..self.guests.len()).filter(|at| self.leaves(*at))
+    /// The guests that have to move, in index order.
+    pub fn guests_to_move(&self) -> impl Iterator<Item = GuestIndex> + '_ {
+        (0..self.guests.len()).filter(|at| self.must_move(*at))
     }
 
-    /// Has this guest to move?
-    pub fn leaves(&self, at: GuestAt) -> bool {
+    pub fn must_move(&self, at: GuestIndex) -> bool {
         let guest = &self.guests[at];
         match self.kind {
-            Kind::Drain => self.nodes[guest.node].role == Role::Leaving,
-            Kind::Return => guest.home.is_some_and(|home| home != guest.node),
+            PlanKind::Drain => self.nodes[guest.node].role == PlannerNodeRole::Leaving,
+            PlanKind::Return => guest.home.is_some_and(|home| home != guest.node),
         }
     }
 
-    /// Nodes that count for the loss of one more, and for balance.
-    pub fn remaining(&self) -> impl Iterator<Item = NodeAt> + '_ {
-        let all = self.kind == Kind::Return;
-        (0..self.nodes.len()).filter(move |at| all || self.nodes[*at].role == Role::Open)
+    /// The nodes that count for N+1 and for balance.
+    pub fn remaining_nodes(&self) -> impl Iterator<Item = NodeIndex> + '_ {
+        let all = self.kind == PlanKind::Return;
+        (0..self.nodes.len()).filter(move |at| all || self.nodes[*at].role == PlannerNodeRole::Open)
     }
 }
 
-impl Work {
-    /// Mbit on the wire at best, at `rate` Mbit/s all the way.
-    pub fn bits(&self, rate: f64) -> f64 {
+impl MoveCost {
+    /// The Mbit that are sent at best, at a constant `rate` in Mbit/s.
+    pub fn mbit_sent_at(&self, rate: f64) -> f64 {
         if self.memory == 0.0 {
             return self.disk;
         }
-        self.disk + self.memory * rate / gain(rate, self.dirty)
+        self.disk + self.memory * rate / net_transfer_rate(rate, self.dirty)
     }
 
-    /// Seconds at `rate` Mbit/s all the way.
-    pub fn secs(&self, rate: f64) -> f64 {
-        self.fixed + self.bits(rate) / rate
+    /// The move's duration in seconds at a constant `rate` in Mbit/s.
+    pub fn secs_at_rate(&self, rate: f64) -> f64 {
+        self.fixed + self.mbit_sent_at(rate) / rate
     }
 
-    /// Does it need the wire at all?
-    pub fn wired(&self) -> bool {
+    pub fn needs_network(&self) -> bool {
         self.disk > 0.0 || self.memory > 0.0
     }
 }
 
-/// Mbit/s by which the memory left to send shrinks.
-pub fn gain(rate: f64, dirty: f64) -> f64 {
+/// The rate at which the memory left to send shrinks, in Mbit/s.
+pub fn net_transfer_rate(rate: f64, dirty: f64) -> f64 {
     (rate - dirty).max(THROTTLED_GAIN * rate)
 }
 
-/// Is a guest slowed down that writes at `dirty` while it is sent at `rate`?
-pub fn throttles(rate: f64, dirty: f64) -> bool {
+/// Whether a guest that rewrites its memory at `dirty` is slowed down while it is sent at `rate`.
+pub fn is_throttled(rate: f64, dirty: f64) -> bool {
     dirty > rate * (1.0 - THROTTLED_GAIN) + 1e-6
 }

@@ -1,38 +1,40 @@
-//! The planner: where every guest goes and in which order, safe at every instant, close to what the wires allow.
+//! The planner decides where every guest goes and in which order. The plan is safe at every instant, and nearly as fast
+//! as the network allows.
 //!
-//! Pure: an [`Instance`] in, a [`Planned`] out, the same on every machine. It knows nothing of Proxmox or of files; the
-//! live cluster and the offline file are turned into the same instance. What it answers has passed [`check`], which shares
-//! no code with what found it.
+//! It is pure: the same [`PlannerInstance`] gives the same [`PlannerResult`] on every machine. It knows nothing of
+//! Proxmox or files; the live cluster and the offline file are both converted to an instance. Every result has passed
+//! [`check_plan`], which shares no code with the search.
 
-mod absorb;
-mod bound;
 mod check;
 pub mod instance;
 mod load;
+mod lower_bound;
+mod n_plus_one;
+mod options;
 mod order;
 mod outcome;
 mod place;
 mod schedule;
 mod sorted;
-mod wishes;
 
-use absorb::HaGuests;
-pub use bound::bound;
-pub use check::{Admission, Checked, Violation, check};
-pub use instance::Instance;
-use instance::{GuestAt, Kind, NodeAt, Way};
-use load::{Load, NOWHERE, Ties};
-use order::Ordered;
-pub use outcome::{Forecast, Left, Planned, PlannedMove, Reason};
-use place::{Board, Fit, UnitAt, imbalance};
-use schedule::Timetable;
-pub use wishes::{Effort, Foreign, Wishes};
+pub use check::{MoveAdmission, PlanCheckResult, PlanViolation, check_plan};
+pub use instance::PlannerInstance;
+use instance::{GuestIndex, NodeIndex, PlanKind, PlannerMoveMethod};
+use load::{AffinityIndex, ClusterLoad, NOWHERE};
+pub use lower_bound::duration_lower_bound;
+use n_plus_one::HaGuests;
+pub use options::{HaMoveModel, PlannerOptions, SearchEffort};
+use order::OrderedMove;
+pub use outcome::{PlannedMove, PlannerForecast, PlannerResult, UnplacedGuest, UnplacedReason};
+use place::{FitStrategy, PlacementBoard, UnitIndex, memory_imbalance};
+use schedule::MoveTimetable;
 
-/// A plan that the planner's own check refused: a mistake of the planner, caught before anybody saw the plan.
+/// The error for a plan that failed the planner's own check. It indicates a bug in the planner, caught before the plan
+/// is shown.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the plan breaks its own rules: {first}, and {more} more")]
-pub struct Refused {
-    pub first: Violation,
+pub struct InvalidPlan {
+    pub first: PlanViolation,
     pub more: usize,
 }
 
@@ -40,122 +42,131 @@ pub struct Refused {
 ///
 /// # Errors
 /// The plan that was found did not pass the check.
-pub fn plan(inst: &Instance, wishes: &Wishes) -> Result<Planned, Refused> {
-    sorted::plan(inst, wishes, |inst, wishes| plan_sorted(inst, inst, wishes))
+pub fn plan_moves(inst: &PlannerInstance, wishes: &PlannerOptions) -> Result<PlannerResult, InvalidPlan> {
+    sorted::plan_in_name_order(inst, wishes, |inst, wishes| plan_sorted(inst, inst, wishes))
 }
 
-/// Plans a cluster that is looked at again and again: where guests go follows from `placing` alone, when they go and how
-/// long that takes from `timing`. The two differ only in what readings say (memory to send, rates), so the plan that a
-/// person approves names the same targets in every turn. Nodes and guests of both are in the order of their names.
+/// Plans a cluster that is observed repeatedly. Targets follow from `placing` alone, and start times and durations from
+/// `timing`. The two differ only in measured values (memory to send, rates), so the plan that a person approves has the
+/// same targets in every turn. In both, nodes and guests must be sorted by name.
 ///
 /// # Errors
-/// As [`plan`].
-pub fn plan_steadily(placing: &Instance, timing: &Instance, wishes: &Wishes) -> Result<Planned, Refused> {
+/// The plan that was found did not pass the check.
+pub fn plan_with_stable_targets(
+    placing: &PlannerInstance,
+    timing: &PlannerInstance,
+    wishes: &PlannerOptions,
+) -> Result<PlannerResult, InvalidPlan> {
     plan_sorted(placing, timing, wishes)
 }
 
-fn plan_sorted(placing: &Instance, inst: &Instance, wishes: &Wishes) -> Result<Planned, Refused> {
-    let mut planned = propose(placing, inst, wishes);
-    // Carrying the plan out holds back moves that slow guests down, unless the plan is better without.
+fn plan_sorted(
+    placing: &PlannerInstance,
+    inst: &PlannerInstance,
+    wishes: &PlannerOptions,
+) -> Result<PlannerResult, InvalidPlan> {
+    let mut planned = propose_plan(placing, inst, wishes);
+    // Execution holds back moves that would slow guests down, unless that makes the plan slower or invalid.
     planned.guard_dirty = true;
-    let guarded = check(inst, &planned, Admission::Guarded);
+    let guarded = check_plan(inst, &planned, MoveAdmission::Guarded);
     let as_planned = guarded.makespan <= planned.forecast.makespan + 0.01;
     planned.guard_dirty = guarded.violations.is_empty() && as_planned;
-    let plain = if planned.guard_dirty { guarded } else { check(inst, &planned, Admission::Guarded) };
-    let blind = check(inst, &planned, Admission::Blind);
+    let plain = if planned.guard_dirty { guarded } else { check_plan(inst, &planned, MoveAdmission::Guarded) };
+    let blind = check_plan(inst, &planned, MoveAdmission::Unguarded);
     let mut broken = plain.violations.into_iter().chain(blind.violations);
     match broken.next() {
-        Some(first) => Err(Refused { first, more: broken.count() }),
+        Some(first) => Err(InvalidPlan { first, more: broken.count() }),
         None => Ok(planned),
     }
 }
 
-fn propose(placing: &Instance, inst: &Instance, wishes: &Wishes) -> Planned {
-    let ties = Ties::of(placing);
-    let ha_guests = HaGuests::of(placing);
-    let mut board = place::place(placing, &ties, bound(placing, |_| true), &ha_guests, wishes);
+fn propose_plan(placing: &PlannerInstance, inst: &PlannerInstance, wishes: &PlannerOptions) -> PlannerResult {
+    let ties = AffinityIndex::from_instance(placing);
+    let ha_guests = HaGuests::from_instance(placing);
+    let mut board = place::place_all(placing, &ties, duration_lower_bound(placing, |_| true), &ha_guests, wishes);
     let moves = moves_in_order(&mut board, &wishes.running);
-    // Once something has moved, the way between the nodes is known.
+    // A canary is needed only if no guest has moved yet; after that, migration is known to work.
     let first = wishes.running.is_empty() && wishes.keep.is_empty();
-    let canary = if wishes.canary && first { schedule::canary(inst, &moves) } else { None };
-    let (stops, left) = left_behind(inst, &board);
-    let moved = |at: GuestAt| !left.iter().any(|l| l.guest == at);
-    let bound = bound(inst, moved);
-    let table = timetable(inst, &moves, bound, canary, wishes);
-    let failing = ha_guests.fails(&board.load, &ties);
+    let canary = if wishes.canary && first { schedule::choose_canary(inst, &moves) } else { None };
+    let (stops, left) = stopped_and_unplaced(inst, &board);
+    let moved = |at: GuestIndex| !left.iter().any(|l| l.guest == at);
+    let bound = duration_lower_bound(inst, moved);
+    let table = build_timetable(inst, &moves, bound, canary, wishes);
+    let failing = ha_guests.fragile_nodes(&board.load, &ties);
     let fragile: Vec<_> =
-        failing.into_iter().map(|node| (node, ha_guests.homeless(&board.load, &ties, node))).collect();
-    let forecast = Forecast {
+        failing.into_iter().map(|node| (node, ha_guests.unrestartable_guests(&board.load, &ties, node))).collect();
+    let forecast = PlannerForecast {
         makespan: table.makespan,
         bound,
         throttled: table.throttled,
-        imbalance: imbalance(&board),
+        imbalance: memory_imbalance(&board),
         n_plus_one_fails: fragile.len(),
-        made_room: moves.iter().filter(|m| !inst.leaves(m.guest)).count(),
+        made_room: moves.iter().filter(|m| !inst.must_move(m.guest)).count(),
     };
-    Planned { moves: table.moves, stops, left, fragile, forecast, guard_dirty: false, canary }
+    PlannerResult { moves: table.moves, stops, left, fragile, forecast, guard_dirty: false, canary }
 }
 
-/// When each guest goes. With guests that HA moves there are two parts, one after the other: what goes before HA's command;
-/// then HA's guests, with ours behind them.
-fn timetable(
-    inst: &Instance,
-    moves: &[Ordered],
+/// Schedules the moves. If HA moves guests there are two consecutive parts: the moves before the maintenance command,
+/// and then HA's guests followed by pitlane's.
+fn build_timetable(
+    inst: &PlannerInstance,
+    moves: &[OrderedMove],
     bound: f64,
-    canary: Option<GuestAt>,
-    wishes: &Wishes,
-) -> Timetable {
-    let (foreign, effort) = (&wishes.foreign, wishes.effort);
-    let theirs = |m: &Ordered| foreign.guests.binary_search(&m.guest).is_ok();
+    canary: Option<GuestIndex>,
+    wishes: &PlannerOptions,
+) -> MoveTimetable {
+    let (foreign, effort) = (&wishes.ha_moves, wishes.effort);
+    let theirs = |m: &OrderedMove| foreign.guests.binary_search(&m.guest).is_ok();
     if !moves.iter().any(theirs) {
-        return schedule::schedule(inst, foreign, moves, bound, canary, effort);
+        return schedule::schedule_moves(inst, foreign, moves, bound, canary, effort);
     }
-    let before = |m: &Ordered| !theirs(m) && (m.running || !inst.leaves(m.guest) || canary == Some(m.guest));
-    let (first, rest): (Vec<Ordered>, Vec<Ordered>) = moves.iter().cloned().partition(before);
-    let mut whole = schedule::schedule(inst, foreign, &first, bound, canary, effort);
-    let mut rest = schedule::schedule(inst, foreign, &rest, bound, None, effort);
+    let before = |m: &OrderedMove| !theirs(m) && (m.running || !inst.must_move(m.guest) || canary == Some(m.guest));
+    let (first, rest): (Vec<OrderedMove>, Vec<OrderedMove>) = moves.iter().cloned().partition(before);
+    let mut whole = schedule::schedule_moves(inst, foreign, &first, bound, canary, effort);
+    let mut rest = schedule::schedule_moves(inst, foreign, &rest, bound, None, effort);
     let ends = rest.moves.iter().filter(|m| foreign.guests.binary_search(&m.guest).is_ok()).map(|m| m.ends);
-    rest.makespan = rest.makespan.max(ends.fold(0.0, f64::max) + foreign.agrees);
-    whole.append(rest, foreign.delay);
+    rest.makespan = rest.makespan.max(ends.fold(0.0, f64::max) + foreign.confirm_secs);
+    whole.append_after_delay(rest, foreign.delay);
     whole
 }
 
-/// The board's moves in an order that can be carried out. What no order makes possible gets another target, once; then it
-/// is given up.
-fn moves_in_order(board: &mut Board, running: &[(GuestAt, NodeAt)]) -> Vec<Ordered> {
-    let mut turned: Vec<UnitAt> = Vec::new();
-    let mut given_up: Vec<UnitAt> = Vec::new();
+/// The board's moves in an order that can be carried out. A move that fits into no order gets another target once, and
+/// is then given up.
+fn moves_in_order(board: &mut PlacementBoard, running: &[(GuestIndex, NodeIndex)]) -> Vec<OrderedMove> {
+    let mut turned: Vec<UnitIndex> = Vec::new();
+    let mut given_up: Vec<UnitIndex> = Vec::new();
     loop {
-        let mut moves: Vec<(GuestAt, NodeAt)> = Vec::new();
+        let mut moves: Vec<(GuestIndex, NodeIndex)> = Vec::new();
         for (unit, at) in board.at.iter().enumerate() {
             if *at != NOWHERE && *at != board.units[unit].home && !board.units[unit].pinned {
                 moves.extend(board.units[unit].guests.iter().map(|g| (*g, *at)));
             }
         }
-        let (ordered, stuck) = order::order(board.inst, board.ties, running, &moves);
+        let (ordered, stuck) = order::order_moves(board.inst, board.ties, running, &moves);
         if stuck.is_empty() {
             return ordered;
         }
-        let mut units: Vec<UnitAt> = stuck.iter().filter_map(|g| board.unit(*g)).collect();
+        let mut units: Vec<UnitIndex> = stuck.iter().filter_map(|g| board.unit_of_guest(*g)).collect();
         units.sort_unstable();
         units.dedup();
-        if !turn_elsewhere(board, &units, &mut turned) {
-            take_back(board, &units, &mut given_up);
+        if !break_cycle(board, &units, &mut turned) {
+            cancel_stuck_moves(board, &units, &mut given_up);
         }
     }
 }
 
-/// Guests that wait for each other in a circle: one of them goes to a node that none of them leaves.
-fn turn_elsewhere(board: &mut Board, stuck: &[UnitAt], turned: &mut Vec<UnitAt>) -> bool {
-    let left: Vec<NodeAt> = stuck.iter().map(|unit| board.units[*unit].home).collect();
+/// Breaks a cycle of guests that wait for each other, by sending one to a node that none of them leaves. Returns
+/// whether that was possible.
+fn break_cycle(board: &mut PlacementBoard, stuck: &[UnitIndex], turned: &mut Vec<UnitIndex>) -> bool {
+    let left: Vec<NodeIndex> = stuck.iter().map(|unit| board.units[*unit].home).collect();
     for unit in stuck.iter().copied() {
         if turned.contains(&unit) {
             continue;
         }
         turned.push(unit);
-        for node in board.units[unit].goes.clone() {
-            if node != board.at[unit] && !left.contains(&node) && board.fits(unit, node) {
-                board.put(unit, node);
+        for node in board.units[unit].targets.clone() {
+            if node != board.at[unit] && !left.contains(&node) && board.fits_on(unit, node) {
+                board.assign_unit(unit, node);
                 return true;
             }
         }
@@ -163,73 +174,73 @@ fn turn_elsewhere(board: &mut Board, stuck: &[UnitAt], turned: &mut Vec<UnitAt>)
     false
 }
 
-/// Residents that cannot get away stay, and what would have needed their room stays behind, unless it fits elsewhere.
-fn take_back(board: &mut Board, stuck: &[UnitAt], given_up: &mut Vec<UnitAt>) {
+/// Cancels the moves of stuck guests. Guests that needed their room are left behind, unless they fit elsewhere.
+fn cancel_stuck_moves(board: &mut PlacementBoard, stuck: &[UnitIndex], given_up: &mut Vec<UnitIndex>) {
     for unit in stuck.iter().copied() {
-        board.lift(unit);
+        board.unassign_unit(unit);
         given_up.push(unit);
     }
     let to_move = board.to_move;
     for unit in stuck.iter().copied().filter(|unit| *unit >= to_move) {
-        board.put(unit, board.units[unit].home);
+        board.assign_unit(unit, board.units[unit].home);
     }
     for unit in 0..board.to_move {
         let at = board.at[unit];
         if at != NOWHERE && board.load.memory[at] < 0 {
-            board.lift(unit);
+            board.unassign_unit(unit);
             given_up.push(unit);
         }
     }
-    for unit in board.left() {
+    for unit in board.unplaced_units() {
         if !given_up.contains(&unit)
-            && let Some(node) = place::best(board, unit, Fit::Even)
+            && let Some(node) = place::find_best_node(board, unit, FitStrategy::Even)
         {
-            board.put(unit, node);
+            board.assign_unit(unit, node);
         }
     }
 }
 
-/// Who is shut down, and who stays and why, once the plan is done.
-fn left_behind(inst: &Instance, board: &Board) -> (Vec<GuestAt>, Vec<Left>) {
+/// The guests that the plan shuts down, and those that it leaves on their node, with the reason.
+fn stopped_and_unplaced(inst: &PlannerInstance, board: &PlacementBoard) -> (Vec<GuestIndex>, Vec<UnplacedGuest>) {
     let (mut stops, mut left) = (Vec::new(), Vec::new());
-    // Guests left behind are where they were: they count for those they must be kept apart from.
-    let mut end: Load = board.load.clone();
+    // Put unplaced guests back on their nodes, so that anti-affinity rules take them into account.
+    let mut end: ClusterLoad = board.load.clone();
     for (at, guest) in inst.guests.iter().enumerate() {
         if end.place[at] == NOWHERE {
-            end.put(at, guest.node);
+            end.assign_guest(at, guest.node);
         }
     }
-    let target = |at: GuestAt| match inst.kind {
-        Kind::Drain => None,
-        Kind::Return => inst.guests[at].home,
+    let target = |at: GuestIndex| match inst.kind {
+        PlanKind::Drain => None,
+        PlanKind::Return => inst.guests[at].home,
     };
-    for at in inst.leavers() {
+    for at in inst.guests_to_move() {
         let guest = &inst.guests[at];
         if end.place[at] != guest.node {
             continue;
         }
-        if guest.may_stop && inst.kind == Kind::Drain {
+        if guest.may_stop && inst.kind == PlanKind::Drain {
             stops.push(at);
             continue;
         }
-        let refused = |node: NodeAt| end.refuses(board.ties, at, node);
-        let nodes: Vec<(NodeAt, Option<Reason>)> = match target(at) {
+        let refused = |node: NodeIndex| end.refusal_reason(board.ties, at, node);
+        let nodes: Vec<(NodeIndex, Option<UnplacedReason>)> = match target(at) {
             Some(home) => vec![(home, refused(home))],
             None => (0..inst.nodes.len()).filter(|n| *n != guest.node).map(|n| (n, refused(n))).collect(),
         };
         let open = nodes.iter().any(|(_, why)| why.is_none());
-        let bundled = board.ties.bundle(inst, at).len() > 1;
+        let bundled = board.ties.together_group(inst, at).len() > 1;
         let why = match nodes.iter().filter_map(|(_, why)| *why).max() {
-            _ if guest.way == Way::No => Reason::Immovable,
-            _ if open && bundled => Reason::Together,
-            _ if open => Reason::NPlusOne,
+            _ if guest.way == PlannerMoveMethod::No => UnplacedReason::Immovable,
+            _ if open && bundled => UnplacedReason::Together,
+            _ if open => UnplacedReason::NPlusOne,
             Some(why) => why,
-            None => Reason::NodeClosed,
+            None => UnplacedReason::NodeClosed,
         };
-        let report = target(at).is_none() && !(open && why == Reason::Together);
+        let report = target(at).is_none() && !(open && why == UnplacedReason::Together);
         let blockers = nodes.into_iter().filter(|_| report);
-        let blockers = blockers.map(|(node, why)| (node, why.unwrap_or(Reason::NPlusOne))).collect();
-        left.push(Left { guest: at, blockers, why });
+        let blockers = blockers.map(|(node, why)| (node, why.unwrap_or(UnplacedReason::NPlusOne))).collect();
+        left.push(UnplacedGuest { guest: at, blockers, why });
     }
     (stops, left)
 }

@@ -1,59 +1,60 @@
-//! What every node has left, and who is where: the ledger that placing works on.
+//! Each node's free resources and each guest's location: the bookkeeping that placement works on.
 //!
-//! One entry per guest: it is in one place or lifted. That a moving guest counts on both sides is a matter of time, and
-//! time is not in here; `order` and `check` see to it.
+//! A guest is either on one node or unassigned. That a moving guest counts on both nodes is a matter of timing, which
+//! `order` and `check` handle.
 
-use super::instance::{GuestAt, Instance, Kind, NodeAt, Role, RuleKind, Way};
-use super::outcome::Reason;
+use super::instance::{
+    GuestIndex, NodeIndex, PlanKind, PlannerAffinityKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole,
+};
+use super::outcome::UnplacedReason;
 
-/// Lifted: nowhere.
-pub const NOWHERE: NodeAt = usize::MAX;
-/// Free space of a storage that the node does not have.
+/// The location of a guest that is not assigned to any node.
+pub const NOWHERE: NodeIndex = usize::MAX;
+/// The free space recorded for a storage that the node does not have.
 const ABSENT: i64 = i64::MIN / 4;
 
 #[derive(Clone, Debug)]
-pub struct Load<'a> {
-    pub inst: &'a Instance,
-    /// MiB; negative: already too full.
+pub struct ClusterLoad<'a> {
+    pub inst: &'a PlannerInstance,
+    /// Each node's free MiB; negative if it is already too full.
     pub memory: Vec<i64>,
-    /// Thousandths of a vCPU.
+    /// Each node's free thousandths of a vCPU.
     pub cpus: Vec<i64>,
-    /// Node × storage, MiB.
+    /// Free MiB, in a matrix of nodes by storages.
     stores: Vec<i64>,
-    /// Node × device.
+    /// Free devices, in a matrix of nodes by device kinds.
     devices: Vec<i64>,
-    /// Where each guest is, or will be.
-    pub place: Vec<NodeAt>,
+    /// The node that each guest is on, or is planned for.
+    pub place: Vec<NodeIndex>,
 }
 
-/// Which strict rules a guest is in; made once, used by everybody.
+/// The strict affinity rules of each guest, indexed once per plan.
 #[derive(Clone, Debug)]
-pub struct Ties {
+pub struct AffinityIndex {
     apart: Vec<Vec<u32>>,
     together: Vec<Vec<u32>>,
-    /// As `together`, of groups that are apart now.
+    /// Keep-together rules whose guests are currently on different nodes.
     split: Vec<Vec<u32>>,
 }
 
-impl Ties {
-    pub fn of(inst: &Instance) -> Self {
+impl AffinityIndex {
+    pub fn from_instance(inst: &PlannerInstance) -> Self {
         let none = vec![Vec::new(); inst.guests.len()];
         let mut ties = Self { apart: none.clone(), together: none.clone(), split: none };
         for (at, rule) in inst.rules.iter().enumerate().filter(|(_, rule)| rule.strict) {
-            // Together binds only those that are together: what is split already stays as it is. One that will be shut
-            // down counts no more, so the others are looked at without it, too.
-            let same = |guests: &[GuestAt]| {
-                guests.windows(2).all(|w| inst.guests[w[0]].node == inst.guests[w[1]].node)
-            };
-            let stops = |g: &GuestAt| inst.kind == Kind::Drain && inst.guests[*g].may_stop && inst.leaves(*g);
-            let lasting: Vec<GuestAt> = rule.guests.iter().copied().filter(|g| !stops(g)).collect();
+            // A keep-together rule binds only guests that are together; a split group stays split. A guest that will be
+            // shut down does not count, so the others are also checked without it.
+            let same =
+                |guests: &[GuestIndex]| guests.windows(2).all(|w| inst.guests[w[0]].node == inst.guests[w[1]].node);
+            let stops = |g: &GuestIndex| inst.kind == PlanKind::Drain && inst.guests[*g].may_stop && inst.must_move(*g);
+            let lasting: Vec<GuestIndex> = rule.guests.iter().copied().filter(|g| !stops(g)).collect();
             let whole = same(&rule.guests);
             for guest in &rule.guests {
                 let bound = whole || (same(&lasting) && lasting.contains(guest));
                 let list = match rule.kind {
-                    RuleKind::Apart => &mut ties.apart,
-                    RuleKind::Together if bound => &mut ties.together,
-                    RuleKind::Together => &mut ties.split,
+                    PlannerAffinityKind::Apart => &mut ties.apart,
+                    PlannerAffinityKind::Together if bound => &mut ties.together,
+                    PlannerAffinityKind::Together => &mut ties.split,
                 };
                 list[*guest].push(at as u32);
             }
@@ -61,21 +62,26 @@ impl Ties {
         ties
     }
 
-    pub fn apart<'a>(&'a self, inst: &'a Instance, guest: GuestAt) -> impl Iterator<Item = GuestAt> + 'a {
+    pub fn kept_apart_from<'a>(
+        &'a self,
+        inst: &'a PlannerInstance,
+        guest: GuestIndex,
+    ) -> impl Iterator<Item = GuestIndex> + 'a {
         let rules = self.apart[guest].iter();
         rules.flat_map(|rule| inst.rules[*rule as usize].guests.iter().copied()).filter(move |o| *o != guest)
     }
 
-    /// Where the others are of strict groups that these guests have been parted from: a plan that was broken off.
-    pub fn others_of_split(&self, inst: &Instance, guests: &[GuestAt]) -> Vec<NodeAt> {
+    /// The nodes of the other members of keep-together groups that these guests were split from, as by an interrupted
+    /// plan.
+    pub fn nodes_of_split_partners(&self, inst: &PlannerInstance, guests: &[GuestIndex]) -> Vec<NodeIndex> {
         let rules = guests.iter().flat_map(|g| &self.split[*g]);
         let members = rules.flat_map(|rule| &inst.rules[*rule as usize].guests);
         let others = members.filter(|g| !guests.contains(g));
         others.map(|g| inst.guests[*g].node).collect()
     }
 
-    /// All that have to stay with this guest, itself included, ascending.
-    pub fn bundle(&self, inst: &Instance, guest: GuestAt) -> Vec<GuestAt> {
+    /// All guests that must stay together with this one, including itself, in ascending order.
+    pub fn together_group(&self, inst: &PlannerInstance, guest: GuestIndex) -> Vec<GuestIndex> {
         let mut all = vec![guest];
         let mut next = 0;
         while next < all.len() {
@@ -93,14 +99,14 @@ impl Ties {
     }
 }
 
-impl<'a> Load<'a> {
-    /// As it is before anything moves.
-    pub fn of(inst: &'a Instance) -> Self {
+impl<'a> ClusterLoad<'a> {
+    /// The load before anything moves.
+    pub fn from_instance(inst: &'a PlannerInstance) -> Self {
         let (s, d) = (inst.storages.len(), inst.devices.len());
         let mut load = Self {
             inst,
             memory: inst.nodes.iter().map(|node| node.memory).collect(),
-            cpus: (0..inst.nodes.len()).map(|node| inst.cpus(node)).collect(),
+            cpus: (0..inst.nodes.len()).map(|node| inst.millicpu_limit(node)).collect(),
             stores: vec![ABSENT; inst.nodes.len() * s],
             devices: vec![0; inst.nodes.len() * d],
             place: vec![NOWHERE; inst.guests.len()],
@@ -114,30 +120,31 @@ impl<'a> Load<'a> {
             }
         }
         for (at, guest) in inst.guests.iter().enumerate() {
-            // Free space of storages is as seen: what is there is taken off already.
+            // The observed free space already excludes this guest's disks, so add them back before the guest is
+            // counted.
             for (storage, mib) in &guest.disks {
                 load.stores[guest.node * s + storage] += mib;
             }
-            load.put(at, guest.node);
+            load.assign_guest(at, guest.node);
         }
         load
     }
 
-    pub fn put(&mut self, guest: GuestAt, node: NodeAt) {
-        self.count(guest, node, 1);
+    pub fn assign_guest(&mut self, guest: GuestIndex, node: NodeIndex) {
+        self.account_guest(guest, node, 1);
         self.place[guest] = node;
     }
 
-    pub fn lift(&mut self, guest: GuestAt) {
+    pub fn unassign_guest(&mut self, guest: GuestIndex) {
         let node = self.place[guest];
         if node != NOWHERE {
-            self.count(guest, node, -1);
+            self.account_guest(guest, node, -1);
             self.place[guest] = NOWHERE;
         }
     }
 
-    /// Counts the guest in (1) or out (-1) on `node`.
-    pub fn count(&mut self, at: GuestAt, node: NodeAt, sign: i64) {
+    /// Adds (`sign` 1) or removes (`sign` -1) the guest's resources on `node`.
+    pub fn account_guest(&mut self, at: GuestIndex, node: NodeIndex, sign: i64) {
         let inst = self.inst;
         let guest = &inst.guests[at];
         if guest.running {
@@ -152,72 +159,71 @@ impl<'a> Load<'a> {
         }
     }
 
-    pub fn device(&self, node: NodeAt, device: usize) -> i64 {
+    pub fn free_devices(&self, node: NodeIndex, device: usize) -> i64 {
         self.devices[node * self.inst.devices.len() + device]
     }
 
-    pub fn has_device(&self, at: GuestAt, node: NodeAt) -> bool {
-        self.inst.guests[at].devices.iter().all(|(device, count)| self.device(node, *device) >= *count)
+    pub fn has_devices_for(&self, at: GuestIndex, node: NodeIndex) -> bool {
+        self.inst.guests[at].devices.iter().all(|(device, count)| self.free_devices(node, *device) >= *count)
     }
 
-    /// Why `node` could never take the guest, however empty it were.
-    pub fn never(&self, at: GuestAt, node: NodeAt) -> Option<Reason> {
+    /// Why `node` could not accept the guest even if it were empty.
+    pub fn permanent_refusal(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
         let (inst, guest) = (self.inst, &self.inst.guests[at]);
         let there = &inst.nodes[node];
-        if guest.way == Way::No {
-            return Some(Reason::Immovable);
+        if guest.way == PlannerMoveMethod::No {
+            return Some(UnplacedReason::Immovable);
         }
-        if there.role != Role::Open {
-            return Some(Reason::NodeClosed);
+        if there.role != PlannerNodeRole::Open {
+            return Some(UnplacedReason::NodeClosed);
         }
         if guest.allowed.as_ref().is_some_and(|allowed| allowed.binary_search(&node).is_err()) {
-            return Some(Reason::NotAllowed);
+            return Some(UnplacedReason::NotAllowed);
         }
         if guest.disks.iter().any(|(storage, _)| !there.storages.iter().any(|(has, _)| has == storage)) {
-            return Some(Reason::Storage);
+            return Some(UnplacedReason::Storage);
         }
         if guest.running && guest.memory > there.memory {
-            return Some(Reason::Memory);
+            return Some(UnplacedReason::Memory);
         }
         None
     }
 
-    /// Why `node` does not take the guest as things are; the guest itself may be anywhere else.
-    pub fn refuses(&self, ties: &Ties, at: GuestAt, node: NodeAt) -> Option<Reason> {
+    /// Why `node` does not accept the guest under the current load. The guest itself may be on any other node.
+    pub fn refusal_reason(&self, ties: &AffinityIndex, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
         let inst = self.inst;
-        if let Some(why) = self.never(at, node)
-            && why != Reason::Memory
+        if let Some(why) = self.permanent_refusal(at, node)
+            && why != UnplacedReason::Memory
         {
             return Some(why);
         }
-        if let Some(why) = self.lacks(at, node)
-            && !matches!(why, Reason::Memory | Reason::Cpu)
+        if let Some(why) = self.missing_resource(at, node)
+            && !matches!(why, UnplacedReason::Memory | UnplacedReason::Cpu)
         {
             return Some(why);
         }
-        if ties.apart(inst, at).any(|other| self.place[other] == node) {
-            return Some(Reason::Apart);
+        if ties.kept_apart_from(inst, at).any(|other| self.place[other] == node) {
+            return Some(UnplacedReason::Apart);
         }
-        self.lacks(at, node)
+        self.missing_resource(at, node)
     }
 
-    /// What `node` has too little of for the guest.
-    pub fn lacks(&self, at: GuestAt, node: NodeAt) -> Option<Reason> {
+    /// The resource of which `node` has too little for the guest.
+    pub fn missing_resource(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
         let inst = self.inst;
         let guest = &inst.guests[at];
         let s = inst.storages.len();
-        if guest.disks.iter().any(|(st, mib)| !inst.storages[*st].shared && self.stores[node * s + st] < *mib)
-        {
-            return Some(Reason::Storage);
+        if guest.disks.iter().any(|(st, mib)| !inst.storages[*st].shared && self.stores[node * s + st] < *mib) {
+            return Some(UnplacedReason::Storage);
         }
-        if !self.has_device(at, node) {
-            return Some(Reason::Device);
+        if !self.has_devices_for(at, node) {
+            return Some(UnplacedReason::Device);
         }
         if guest.running && self.memory[node] < guest.memory {
-            return Some(Reason::Memory);
+            return Some(UnplacedReason::Memory);
         }
         if guest.running && self.cpus[node] < i64::from(guest.cpus) * 1000 {
-            return Some(Reason::Cpu);
+            return Some(UnplacedReason::Cpu);
         }
         None
     }
@@ -225,45 +231,47 @@ impl<'a> Load<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::{cluster, guest, rule};
+    use super::super::tests::{live_guest, strict_rule, test_instance};
     use super::*;
 
-    /// Three guests that belong together, on these nodes; the last is on the node that leaves, and may be shut down.
-    fn three(nodes: [usize; 2]) -> Instance {
-        let mut inst = cluster(3, vec![guest("a", nodes[0], 1), guest("b", nodes[1], 1), guest("c", 0, 1)]);
+    /// Three guests in a keep-together rule. The first two are on `nodes`; the third is on the leaving node and may be
+    /// shut down.
+    fn group_of_three(nodes: [usize; 2]) -> PlannerInstance {
+        let mut inst =
+            test_instance(3, vec![live_guest("a", nodes[0], 1), live_guest("b", nodes[1], 1), live_guest("c", 0, 1)]);
         inst.guests[2].may_stop = true;
-        inst.rules = vec![rule(RuleKind::Together, &[0, 1, 2])];
+        inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[0, 1, 2])];
         inst
     }
 
-    fn bundles(inst: &Instance) -> [Vec<GuestAt>; 3] {
-        let ties = Ties::of(inst);
-        [0, 1, 2].map(|guest| ties.bundle(inst, guest))
+    fn together_groups(inst: &PlannerInstance) -> [Vec<GuestIndex>; 3] {
+        let ties = AffinityIndex::from_instance(inst);
+        [0, 1, 2].map(|guest| ties.together_group(inst, guest))
     }
 
     #[test]
-    fn together_binds_who_is_together() {
-        assert_eq!(bundles(&three([0, 0])), [vec![0, 1, 2], vec![0, 1, 2], vec![0, 1, 2]]);
-        assert_eq!(bundles(&three([1, 2])), [vec![0], vec![1], vec![2]], "parted already");
+    fn keep_together_binds_only_guests_that_are_together() {
+        assert_eq!(together_groups(&group_of_three([0, 0])), [vec![0, 1, 2], vec![0, 1, 2], vec![0, 1, 2]]);
+        assert_eq!(together_groups(&group_of_three([1, 2])), [vec![0], vec![1], vec![2]], "parted already");
     }
 
     #[test]
-    fn one_that_will_be_shut_down_parts_nobody() {
-        assert_eq!(bundles(&three([1, 1])), [vec![0, 1], vec![0, 1], vec![2]]);
+    fn a_guest_that_will_be_shut_down_does_not_split_its_group() {
+        assert_eq!(together_groups(&group_of_three([1, 1])), [vec![0, 1], vec![0, 1], vec![2]]);
     }
 
     #[test]
     fn a_disk_counts_on_its_own_node_and_its_own_storage() {
-        let mut inst = cluster(3, vec![guest("x", 1, 1), guest("y", 0, 1)]);
+        let mut inst = test_instance(3, vec![live_guest("x", 1, 1), live_guest("y", 0, 1)]);
         inst.storages[0].shared = false;
         inst.nodes.iter_mut().for_each(|node| node.storages = vec![(0, Some(70)), (1, Some(100))]);
         (inst.guests[0].disks, inst.guests[1].disks) = (vec![(1, 60)], vec![(1, 60)]);
-        // What is there is taken off what the node shows.
+        // The node's free space already excludes the disk that is on it.
         inst.nodes[1].storages[1].1 = Some(40);
-        let mut load = Load::of(&inst);
-        let lacks = |load: &Load| [1, 2].map(|node| load.lacks(1, node));
-        assert_eq!(lacks(&load), [Some(Reason::Storage), None]);
-        load.put(0, 2);
-        assert_eq!(lacks(&load)[1], Some(Reason::Storage));
+        let mut load = ClusterLoad::from_instance(&inst);
+        let lacks = |load: &ClusterLoad| [1, 2].map(|node| load.missing_resource(1, node));
+        assert_eq!(lacks(&load), [Some(UnplacedReason::Storage), None]);
+        load.assign_guest(0, 2);
+        assert_eq!(lacks(&load)[1], Some(UnplacedReason::Storage));
     }
 }

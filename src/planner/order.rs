@@ -1,59 +1,59 @@
-//! Which moves must wait for which, so that every instant is safe whatever the moves take in truth.
+//! Determines which moves must wait for which, so that every instant is safe however long the moves really take.
 //!
-//! Only moves that make room create such waits. They are found by carrying the moves out one by one; what a node takes in
-//! before others have left it is counted in full. So any interleaving is safe, and a migration that takes three times as
+//! Only moves that make room create such dependencies. They are found by simulating the moves one by one, counting
+//! arrivals in full before other guests have left. So any interleaving is safe: a migration that takes three times as
 //! long as expected delays others but endangers no guest.
 
-use super::instance::{GuestAt, Instance, NodeAt};
-use super::load::{Load, Ties};
-use super::outcome::Reason;
+use super::instance::{GuestIndex, NodeIndex, PlannerInstance};
+use super::load::{AffinityIndex, ClusterLoad};
+use super::outcome::UnplacedReason;
 
-/// A move and the guests that must have left its target before.
+/// A move, and the guests that must have left its target before it starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ordered {
-    pub guest: GuestAt,
-    pub to: NodeAt,
-    pub after: Vec<GuestAt>,
-    /// Under way already.
+pub struct OrderedMove {
+    pub guest: GuestIndex,
+    pub to: NodeIndex,
+    pub after: Vec<GuestIndex>,
+    /// Whether the move is already running.
     pub running: bool,
 }
 
-/// Puts moves into an order in which they can be carried out; second: those that no order makes possible.
+/// Orders the moves so that they can be carried out. Also returns the guests whose moves fit into no order.
 ///
-/// `running` are under way already, and come first; `moves` says where each of the others shall be in the end.
-pub fn order(
-    inst: &Instance,
-    ties: &Ties,
-    running: &[(GuestAt, NodeAt)],
-    moves: &[(GuestAt, NodeAt)],
-) -> (Vec<Ordered>, Vec<GuestAt>) {
-    let mut now = Load::of(inst);
-    // As `now`, but no guest has left its node.
+/// The `running` moves come first; `moves` gives the final node of each other guest.
+pub fn order_moves(
+    inst: &PlannerInstance,
+    ties: &AffinityIndex,
+    running: &[(GuestIndex, NodeIndex)],
+    moves: &[(GuestIndex, NodeIndex)],
+) -> (Vec<OrderedMove>, Vec<GuestIndex>) {
+    let mut now = ClusterLoad::from_instance(inst);
+    // Like `now`, but without freeing the resources of guests that have left.
     let mut full = now.clone();
-    let mut gone: Vec<Vec<GuestAt>> = vec![Vec::new(); inst.nodes.len()];
+    let mut gone: Vec<Vec<GuestIndex>> = vec![Vec::new(); inst.nodes.len()];
     let mut ordered = Vec::with_capacity(moves.len());
-    let mut waiting: Vec<(GuestAt, NodeAt)> = moves.to_vec();
+    let mut waiting: Vec<(GuestIndex, NodeIndex)> = moves.to_vec();
     for (guest, to) in running.iter().copied() {
-        full.count(guest, to, 1);
-        now.lift(guest);
-        now.put(guest, to);
+        full.account_guest(guest, to, 1);
+        now.unassign_guest(guest);
+        now.assign_guest(guest, to);
         gone[inst.guests[guest].node].push(guest);
-        ordered.push(Ordered { guest, to, after: Vec::new(), running: true });
+        ordered.push(OrderedMove { guest, to, after: Vec::new(), running: true });
     }
-    // Those that make room first; the others keep their order.
-    waiting.sort_by_key(|(guest, _)| inst.leaves(*guest));
+    // Moves that make room go first; the others keep their order.
+    waiting.sort_by_key(|(guest, _)| inst.must_move(*guest));
     while !waiting.is_empty() {
         let before = waiting.len();
         waiting.retain(|&(guest, to)| {
-            if now.refuses(ties, guest, to).is_some() {
+            if now.refusal_reason(ties, guest, to).is_some() {
                 return true;
             }
-            let after = needed(inst, ties, &mut full, &gone[to], guest, to);
-            full.count(guest, to, 1);
-            now.lift(guest);
-            now.put(guest, to);
+            let after = required_predecessors(inst, ties, &mut full, &gone[to], guest, to);
+            full.account_guest(guest, to, 1);
+            now.unassign_guest(guest);
+            now.assign_guest(guest, to);
             gone[inst.guests[guest].node].push(guest);
-            ordered.push(Ordered { guest, to, after, running: false });
+            ordered.push(OrderedMove { guest, to, after, running: false });
             false
         });
         if waiting.len() == before {
@@ -63,28 +63,28 @@ pub fn order(
     (ordered, waiting.into_iter().map(|(guest, _)| guest).collect())
 }
 
-/// Who must have left, of those that left `to` so far: as few as possible, in their order.
-fn needed(
-    inst: &Instance,
-    ties: &Ties,
-    full: &mut Load,
-    gone: &[GuestAt],
-    guest: GuestAt,
-    to: NodeAt,
-) -> Vec<GuestAt> {
-    let lacks = |full: &Load| -> Option<Reason> { full.lacks(guest, to) };
-    let mut after: Vec<GuestAt> = Vec::new();
+/// The guests that must have left `to` first: as few as possible of those in `gone`, in their order.
+fn required_predecessors(
+    inst: &PlannerInstance,
+    ties: &AffinityIndex,
+    full: &mut ClusterLoad,
+    gone: &[GuestIndex],
+    guest: GuestIndex,
+    to: NodeIndex,
+) -> Vec<GuestIndex> {
+    let lacks = |full: &ClusterLoad| -> Option<UnplacedReason> { full.missing_resource(guest, to) };
+    let mut after: Vec<GuestIndex> = Vec::new();
     for other in gone {
         if lacks(full).is_none() {
             break;
         }
-        full.count(*other, to, -1);
+        full.account_guest(*other, to, -1);
         after.push(*other);
     }
     for other in &after {
-        full.count(*other, to, 1);
+        full.account_guest(*other, to, 1);
     }
-    for other in ties.apart(inst, guest) {
+    for other in ties.kept_apart_from(inst, guest) {
         if gone.contains(&other) && !after.contains(&other) {
             after.push(other);
         }

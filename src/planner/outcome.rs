@@ -1,51 +1,51 @@
-//! What the planner answers: who goes where, in which order, who stays behind and why, and what is expected of it.
+//! The planner's result: which guest goes where and in which order, which guests stay and why, and the forecast.
 
-use super::instance::{GuestAt, NodeAt};
+use super::instance::{GuestIndex, NodeIndex};
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Planned {
-    /// In the order in which they may start.
+pub struct PlannerResult {
+    /// The moves, in the order in which they may start.
     pub moves: Vec<PlannedMove>,
-    /// Cannot move and may be shut down.
-    pub stops: Vec<GuestAt>,
-    pub left: Vec<Left>,
+    /// Guests that cannot move and are shut down instead.
+    pub stops: Vec<GuestIndex>,
+    pub left: Vec<UnplacedGuest>,
     /// Remaining nodes whose loss could not be absorbed once the plan is done, with the guests that would find no place.
-    pub fragile: Vec<(NodeAt, Vec<GuestAt>)>,
-    pub forecast: Forecast,
-    /// Starts that would slow a guest down are held back; `false` only where that cannot be avoided.
+    pub fragile: Vec<(NodeIndex, Vec<GuestIndex>)>,
+    pub forecast: PlannerForecast,
+    /// Whether starts that would slow a guest down are held back. `false` only if that cannot be avoided.
     pub guard_dirty: bool,
-    /// Asked for, and there is a guest for it: it goes first and alone.
-    pub canary: Option<GuestAt>,
+    /// The guest that moves first and alone, if a canary was requested and a suitable guest exists.
+    pub canary: Option<GuestIndex>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlannedMove {
-    pub guest: GuestAt,
-    pub to: NodeAt,
+    pub guest: GuestIndex,
+    pub to: NodeIndex,
     /// Guests whose moves end before this one begins.
-    pub after: Vec<GuestAt>,
-    /// Under way already: nothing is to be started, only to be waited for.
+    pub after: Vec<GuestIndex>,
+    /// Whether the move is already running, and only has to be waited for.
     pub running: bool,
     /// A wave begins when the one before it is done.
     pub wave: u32,
-    /// Seconds from the beginning, by the model.
+    /// Seconds after the plan's start, as the model forecasts it.
     pub starts: f64,
     pub ends: f64,
 }
 
-/// A guest that has to move and is not moved.
+/// A guest that has to move, but that the plan does not move.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Left {
-    pub guest: GuestAt,
-    /// Every node that counts, with the reason why it does not take it once the plan is done. Empty where the reason is
-    /// not a node's: then `why` is all there is.
-    pub blockers: Vec<(NodeAt, Reason)>,
-    /// For people.
-    pub why: Reason,
+pub struct UnplacedGuest {
+    pub guest: GuestIndex,
+    /// Every relevant node, with why it would not accept the guest after the plan's moves. Empty if the reason concerns
+    /// no particular node; `why` is then the only reason.
+    pub blockers: Vec<(NodeIndex, UnplacedReason)>,
+    /// The main reason, for display.
+    pub why: UnplacedReason,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reason {
+pub enum UnplacedReason {
     Immovable,
     NodeClosed,
     NotAllowed,
@@ -56,11 +56,11 @@ pub enum Reason {
     Cpu,
     /// The loss of one more node could not be absorbed.
     NPlusOne,
-    /// Another guest must stay, and the two belong together.
+    /// The guest must stay together with another one that cannot move.
     Together,
 }
 
-impl Reason {
+impl UnplacedReason {
     pub fn name(self) -> &'static str {
         match self {
             Self::Immovable => "immovable",
@@ -77,19 +77,19 @@ impl Reason {
     }
 }
 
-/// What the model says will happen.
+/// What the model predicts for a plan.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Forecast {
+pub struct PlannerForecast {
     /// Seconds until the last guest that has to move has arrived.
     pub makespan: f64,
-    /// No schedule can be faster, seconds.
+    /// A lower bound for the duration of any schedule, in seconds.
     pub bound: f64,
     /// Seconds for which guests are slowed down.
     pub throttled: f64,
-    /// Standard deviation of memory use over the remaining nodes, as a share of 1.
+    /// The standard deviation of the remaining nodes' memory use, where 1 is a full node.
     pub imbalance: f64,
-    /// Remaining nodes whose loss could not be absorbed.
+    /// The number of remaining nodes whose loss could not be absorbed.
     pub n_plus_one_fails: usize,
-    /// Guests that move only to make room.
+    /// The number of guests that move only to make room.
     pub made_room: usize,
 }

@@ -1,23 +1,23 @@
-//! By name: the order of the input is no reason for another plan.
+//! Sorts the input by name, so that its order does not affect the plan.
 
-use super::instance::{Instance, NodeAt};
-use super::outcome::{Left, Planned, PlannedMove};
-use super::{Refused, Wishes};
+use super::instance::{NodeIndex, PlannerInstance};
+use super::outcome::{PlannedMove, PlannerResult, UnplacedGuest};
+use super::{InvalidPlan, PlannerOptions};
 
-/// Plans with nodes and guests sorted by name, and answers in the order in which they came.
-pub fn plan(
-    inst: &Instance,
-    wishes: &Wishes,
-    planner: impl Fn(&Instance, &Wishes) -> Result<Planned, Refused>,
-) -> Result<Planned, Refused> {
-    let nodes = by_name(inst.nodes.len(), |at| &inst.nodes[at].id);
-    let guests = by_name(inst.guests.len(), |at| &inst.guests[at].id);
+/// Plans with nodes and guests sorted by name, and maps the result back to their original indices.
+pub fn plan_in_name_order(
+    inst: &PlannerInstance,
+    wishes: &PlannerOptions,
+    planner: impl Fn(&PlannerInstance, &PlannerOptions) -> Result<PlannerResult, InvalidPlan>,
+) -> Result<PlannerResult, InvalidPlan> {
+    let nodes = indices_sorted_by_name(inst.nodes.len(), |at| &inst.nodes[at].id);
+    let guests = indices_sorted_by_name(inst.guests.len(), |at| &inst.guests[at].id);
     if nodes.is_sorted() && guests.is_sorted() {
         return planner(inst, wishes);
     }
-    let (node_to, guest_to) = (inverse(&nodes), inverse(&guests));
-    let there = |all: &[NodeAt]| {
-        let mut all: Vec<NodeAt> = all.iter().map(|at| node_to[*at]).collect();
+    let (node_to, guest_to) = (inverse_permutation(&nodes), inverse_permutation(&guests));
+    let there = |all: &[NodeIndex]| {
+        let mut all: Vec<NodeIndex> = all.iter().map(|at| node_to[*at]).collect();
         all.sort_unstable();
         all
     };
@@ -35,9 +35,9 @@ pub fn plan(
         rule.guests = rule.guests.iter().map(|at| guest_to[*at]).collect();
         rule.guests.sort_unstable();
     }
-    let mut foreign = wishes.foreign.clone();
-    foreign.guests.iter_mut().for_each(|at| *at = guest_to[*at]);
-    foreign.guests.sort_unstable();
+    let mut ha_moves = wishes.ha_moves.clone();
+    ha_moves.guests.iter_mut().for_each(|at| *at = guest_to[*at]);
+    ha_moves.guests.sort_unstable();
     let pairs = |all: &[(usize, usize)]| {
         let mut all: Vec<_> = all.iter().map(|(g, n)| (guest_to[*g], node_to[*n])).collect();
         all.sort_unstable();
@@ -46,7 +46,7 @@ pub fn plan(
     let mut done: Vec<usize> = wishes.done.iter().map(|at| guest_to[*at]).collect();
     done.sort_unstable();
     let (running, keep) = (pairs(&wishes.running), pairs(&wishes.keep));
-    let sorted_wishes = Wishes { done, running, keep, foreign, ..wishes.clone() };
+    let sorted_wishes = PlannerOptions { done, running, keep, ha_moves, ..wishes.clone() };
     let planned = planner(&sorted, &sorted_wishes)?;
     let back = |all: Vec<usize>| all.into_iter().map(|at| guests[at]).collect::<Vec<_>>();
     let moves = planned.moves.into_iter().map(|m| PlannedMove {
@@ -55,13 +55,13 @@ pub fn plan(
         after: back(m.after),
         ..m
     });
-    let left = planned.left.into_iter().map(|left| Left {
+    let left = planned.left.into_iter().map(|left| UnplacedGuest {
         guest: guests[left.guest],
         blockers: left.blockers.into_iter().map(|(node, why)| (nodes[node], why)).collect(),
         ..left
     });
     let fragile = planned.fragile.into_iter().map(|(node, lost)| (nodes[node], back(lost)));
-    Ok(Planned {
+    Ok(PlannerResult {
         fragile: fragile.collect(),
         moves: moves.collect(),
         stops: back(planned.stops),
@@ -71,14 +71,13 @@ pub fn plan(
     })
 }
 
-/// Indices in the order of their names.
-fn by_name<'a>(count: usize, name: impl Fn(usize) -> &'a String) -> Vec<usize> {
+fn indices_sorted_by_name<'a>(count: usize, name: impl Fn(usize) -> &'a String) -> Vec<usize> {
     let mut all: Vec<usize> = (0..count).collect();
     all.sort_by(|a, b| name(*a).cmp(name(*b)));
     all
 }
 
-fn inverse(order: &[usize]) -> Vec<usize> {
+fn inverse_permutation(order: &[usize]) -> Vec<usize> {
     let mut inverse = vec![0; order.len()];
     for (new, old) in order.iter().enumerate() {
         inverse[*old] = new;

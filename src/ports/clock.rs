@@ -1,11 +1,11 @@
-//! The clock of a running service. The turns, the tasks beside them, the adapters, the store and the pages of one cluster share it,
-//! so none of them sees a step of the machine's clock that the members do not confirm.
+//! The clock of a running service. A cluster's turns, background tasks, adapters, store and pages all share it, so none
+//! of them sees a jump of the machine's clock that the members have not confirmed.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use pitlane_model::clock::{ClockCheck, ClockCorrection, ClockStatus};
-use pitlane_model::time::{Time, after};
+use pitlane_model::time::{Time, time_after};
 
 use super::Clock;
 
@@ -21,50 +21,50 @@ impl CorrectedClock {
     }
 
     pub fn due_check(&self) -> Option<ClockCheck> {
-        self.read().1.due_check()
+        self.read_and_lock().1.due_check()
     }
 
-    /// As [`ClockCorrection::compare`].
-    pub fn compare(&self, members_ahead: &[i64], newest_stored: Option<Time>) {
-        self.read().1.compare(members_ahead, newest_stored);
+    /// See [`ClockCorrection::apply_member_offsets`].
+    pub fn apply_member_offsets(&self, members_ahead: &[i64], newest_stored: Option<Time>) {
+        self.read_and_lock().1.apply_member_offsets(members_ahead, newest_stored);
     }
 
     pub fn status(&self) -> ClockStatus {
-        self.read().1.status()
+        self.read_and_lock().1.status()
     }
 
-    /// The machine's clocks are read under the lock, so that readings of two threads cannot arrive in the wrong order.
-    fn read(&self) -> (Time, MutexGuard<'_, ClockCorrection>) {
+    /// Reads the machine's clocks under the lock, so that the readings of two threads cannot be applied out of order.
+    fn read_and_lock(&self) -> (Time, MutexGuard<'_, ClockCorrection>) {
         let mut correction = self.correction.lock().unwrap_or_else(PoisonError::into_inner);
-        (correction.read(self.machine.now(), self.machine.ran()), correction)
+        (correction.record_reading(self.machine.now(), self.machine.monotonic_elapsed()), correction)
     }
 }
 
 impl Clock for CorrectedClock {
     fn now(&self) -> Time {
-        self.read().0
+        self.read_and_lock().0
     }
 
-    fn ran(&self) -> Duration {
-        self.machine.ran()
+    fn monotonic_elapsed(&self) -> Duration {
+        self.machine.monotonic_elapsed()
     }
 
-    fn corrected(&self) -> Option<&CorrectedClock> {
+    fn as_corrected(&self) -> Option<&CorrectedClock> {
         Some(self)
     }
 }
 
 impl dyn Clock + '_ {
-    /// The process has just begun, or the machine's clock was just set, and the members were not asked yet. Tasks that act on
-    /// time alone wait for that.
+    /// Whether the members have not been asked for their time since the process started or the machine's clock jumped.
+    /// Tasks that act on time alone wait until they have.
     pub fn needs_check(&self) -> bool {
-        self.corrected().and_then(CorrectedClock::due_check) == Some(ClockCheck::New)
+        self.as_corrected().and_then(CorrectedClock::due_check) == Some(ClockCheck::New)
     }
 
-    /// For the age of "safe to power off". Until the members are asked, a step forward may be a suspension, and count in full.
+    /// The latest time that it could be, for judging the age of "safe to power off". Until the members are asked, a
+    /// forward jump may be a suspension and counts in full.
     pub fn latest_possible_now(&self) -> Time {
-        let ahead =
-            self.corrected().filter(|_| self.needs_check()).map_or(0, |clock| clock.status().machine_ahead);
-        after(self.now(), Duration::from_secs(u64::try_from(ahead).unwrap_or(0)))
+        let ahead = self.as_corrected().filter(|_| self.needs_check()).map_or(0, |clock| clock.status().machine_ahead);
+        time_after(self.now(), Duration::from_secs(u64::try_from(ahead).unwrap_or(0)))
     }
 }

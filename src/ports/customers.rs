@@ -1,47 +1,47 @@
-//! What it takes to write to customers.
+//! The ports needed to send letters to customers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_model::customers::{CustomerList, Letterhead, Message, Route, RouteOutcome};
+use pitlane_model::customers::{CustomerList, CustomerRoute, LetterMessage, Letterhead, RouteOutcome};
 use pitlane_model::notice::ChannelName;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use super::Records;
+use super::RecordPort;
 
 /// The operator's list of customers.
 #[async_trait]
-pub trait Customers: Send + Sync {
-    async fn list(&self) -> Result<Arc<CustomerList>, Trouble>;
+pub trait CustomerSource: Send + Sync {
+    async fn load_customers(&self) -> Result<Arc<CustomerList>, PortError>;
 }
 
 /// A list that never changes.
 #[async_trait]
-impl Customers for Arc<CustomerList> {
-    async fn list(&self) -> Result<Arc<CustomerList>, Trouble> {
+impl CustomerSource for Arc<CustomerList> {
+    async fn load_customers(&self) -> Result<Arc<CustomerList>, PortError> {
         Ok(self.clone())
     }
 }
 
-/// A way to customers. The message's id is the idempotency key.
+/// A channel for letters to customers. The message's ID is the idempotency key.
 #[async_trait]
 pub trait CustomerChannel: Send + Sync {
-    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome;
+    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome;
 }
 
-/// All of it, for one cluster.
-pub struct Mailing {
-    pub customers: Box<dyn Customers>,
+/// Everything needed to send the letters of one cluster.
+pub struct LetterPorts {
+    pub customers: Box<dyn CustomerSource>,
     pub channels: BTreeMap<ChannelName, Arc<dyn CustomerChannel>>,
-    pub records: Arc<dyn Records>,
+    pub records: Arc<dyn RecordPort>,
     pub letterhead: Letterhead,
-    /// Who gets a letter that is sent as a test.
-    pub test_to: Option<Route>,
+    /// The recipient of test letters.
+    pub test_to: Option<CustomerRoute>,
 }
 
-impl Mailing {
-    pub async fn send(&self, route: &Route, message: &Message) -> RouteOutcome {
+impl LetterPorts {
+    pub async fn send_letter(&self, route: &CustomerRoute, message: &LetterMessage) -> RouteOutcome {
         match self.channels.get(&route.channel) {
             Some(channel) => channel.send_to(&route.address, message).await,
             None => RouteOutcome::Failed(format!("there is no channel {}", route.channel)),

@@ -1,6 +1,6 @@
-//! What several instances need that look after the same clusters: who may decide, and who was woken.
+//! Coordination between instances that serve the same clusters: which one may decide, and wake-up signals.
 //!
-//! The protocol of leases is in `docs/decisions/leases.md`.
+//! The lease protocol is described in `docs/decisions/leases.md`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,98 +8,100 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 use serde::{Deserialize, Serialize};
 
-/// May this instance decide for the cluster, and for how long? Checked before each commit and immediately before each effect.
+/// Tells whether this instance may decide for the cluster, and for how long. It is checked before each commit and
+/// immediately before each action.
 pub trait LeaseCheck: Send + Sync {
-    /// What a commit is fenced with. `None`: this instance may store alerts and requests, and decides nothing.
-    fn fence(&self) -> Option<Fence>;
+    /// The fencing token for commits. With `None`, this instance may store alerts and requests but decides nothing.
+    fn fencing_token(&self) -> Option<FencingToken>;
 
-    /// For how long it is certainly good, from this instant. Zero: it is over, or was never given.
-    fn left(&self) -> Duration;
+    /// How much longer the lease is certainly valid; zero if it has expired or was never granted.
+    fn time_left(&self) -> Duration;
 }
 
-/// The instance that holds a cluster, and how often the cluster had been taken before.
+/// A fencing token: the instance that holds a cluster, and how often the cluster's lease was taken before.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Fence {
-    /// One life of one process; never used again.
+pub struct FencingToken {
+    /// Identifies one run of one process, and is never reused.
     pub holder: String,
     pub term: u64,
 }
 
-/// Of a store that only one process can open: the file's lock is the lease.
+/// The lease check for a store that only one process can open, where the file lock acts as the lease.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct FileLock;
 
 impl LeaseCheck for FileLock {
-    fn fence(&self) -> Option<Fence> {
-        Some(Fence { holder: String::new(), term: 0 })
+    fn fencing_token(&self) -> Option<FencingToken> {
+        Some(FencingToken { holder: String::new(), term: 0 })
     }
 
-    fn left(&self) -> Duration {
+    fn time_left(&self) -> Duration {
         Duration::MAX
     }
 }
 
-/// Of an instance that takes alerts and requests in and decides nothing.
+/// The lease check for an instance that accepts alerts and requests but decides nothing.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoLease;
 
 impl LeaseCheck for NoLease {
-    fn fence(&self) -> Option<Fence> {
+    fn fencing_token(&self) -> Option<FencingToken> {
         None
     }
 
-    fn left(&self) -> Duration {
+    fn time_left(&self) -> Duration {
         Duration::ZERO
     }
 }
 
-/// Leases: one for each cluster. Only the store's clock judges whether one has run out.
+/// The leases, one per cluster. Only the store's clock decides whether a lease has expired.
 #[async_trait]
-pub trait Leases: Send + Sync {
-    /// Takes the cluster if its lease is free. `None`: another instance has it.
-    async fn take(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, Trouble>;
+pub trait LeasePort: Send + Sync {
+    /// Takes the cluster's lease if it is free. Returns `None` if another instance holds it.
+    async fn try_acquire(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError>;
 
-    /// Which instance holds which cluster at this moment, for showing.
-    async fn holders(&self) -> Result<Vec<LeaseHolder>, Trouble>;
+    /// Lists which instance currently holds each cluster, for display.
+    async fn list_holders(&self) -> Result<Vec<LeaseHolder>, PortError>;
 
-    /// How long a lease lasts without being renewed. Renew every third of it; ask for a free one every fourth.
-    fn lasts(&self) -> Duration;
+    /// How long a lease lasts without renewal. Renew it after a third of this, and poll for a free one after a quarter.
+    fn lease_duration(&self) -> Duration;
 }
 
-/// A lease that this process took.
+/// A lease that this process has acquired.
 #[async_trait]
 pub trait Lease: LeaseCheck {
-    /// Once lost it is lost for ever: take the cluster anew.
+    /// Renews the lease. A lost lease cannot be renewed and has to be acquired again.
     ///
     /// # Errors
-    /// The database did not answer. The lease is good for the time that is left of it.
-    async fn renew(&self) -> Result<Renewed, Trouble>;
+    /// Fails if the database did not answer. The lease stays valid for its remaining time.
+    async fn renew(&self) -> Result<RenewalResult, PortError>;
 
-    /// Other instances may take the cluster at once. This process's lease is over from the moment of the call.
-    async fn give_up(&self) -> Result<(), Trouble>;
+    /// Releases the lease, so that other instances can take it at once. It is invalid from the moment of the call.
+    async fn release_lease(&self) -> Result<(), PortError>;
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Renewed {
-    Still,
+pub enum RenewalResult {
+    Held,
     Lost,
 }
 
-/// A lease as others see it.
+/// A lease as other instances see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaseHolder {
     pub cluster: ClusterName,
-    pub fence: Fence,
-    /// `None`: it has run out, or was given up.
+    pub fence: FencingToken,
+    /// The remaining time; `None` if the lease has expired or was released.
     pub left: Option<Duration>,
 }
 
-/// Wakes of clusters, by the instance that received an alert or a request.
+/// Wake-up signals for clusters, sent by the instance that received an alert or a request.
 #[async_trait]
-pub trait Wakes: Send + Sync {
-    /// How often each of these clusters has been woken; the answer lacks those that never were. Cheap: ask every second.
-    async fn wakes(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, Trouble>;
+pub trait WakeSignals: Send + Sync {
+    /// How often each of these clusters has been woken, omitting those that never were. This is cheap enough to poll
+    /// every second.
+    async fn wake_counts(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError>;
 }

@@ -1,469 +1,488 @@
-//! What the loop needs from outside. An adapter implements one of these; the simulated cluster implements all.
+//! The traits through which the loop reaches outside systems. Each adapter implements one; the simulated cluster
+//! implements all.
 //!
-//! Every call ends: adapters keep their own deadlines, the loop keeps one above them. An error here is a [`Trouble`]:
-//! what a person needs to know, without the library that it came from.
+//! Every call terminates: adapters have their own deadlines, and the loop has a longer one. Errors are [`PortError`]s,
+//! which say what an operator needs to know without exposing a library's error type.
 
 mod clock;
 mod customers;
 mod leases;
-mod news;
 mod random;
 mod records;
+mod status_page;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
 pub use clock::CorrectedClock;
-pub use customers::{CustomerChannel, Customers, Mailing};
-pub use leases::{Fence, FileLock, Lease, LeaseCheck, LeaseHolder, Leases, NoLease, Renewed, Wakes};
-use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed};
+pub use customers::{CustomerChannel, CustomerSource, LetterPorts};
+pub use leases::{
+    FencingToken, FileLock, Lease, LeaseCheck, LeaseHolder, LeasePort, NoLease, RenewalResult, WakeSignals,
+};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, OsdId, RequestId, TicketRef, Upid};
 use pitlane_model::note::Note;
-use pitlane_model::notice::{ChannelName, Notice, NoticeId, Undelivered};
-use pitlane_model::observed::layout::{Addresses, ClusterLayout};
-use pitlane_model::observed::software::Software;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, UndeliveredNotice};
+use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
-    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HaRules, HelperView, Inventory,
-    LocateTarget, OkToStop, PveView, Reading, Replica, Survey, Task, TaskLog, WorkOrderView,
+    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HaRules, HelperView, LocateTarget,
+    NodeSurvey, OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
 };
-use pitlane_model::plan::How;
-use pitlane_model::rates::Measured;
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::request::{Reply, Request};
-use pitlane_model::round::{Job, Round, RoundFile};
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::round::{HelperJob, Round, RoundFile};
 use pitlane_model::rules::SensorQuery;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::shared::Place;
-use pitlane_model::silence::{Silence, SilenceMark, SilencesView};
-use pitlane_model::state::{Decision, State};
-use pitlane_model::step::{Outcome, StepId, Switch, WorkOrder};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::shared_budget::BudgetSlot;
+use pitlane_model::silence::{DesiredSilence, SilenceMark, SilencesView};
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::{OnOff, StepId, StepOutcome, WorkOrder};
 use pitlane_model::time::Time;
 pub use random::random_hex;
-pub use records::Records;
+pub use records::RecordPort;
 
 /// Proxmox VE, through its HTTP API.
 #[async_trait]
-pub trait Pve: Send + Sync {
-    /// One look. `nodes`: to be read in full. `guests`: to be read in full wherever they are. `avoid`: nodes under
-    /// maintenance, never to be asked through. With no nodes at most four calls are made. Parts that could not be
-    /// read say so; the call never fails.
-    async fn look(
+pub trait PvePort: Send + Sync {
+    /// Observes the cluster. `nodes` and `guests` are read in detail, and no call is sent through a node in `avoid`.
+    /// Without `nodes`, at most four API calls are made. This never fails: parts that could not be read are marked as
+    /// unknown.
+    async fn observe_cluster(
         &self,
         nodes: &BTreeSet<NodeName>,
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> PveView;
 
-    /// Members that are known and never asked, with the reason: for people.
-    fn not_asked(&self) -> BTreeMap<NodeName, String> {
+    /// The known members that are never queried, each with the reason.
+    fn skipped_members(&self) -> BTreeMap<NodeName, String> {
         BTreeMap::new()
     }
 
-    /// Seconds by which each member that answers in time is ahead of our clock. One call each, to a few members.
-    async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64>;
+    /// The seconds by which the clock of each member that answers in time is ahead of pitlane's. It makes one call each
+    /// to a few members.
+    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64>;
 
-    /// What the members with a pinned certificate showed last. Does not wait, and makes no API call.
+    /// The last certificate check of each member with a pinned certificate. This makes no API call and does not wait.
     fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
         BTreeMap::new()
     }
 
-    /// Disks, network cards, memory and processors of a node, as its running system sees them. Slow; ask seldom.
-    /// `avoid`: nodes never to be asked through.
-    async fn inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<Inventory>;
+    /// Reads a node's disks, network cards, memory and processors as its operating system sees them. This is slow, so
+    /// call it rarely. No call is sent through a node in `avoid`.
+    async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory>;
 
-    /// What only a judgement of the node needs: backups, replication, processors. Slow; ask seldom. Parts that could
-    /// not be read say so; the call never fails. `avoid`: nodes never to be asked through.
-    async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey;
+    /// Reads what only a verdict needs: backups, replication and processors. This is slow, so call it rarely. It never
+    /// fails: parts that could not be read are marked as unknown. No call is sent through a node in `avoid`.
+    async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
 
-    /// The same, but each list of backups may take as long as Proxmox waits for it. Never within a turn.
-    async fn survey_patiently(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey;
+    /// Like `survey_node`, but waits for each list of backups as long as Proxmox does. Never call this within a turn.
+    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
 
-    /// For a guest's will, in one call.
-    async fn guest_setup(
+    /// Reads the configuration for a guest's recovery info, in one call.
+    async fn read_guest_setup(
         &self,
         id: GuestId,
         guest: &Guest,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<GuestSetup, Trouble>;
+    ) -> Result<GuestSetup, PortError>;
 
-    /// The jobs of this node's guests, in one call.
-    async fn replication(&self, node: &NodeName, avoid: &BTreeSet<NodeName>)
-    -> Result<Vec<Replica>, Trouble>;
-
-    /// The storages that this node cannot use, as it finds at this moment.
-    async fn storages_down(
+    /// Reads the replication jobs of this node's guests, in one call.
+    async fn read_replication_jobs(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<String>, Trouble>;
+    ) -> Result<Vec<ReplicationJob>, PortError>;
 
-    async fn ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, Trouble>;
-
-    async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble>;
-
-    /// The configuration of the storages and of corosync, in three calls.
-    async fn layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble>;
-
-    /// The addresses of the node's network interfaces, in one call.
-    async fn interface_addresses(
+    /// Asks the node which storages it cannot currently use.
+    async fn read_inactive_storages(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<Addresses, Trouble>;
+    ) -> Result<BTreeSet<String>, PortError>;
 
-    /// Guests whose migrations run on this node now, in one cheap call: what wakes the loop between two looks.
-    async fn moves_running(
+    async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError>;
+
+    async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError>;
+
+    /// Reads the configuration of the storages and of corosync, in three calls.
+    async fn read_cluster_layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, PortError>;
+
+    /// Reads the addresses of the node's network interfaces, in one call.
+    async fn read_interface_addresses(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<GuestId>, Trouble>;
+    ) -> Result<AddressSet, PortError>;
 
-    /// The tasks that run on any member, in one call.
-    async fn running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<Task>, Trouble>;
+    /// Lists the guests with a running migration on this node, in one cheap call. The loop polls this between turns to
+    /// wake up early.
+    async fn read_migrating_guests(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<GuestId>, PortError>;
 
-    /// Asks for a migration. The answer is the task's id; that it was accepted, not that it happened.
+    /// Lists the running tasks of all members, in one call.
+    async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError>;
+
+    /// Requests a migration and returns its task ID. Success means that it was accepted, not that it has finished.
     ///
     /// # Errors
-    /// [`Trouble::TooSlow`]: it may have begun all the same.
-    async fn migrate(&self, order: &Migration) -> Result<Upid, Trouble>;
+    /// After [`PortError::TooSlow`], the migration may have started anyway.
+    async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError>;
 
-    /// Cancels a task of ours. Best effort; what it left behind is seen by the next look.
-    async fn cancel(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), Trouble>;
+    /// Cancels a task that pitlane started, on a best-effort basis. The next observation shows what it left behind.
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError>;
 
-    /// The log of a task that has ended: its first and its last lines. For learning only.
-    async fn task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, Trouble>;
+    /// Reads the first and last lines of a finished task's log. It is used only to measure migration speeds.
+    async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError>;
 
-    /// Starts a stopped guest, or resumes a paused one. Accepted, not done: look.
-    async fn start(
+    /// Starts a stopped guest or resumes a paused one. Success only means that the request was accepted.
+    async fn start_guest(
         &self,
         guest: GuestId,
         kind: GuestKind,
         on: &NodeName,
         avoid: &NodeName,
-    ) -> Result<(), Trouble>;
+    ) -> Result<(), PortError>;
 
-    /// Asks a running guest to shut down, never by force. Accepted, not done: look.
-    async fn shutdown(
+    /// Asks a running guest to shut down, never by force. Success only means that the request was accepted.
+    async fn shut_down_guest(
         &self,
         guest: GuestId,
         kind: GuestKind,
         on: &NodeName,
         avoid: &NodeName,
-    ) -> Result<(), Trouble>;
+    ) -> Result<(), PortError>;
 }
 
-/// One guest's move, as Proxmox is asked for it.
+/// The parameters of one migration request to Proxmox.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Migration {
+pub struct MigrationRequest {
     pub guest: GuestId,
     pub kind: GuestKind,
     pub from: NodeName,
     pub to: NodeName,
-    pub how: How,
-    /// Never to be asked through: the node under maintenance.
+    pub how: MoveMethod,
+    /// The node under maintenance, through which the request must not be sent.
     pub avoid: NodeName,
 }
 
-/// The root helper on the members: what Proxmox's API cannot do.
+/// The root helper on the members, which does what Proxmox's API cannot.
 #[async_trait]
-pub trait Helper: Send + Sync {
-    /// Asks a member other than those in `avoid`.
-    async fn show(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView>;
-    async fn maintenance(&self, node: &NodeName, to: Switch) -> Result<(), Trouble>;
-    async fn noout(&self, host: &HostName, to: Switch, avoid: &NodeName) -> Result<(), Trouble>;
-    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), Trouble>;
-    /// For rounds, with a key of their own: asks the node itself.
-    async fn software(&self, node: &NodeName) -> Result<Software, Trouble>;
-    /// Accepted, not done: look. The node runs each id once.
-    async fn begin_job(&self, node: &NodeName, id: &str, job: &Job) -> Result<(), Trouble>;
+pub trait HelperPort: Send + Sync {
+    /// Reads the helper's status from a member that is not in `avoid`.
+    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView>;
+    async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError>;
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError>;
+    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError>;
+    /// Reads the node's software state from the node itself, with the separate key for rounds.
+    async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError>;
+    /// Starts a job. Success only means that it was accepted. The node runs each ID only once.
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError>;
 }
 
-/// Ceph, through its own client with a narrow key.
+/// Ceph, accessed through its own client with a restricted key.
 #[async_trait]
-pub trait Ceph: Send + Sync {
-    /// Quorum first, in the same round as everything else.
-    async fn look(&self) -> Seen<CephView>;
-    /// One joint question for all OSDs of the host, resolved from the tree.
-    async fn ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop>;
-    /// One joint question for exactly these OSDs. One that the tree does not show is refused: Ceph says yes to it.
-    async fn may_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop>;
-    async fn noout(&self, host: &HostName, to: Switch) -> Result<(), Trouble>;
-    async fn fail_mgr(&self, mgr: &str) -> Result<(), Trouble>;
+pub trait CephPort: Send + Sync {
+    /// Observes Ceph. The monitors' quorum is read first, in the same poll as everything else.
+    async fn observe_ceph(&self) -> Seen<CephView>;
+    /// Asks `osd ok-to-stop` for all OSDs of the host together, as listed in the OSD tree.
+    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop>;
+    /// Asks `osd ok-to-stop` for exactly these OSDs together. An OSD that is not in the tree is refused here, because
+    /// Ceph would approve it.
+    async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop>;
+    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError>;
+    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError>;
 }
 
-/// Where the truth about a part can be read.
+/// Reads the actual state of a part, independently of alerts.
 #[async_trait]
-pub trait Sensors: Send + Sync {
-    async fn read(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<Reading>;
+pub trait SensorPort: Send + Sync {
+    async fn read_sensor(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<SensorReading>;
 }
 
-/// Alertmanager, asked what fires at this moment.
+/// Alertmanager's API for current alerts and silences.
 #[async_trait]
-pub trait Alarms: Send + Sync {
-    /// The union of all members, silenced and inhibited alerts included. What they list, who did not answer, nothing
-    /// else: following one poll with another is the loop's. Unknown only where no member answered.
-    async fn poll(&self) -> Seen<AlarmsView>;
+pub trait AlarmPort: Send + Sync {
+    /// Lists the alerts of all instances, including silenced and inhibited ones, and the instances that did not answer.
+    /// The loop compares successive polls. The result is unknown only if no instance answered.
+    async fn poll_alerts(&self) -> Seen<AlarmsView>;
 
-    /// Everything with a mark of pitlane's, of all clusters. What is gossiped is known from one member that answers.
-    async fn silences(&self) -> Seen<SilencesView>;
+    /// Lists the silences with a pitlane mark, of all clusters. One answering instance suffices, because instances
+    /// share their silences.
+    async fn list_silences(&self) -> Seen<SilencesView>;
 
-    /// Makes ours end at `until`: the one that is there, or else a new one. It is looked for first, so that doing it
-    /// twice sets one.
+    /// Makes pitlane's silence end at `until`, creating it if needed. An existing one is looked up first, so the call
+    /// is idempotent.
     ///
     /// # Errors
-    /// [`Trouble::TooSlow`]: it may be set all the same.
-    async fn silence(&self, silence: &Silence, until: Time) -> Result<(), Trouble>;
+    /// After [`PortError::TooSlow`], the silence may have been set anyway.
+    async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError>;
 
-    /// Ends ours now: all with this mark, or of all of them the one with this id. One that a person changed stays.
-    async fn end_silence(&self, which: &EndSilence) -> Result<(), Trouble>;
+    /// Ends pitlane's silences that have this mark or ID. A silence that a person edited is left alone.
+    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError>;
 }
 
-/// Which silence of ours is to end.
+/// Selects which of pitlane's silences to end.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum EndSilence {
-    Of(SilenceMark),
+pub enum SilenceSelector {
+    Mark(SilenceMark),
     Id(String),
 }
 
-/// The machines' management controllers (Redfish, IPMI). A node without a configured one is
-/// [`Trouble::NotConfigured`]; one that does not answer is unknown.
+/// The machines' management controllers (Redfish, IPMI). A node without a configured BMC yields
+/// [`PortError::NotConfigured`]; a BMC that does not answer yields an unknown reading.
 #[async_trait]
-pub trait Bmc: Send + Sync {
-    /// Power and locate LEDs, as they were last read, and never from before the last [`Bmc::locate`].
-    async fn look(&self, node: &NodeName) -> Seen<BmcView>;
-    /// Every part that the controller lists, as it was last read. A slow controller takes minutes, so it is read in the
-    /// background: [`Trouble::NotYet`] until the first list is there. What it cannot read is named in the list.
-    async fn inventory(&self, node: &NodeName) -> Seen<Inventory>;
-    /// Asked, not seen: look.
-    async fn locate(&self, node: &NodeName, target: &LocateTarget, to: Switch) -> Result<(), Trouble>;
+pub trait BmcPort: Send + Sync {
+    /// The most recent reading of power and locate LEDs, never from before the last [`BmcPort::set_locate_led`].
+    async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView>;
+    /// The most recent list of the parts that the BMC knows. A slow BMC takes minutes, so the list is read in the
+    /// background and this yields [`PortError::NotYet`] until the first one is complete. The list names the kinds of
+    /// part that could not be read.
+    async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory>;
+    /// Switches a locate LED. Only a later observation confirms the result.
+    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError>;
 }
 
-/// A ticket system. Every call carries the step's id; doing one twice is doing it once.
+/// A ticket system. Every change carries its step's ID, which makes it idempotent.
 #[async_trait]
-pub trait Tickets: Send + Sync {
-    async fn open(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, Trouble>;
-    async fn reopen(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble>;
-    async fn comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble>;
-    /// One that was never written is closed.
-    async fn close(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble>;
-    /// What the case's record says: this ticket was opened, perhaps by an earlier process. Called before each look, so that a
-    /// system that does not show the ticket is not taken for one that never had it.
-    async fn remember(&self, _case: CaseId, _ticket: &TicketRef) {}
-    async fn look(&self, case: CaseId) -> Seen<WorkOrderView>;
+pub trait TicketPort: Send + Sync {
+    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError>;
+    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    /// Closes the case's work order. This succeeds if none was ever created.
+    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    /// Tells the adapter that this ticket was opened for the case, perhaps by an earlier process. It is called before
+    /// each observation, so that a ticket which the system does not show is not mistaken for one that never existed.
+    async fn register_known_ticket(&self, _case: CaseId, _ticket: &TicketRef) {}
+    async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView>;
 }
 
-/// Receives deliveries of alerts: the store of a cluster, or the sorter for several clusters.
+/// Receives alert deliveries. It is implemented by a cluster's store, and by the router for several clusters.
 #[async_trait]
-pub trait Inbox: Send + Sync {
-    /// As [`Store::ingest`].
-    async fn ingest(&self, episodes: Vec<Episode>) -> Result<Ingested, Trouble>;
+pub trait AlertInbox: Send + Sync {
+    /// See [`StorePort::ingest_alerts`].
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
 
-    /// As [`Store::poison`].
-    async fn poison(&self, body: &[u8], why: &str, at: Time) -> Result<(), Trouble>;
+    /// See [`StorePort::save_unreadable`].
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
 }
 
 #[async_trait]
-impl<S: Store + ?Sized> Inbox for S {
-    async fn ingest(&self, episodes: Vec<Episode>) -> Result<Ingested, Trouble> {
-        Store::ingest(self, episodes).await
+impl<S: StorePort + ?Sized> AlertInbox for S {
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
+        StorePort::ingest_alerts(self, episodes).await
     }
 
-    async fn poison(&self, body: &[u8], why: &str, at: Time) -> Result<(), Trouble> {
-        Store::poison(self, body, why, at).await
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        StorePort::save_unreadable(self, body, why, at).await
     }
 }
 
-/// What is remembered. One writer; a commit is all or nothing.
+/// pitlane's persistent state. It has one writer, and every commit is atomic.
 #[async_trait]
-pub trait Store: Send + Sync {
-    async fn load(&self) -> Result<State, Trouble>;
+pub trait StorePort: Send + Sync {
+    async fn load_state(&self) -> Result<StoredState, PortError>;
 
-    /// As [`Store::load`], but it deletes nothing that is old, and succeeds while the store takes no writes.
-    async fn snapshot(&self) -> Result<State, Trouble> {
-        self.load().await
+    /// Like [`StorePort::load_state`], but it prunes no old data and also succeeds while the store rejects writes.
+    async fn load_state_read_only(&self) -> Result<StoredState, PortError> {
+        self.load_state().await
     }
 
-    /// A number that changes with every write by any process, and is durable when it is returned. While it is the same,
-    /// [`Store::load`] and [`Store::episodes`] say the same, but for what is forgotten with time. `None`: this store does not count.
+    /// A counter that changes with every write by any process and is durable when returned. While it is unchanged,
+    /// [`StorePort::load_state`] and [`StorePort::load_episodes`] return the same data, except for what expires.
+    /// Returns `None` if this store has no such counter.
     ///
     /// # Errors
-    /// As [`Store::load`]: the store does not take writes.
-    async fn written(&self) -> Result<Option<u64>, Trouble> {
+    /// Fails like [`StorePort::load_state`] if the store rejects writes.
+    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(None)
     }
 
-    /// Episodes that still fire, and those that ended after `since`.
-    async fn episodes(&self, since: Time) -> Result<Episodes, Trouble>;
+    /// Loads the episodes that are still firing or ended after `since`.
+    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError>;
 
-    /// Cases (compare-and-swap on the revision), notes, planned steps, replies and pause: in one transaction.
+    /// Stores cases (with compare-and-swap on the revision), journal entries, planned steps, replies and the pause in
+    /// one transaction.
     ///
     /// # Errors
-    /// [`Uncommitted::Conflict`]: another process decided meanwhile; load, look and decide again.
-    async fn commit(&self, decision: &Decision, at: Time) -> Result<(), Uncommitted>;
+    /// [`CommitError::Conflict`] means that another process committed first. The caller must load, observe and decide
+    /// again.
+    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError>;
 
-    /// What became of a step.
-    async fn record(&self, step: &StepId, at: Time, outcome: &Outcome) -> Result<(), Trouble>;
+    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError>;
 
-    /// Durable when it returns. Within an episode only firing → resolved is kept.
-    async fn ingest(&self, episodes: Vec<Episode>) -> Result<Ingested, Trouble>;
+    /// Stores delivered alerts durably. Within an episode, only the change from firing to resolved is applied.
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
 
-    /// The level: `listed` fires, as [`Episode::level`] has it; `gone` ended at `at`, if no end is known yet.
-    /// Durable when it returns.
-    async fn level(&self, listed: Vec<Listed>, gone: Vec<EpisodeKey>, at: Time) -> Result<Ingested, Trouble>;
+    /// Durably applies a poll of Alertmanager. The `listed` alerts are merged by [`AlertEpisode::merge_listing`], and
+    /// the `gone` episodes end at `at` unless they already have an end.
+    async fn sync_active_alerts(
+        &self,
+        listed: Vec<ListedAlert>,
+        gone: Vec<EpisodeKey>,
+        at: Time,
+    ) -> Result<IngestCounts, PortError>;
 
-    /// A delivery that we could not read, kept for people. Durable when it returns.
-    async fn poison(&self, body: &[u8], why: &str, at: Time) -> Result<(), Trouble>;
+    /// Durably stores a delivery that could not be parsed, for later inspection.
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
 
-    /// Keeps measurements, each task once; the newest [`MEASURED_MAX`] of them.
-    async fn learn(&self, measured: Vec<Measured>) -> Result<(), Trouble>;
+    /// Stores measured migrations, once per task, and keeps the newest [`MEASURED_MAX`].
+    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError>;
 
-    /// What is kept of them, oldest first.
-    async fn learned(&self) -> Result<Vec<Measured>, Trouble>;
+    /// Loads the stored measurements, oldest first.
+    async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError>;
 
-    /// Durable when it returns; the same id twice is one request.
-    async fn request(&self, request: &Request) -> Result<(), Trouble>;
+    /// Stores a request durably. A request with a known ID is ignored.
+    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError>;
 
-    /// What became of a request; `None` while it is not decided.
-    async fn reply(&self, id: &RequestId) -> Result<Option<Reply>, Trouble>;
+    /// The reply to a request, or `None` if it is not decided yet.
+    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError>;
 }
 
-/// Notices that are written and not yet delivered.
+/// The queue of notices that are stored but not yet delivered.
 #[async_trait]
-pub trait Outbox: Send + Sync {
-    /// Oldest first; a thousand at most.
-    async fn undelivered(&self) -> Result<Vec<Undelivered>, Trouble>;
+pub trait NoticeOutbox: Send + Sync {
+    /// Lists at most a thousand undelivered notices, oldest first.
+    async fn list_undelivered(&self) -> Result<Vec<UndeliveredNotice>, PortError>;
 
-    /// What became of one try. Durable when it returns.
-    async fn delivered(
+    /// Durably records the result of one delivery attempt.
+    async fn record_delivery(
         &self,
         id: &NoticeId,
         channel: &ChannelName,
         at: Time,
-        sent: &Result<(), Trouble>,
-    ) -> Result<(), Trouble>;
+        sent: &Result<(), PortError>,
+    ) -> Result<(), PortError>;
 }
 
-/// What clusters share: the places in the budgets that count over several of them.
+/// The slots of the budgets that several clusters share.
 #[async_trait]
-pub trait Fleet: Send + Sync {
-    /// Every place that is taken, of every cluster.
-    async fn places(&self) -> Result<Vec<Place>, Trouble>;
+pub trait SharedBudgetPort: Send + Sync {
+    /// Lists the occupied slots of all clusters.
+    async fn list_slots(&self) -> Result<Vec<BudgetSlot>, PortError>;
 
-    /// Takes a place, if fewer than `max` other nodes have one in its budget. Taking one's own again is granted, and keeps when
-    /// it was taken. Durable when it returns; of several at the same time no more than `max` are granted.
-    async fn claim(&self, place: &Place, max: u32) -> Result<Claimed, Trouble>;
+    /// Durably claims a slot if fewer than `max` other nodes hold one in its budget. Claiming a held slot again
+    /// succeeds and keeps its original time. Concurrent claims never exceed `max`.
+    async fn claim_slot(&self, place: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError>;
 
-    /// Gives the place of this node back. One that is not there was given back already.
-    async fn release(&self, place: &Place) -> Result<(), Trouble>;
+    /// Releases this node's slot. Releasing a slot that is not held succeeds.
+    async fn release_slot(&self, place: &BudgetSlot) -> Result<(), PortError>;
 }
 
-/// A way to people. The notice's id is the idempotency key: sending twice is sending once, as far as the other side can.
+/// A channel for notices. The notice's ID is the idempotency key, so a repeated send has no effect if the receiver
+/// supports that.
 #[async_trait]
 pub trait Notifier: Send + Sync {
     /// # Errors
-    /// [`Trouble::TooSlow`]: it may have arrived all the same.
-    async fn send(&self, notice: &Notice) -> Result<(), Trouble>;
+    /// After [`PortError::TooSlow`], the notice may have arrived anyway.
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError>;
 
-    /// For a person who tests: here it is a failure if any of several recipients did not get it.
+    /// Sends a test notice. Unlike a normal send, this fails if any one of several recipients is rejected.
     ///
     /// # Errors
-    /// As [`Notifier::send`].
-    async fn try_out(&self, notice: &Notice) -> Result<(), Trouble> {
-        self.send(notice).await
+    /// See [`Notifier::send_notice`].
+    async fn send_test_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        self.send_notice(notice).await
     }
 }
 
-/// What became of a claim.
+/// The result of claiming a slot in a shared budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Claimed {
+pub enum SlotClaimResult {
     Granted,
-    /// So many others have one.
+    /// Other nodes hold all slots of the budget.
     Full,
 }
 
-/// What a delivery changed.
+/// How many episodes of a delivery were new, resolved or already known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Ingested {
+pub struct IngestCounts {
     pub new: usize,
     pub resolved: usize,
     pub known: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Uncommitted {
+pub enum CommitError {
     #[error("somebody else decided meanwhile")]
     Conflict,
     #[error("{0}")]
-    Trouble(Trouble),
+    Store(PortError),
 }
 
-/// What the faces read from the store.
+/// Read access to the store for the front ends.
 #[async_trait]
-pub trait Archive: Send + Sync {
-    /// Newest first, open ones before closed ones.
-    async fn cases(&self, limit: usize) -> Result<Vec<pitlane_model::case::Case>, Trouble>;
-    async fn case(&self, id: CaseId) -> Result<Option<pitlane_model::case::Case>, Trouble>;
-    /// A case's story (`None`: everything), oldest first, after the given sequence number.
-    async fn journal(
+pub trait ArchivePort: Send + Sync {
+    /// Lists cases, open before closed ones and newest first.
+    async fn list_cases(&self, limit: usize) -> Result<Vec<pitlane_model::case::Case>, PortError>;
+    async fn find_case(&self, id: CaseId) -> Result<Option<pitlane_model::case::Case>, PortError>;
+    /// Reads the journal entries after sequence number `after`, oldest first, of one case or, with `None`, of all.
+    async fn read_journal(&self, case: Option<CaseId>, after: u64, limit: usize)
+    -> Result<Vec<(u64, Note)>, PortError>;
+    /// The sequence number of the journal's last entry, or 0 if it is empty.
+    async fn last_journal_sequence(&self) -> Result<u64, PortError>;
+    async fn read_attempt_log(
         &self,
-        case: Option<CaseId>,
-        after: u64,
-        limit: usize,
-    ) -> Result<Vec<(u64, Note)>, Trouble>;
-    /// The sequence number of the journal's last entry; 0: it has none.
-    async fn newest_entry(&self) -> Result<u64, Trouble>;
-    async fn ledger(&self, case: CaseId) -> Result<BTreeMap<StepId, pitlane_model::step::Attempt>, Trouble>;
-    /// How many deliveries were unreadable, and the newest of them.
-    async fn unreadable(&self, newest: usize) -> Result<pitlane_model::shown::Unreadable, Trouble>;
+        case: CaseId,
+    ) -> Result<BTreeMap<StepId, pitlane_model::step::StepAttempt>, PortError>;
+    /// The number of unreadable deliveries, and the newest of them.
+    async fn list_unreadable(&self, newest: usize) -> Result<pitlane_model::views::UnreadableDeliveries, PortError>;
 }
 
-/// The configuration of a running service, for faces: they ask for it to be read again, they never read it.
+/// The configuration of a running service. Front ends can request a reload but never read the files themselves.
 #[async_trait]
-pub trait Configuration: Send + Sync {
-    /// Reads all files again. What is wrong changes nothing; what is right counts from the next turn on.
-    async fn reload(&self) -> pitlane_model::shown::InForce;
-    fn in_force(&self) -> pitlane_model::shown::InForce;
+pub trait ConfigPort: Send + Sync {
+    /// Reads all files again. An invalid configuration changes nothing; a valid one applies from the next turn.
+    async fn reload_config(&self) -> pitlane_model::views::ActiveConfig;
+    fn active_config(&self) -> pitlane_model::views::ActiveConfig;
 }
 
-/// A fresh judgement on request: the loop looks and judges, and touches nothing.
+/// Queries that observe the cluster on request and never change it.
 #[async_trait]
-pub trait Looker: Send + Sync {
-    /// Ends within 15 s. What could not be seen is in the verdict; an error means that there is none.
-    async fn judge(&self, node: &NodeName) -> Result<pitlane_model::shown::Judged, Trouble>;
+pub trait LiveQueries: Send + Sync {
+    /// Computes a fresh verdict and plan within 15 s. Failed reads appear in the verdict; an error means that there is
+    /// no verdict.
+    async fn assess_node(&self, node: &NodeName) -> Result<pitlane_model::views::VerdictWithPlan, PortError>;
 
-    /// From the stored wills. Only a node's plan looks at the cluster, and is shown also if that fails.
-    async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble>;
+    /// Builds the recovery view from the stored recovery info. Only a node's plan reads the cluster, and it is shown
+    /// even if that read fails.
+    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError>;
 
-    /// Takes some seconds for every few nodes. The inner error: what is wrong with the file.
-    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble>;
+    /// Plans a round, which takes some seconds for every few nodes. The inner error says what is wrong with the file.
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError>;
 }
 
-/// What time it is. Stories bring their own.
+/// The source of the current time. Stories provide their own.
 pub trait Clock: Send + Sync {
     fn now(&self) -> Time;
 
-    /// How long this clock has run, by a count that cannot be set: what `now` differs from it by, it was set.
-    fn ran(&self) -> Duration {
-        static BEGAN: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
-        BEGAN.get_or_init(std::time::Instant::now).elapsed()
+    /// The time for which this clock has run, by a monotonic count. If `now` advances differently, the clock was set.
+    fn monotonic_elapsed(&self) -> Duration {
+        static STARTED_AT: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
+        STARTED_AT.get_or_init(std::time::Instant::now).elapsed()
     }
 
-    /// `None`: this clock is believed as it is.
-    fn corrected(&self) -> Option<&CorrectedClock> {
+    /// The correction behind this clock; `None` if the clock is trusted as it is.
+    fn as_corrected(&self) -> Option<&CorrectedClock> {
         None
     }
 }
 
-/// Where the loop counts. Numbers are for machines; people read the journal.
-pub trait Meter: Send + Sync {
-    /// A turn begins.
-    fn begins(&self) {}
-    /// The loop is alive and waits for its next turn: called every few seconds, by the loop itself.
-    fn waits(&self) {}
-    fn turn(&self, took: Duration, shown: &pitlane_model::shown::Shown);
-    fn look(&self, source: pitlane_model::wait::Source, outcome: Result<(), &Trouble>);
-    fn step(&self, action: &pitlane_model::step::Action, outcome: &Outcome);
+/// Receives the loop's metrics. Explanations for people belong in the journal.
+pub trait LoopMetrics: Send + Sync {
+    fn record_turn_start(&self) {}
+    /// Called by the loop every few seconds while it waits for the next turn, to show that it is alive.
+    fn record_idle_tick(&self) {}
+    fn record_turn(&self, took: Duration, snapshot: &pitlane_model::views::TurnSnapshot);
+    fn record_read(&self, source: pitlane_model::wait::Source, outcome: Result<(), &PortError>);
+    fn record_step(&self, action: &pitlane_model::step::StepAction, outcome: &StepOutcome);
 }

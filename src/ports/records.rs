@@ -1,31 +1,31 @@
 //! Reading and writing [records](pitlane_model::record) beside the turns.
 
 use async_trait::async_trait;
-use pitlane_model::record::{Record, RecordWrite, Select};
-use pitlane_model::seen::Trouble;
+use pitlane_model::record::{Record, RecordFilter, RecordWrite};
+use pitlane_model::seen::PortError;
 
-/// Every instance may read and write, with or without the lease.
+/// Access to stored records. Every instance may read and write them, with or without the lease.
 #[async_trait]
-pub trait Records: Send + Sync {
-    /// As JSON, in the order of their keys.
-    async fn documents(&self, kind: &'static str, select: Select) -> Result<Vec<String>, Trouble>;
+pub trait RecordPort: Send + Sync {
+    /// Reads the selected documents as JSON, sorted by key.
+    async fn read_documents(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError>;
 
-    /// All or nothing. Durable when it returns.
-    async fn write(&self, writes: Vec<RecordWrite>) -> Result<(), Trouble>;
+    /// Applies all writes atomically and durably.
+    async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError>;
 }
 
-impl dyn Records + '_ {
+impl dyn RecordPort + '_ {
     /// # Errors
-    /// The store or one of the documents cannot be read.
-    pub async fn read<R: Record>(&self, select: Select) -> Result<Vec<R>, Trouble> {
-        let unreadable = |why| Trouble::Nonsense(format!("a stored {} cannot be read: {why}", R::KIND));
-        let documents = self.documents(R::KIND, select).await?;
+    /// Fails if the store or one of the documents cannot be read.
+    pub async fn read_records<R: Record>(&self, select: RecordFilter) -> Result<Vec<R>, PortError> {
+        let unreadable = |why| PortError::BadResponse(format!("a stored {} cannot be read: {why}", R::KIND));
+        let documents = self.read_documents(R::KIND, select).await?;
         documents.iter().map(|doc| serde_json::from_str(doc).map_err(unreadable)).collect()
     }
 
     /// # Errors
-    /// As [`Self::read`].
-    pub async fn get<R: Record>(&self, key: String) -> Result<Option<R>, Trouble> {
-        Ok(self.read(Select::Key(key)).await?.pop())
+    /// See [`Self::read_records`].
+    pub async fn find_record<R: Record>(&self, key: String) -> Result<Option<R>, PortError> {
+        Ok(self.read_records(RecordFilter::Key(key)).await?.pop())
     }
 }

@@ -1,61 +1,62 @@
-//! The level behind the edges: what Alertmanager lists goes into the store before the store is read, so that a decision
-//! sees one truth. It never makes an alert end that only one poll, or only some members, did not list.
+//! Polls Alertmanager and writes the result to the store before the store is read, so that a decision sees one
+//! consistent state. An alert is never ended because a single poll, or only some instances, did not list it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed, firings};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert, firings};
 use pitlane_model::matcher::Labels;
 use pitlane_model::observed::{AlarmsView, Observed};
 use pitlane_model::rules::Rules;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::time::{Time, age};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::{Time, age_at};
 use tracing::{info, warn};
 
-use super::look::{SOURCE_MAX, too_slow};
-use super::{Memory, World};
+use super::observe::{SOURCE_MAX, timed_out_reading};
+use super::{Ports, StoreCache};
 
-/// A list of a hundred thousand alerts costs Alertmanager eight seconds: too much for every ten.
+/// The minimum time between polls. Listing a hundred thousand alerts costs Alertmanager eight seconds, too much for
+/// every ten.
 const POLLS_APART: Duration = Duration::from_secs(30);
 
-/// What is listed, and every episode that a decision needs, levelled.
+/// Returns Alertmanager's list and all episodes that a decision needs, synchronized with that list.
 ///
 /// # Errors
-/// Our own store cannot be read or written.
-pub async fn read(
-    world: &World,
+/// Fails if the store cannot be read or written.
+pub async fn read_alerts(
+    ports: &Ports,
     rules: &Rules,
-    memory: &Memory,
+    store_cache: &StoreCache,
     before: &Observed,
     since: Time,
-) -> Result<(Seen<AlarmsView>, Episodes), Trouble> {
-    let polled = poll(world, before).await;
-    let mut episodes = memory.episodes(world, since).await?;
-    let left = if world.alarms.is_none() { firings::left_firing(&episodes) } else { Vec::new() };
-    if !left.is_empty() && world.lease.fence().is_some() {
+) -> Result<(Seen<AlarmsView>, AlertEpisodes), PortError> {
+    let polled = poll_if_due(ports, before).await;
+    let mut episodes = store_cache.load_episodes(ports, since).await?;
+    let left = if ports.alarms.is_none() { firings::find_superseded_firing(&episodes) } else { Vec::new() };
+    if !left.is_empty() && ports.lease.fencing_token().is_some() {
         for (old, next) in left {
-            world.store.level(Vec::new(), vec![old], next).await?;
+            ports.store.sync_active_alerts(Vec::new(), vec![old], next).await?;
         }
-        episodes = memory.episodes(world, since).await?;
+        episodes = store_cache.load_episodes(ports, since).await?;
     }
-    let Polled::Now { view, at } = polled else {
-        return Ok((polled.view(), episodes));
+    let PollResult::Fresh { view, at } = polled else {
+        return Ok((polled.into_view(), episodes));
     };
-    // Alerts that no policy wants are ignored, and so is their absence.
-    let wanted = |labels: &Labels| rules.policies.iter().any(|policy| policy.wants(labels));
+    // Alerts that match no policy are ignored, and so is their absence.
+    let wanted = |labels: &Labels| rules.policies.iter().any(|policy| policy.matches_alert(labels));
     let firing: BTreeSet<EpisodeKey> =
-        episodes.iter().filter(|e| e.fires() && wanted(&e.labels)).map(Episode::key).collect();
+        episodes.iter().filter(|e| e.is_firing() && wanted(&e.labels)).map(AlertEpisode::key).collect();
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
-    let mut view = view.following(before.alarms.any_age(), &firing, at, window);
+    let mut view = view.with_history(before.alarms.last_value(), &firing, at, window);
     view.listed.retain(|listed| wanted(&listed.episode.labels));
-    let gone = view.gone();
-    let news = news(&view.listed, &episodes);
-    // An instance without the lease writes nothing: the instance that decides polls by itself.
-    if gone.is_empty() && news.is_empty() || world.lease.fence().is_none() {
+    let gone = view.vanished_episodes();
+    let news = newly_firing(&view.listed, &episodes);
+    // An instance without the lease writes nothing, because the leader polls for itself.
+    if gone.is_empty() && news.is_empty() || ports.lease.fencing_token().is_none() {
         return Ok((Seen::known(view, at), episodes));
     }
-    let ingested = world.store.level(news, gone, at).await?;
+    let ingested = ports.store.sync_active_alerts(news, gone, at).await?;
     info!(
         fire = ingested.new,
         ended = ingested.resolved,
@@ -63,65 +64,66 @@ pub async fn read(
         ingested.new,
         ingested.resolved
     );
-    Ok((Seen::known(view, at), memory.episodes(world, since).await?))
+    Ok((Seen::known(view, at), store_cache.load_episodes(ports, since).await?))
 }
 
-/// Listed, and not known to fire.
-fn news(listed: &[Listed], episodes: &[Episode]) -> Vec<Listed> {
-    let known: BTreeMap<EpisodeKey, &Episode> = episodes.iter().map(|e| (e.key(), e)).collect();
-    let new = |listed: &&Listed| {
-        known.get(&listed.episode.key()).is_none_or(|episode| !episode.fires() && episode.rises(listed))
+/// The listed alerts that are not stored as firing.
+fn newly_firing(listed: &[ListedAlert], episodes: &[AlertEpisode]) -> Vec<ListedAlert> {
+    let known: BTreeMap<EpisodeKey, &AlertEpisode> = episodes.iter().map(|e| (e.key(), e)).collect();
+    let new = |listed: &&ListedAlert| {
+        known.get(&listed.episode.key()).is_none_or(|episode| !episode.is_firing() && episode.is_reopened_by(listed))
     };
     listed.iter().filter(new).cloned().collect()
 }
 
-enum Polled {
-    Now { view: AlarmsView, at: Time },
-    NoNews(Seen<AlarmsView>),
+enum PollResult {
+    Fresh { view: AlarmsView, at: Time },
+    NotFresh(Seen<AlarmsView>),
 }
 
-impl Polled {
-    fn view(self) -> Seen<AlarmsView> {
+impl PollResult {
+    fn into_view(self) -> Seen<AlarmsView> {
         match self {
-            Self::NoNews(seen) => seen,
-            Self::Now { view, at } => Seen::known(view, at),
+            Self::NotFresh(seen) => seen,
+            Self::Fresh { view, at } => Seen::known(view, at),
         }
     }
 }
 
-async fn poll(world: &World, before: &Observed) -> Polled {
-    let Some(alarms) = &world.alarms else {
+async fn poll_if_due(ports: &Ports, before: &Observed) -> PollResult {
+    let Some(alarms) = &ports.alarms else {
         let why = "no Alertmanager is configured to be asked; write alertmanager: {urls: …}".to_owned();
-        return Polled::NoNews(Trouble::NotConfigured(why).into());
+        return PollResult::NotFresh(PortError::NotConfigured(why).into());
     };
-    let missed = world.alerts_missed.swap(false, Ordering::SeqCst);
-    let young = before.alarms.at().is_some_and(|at| age(world.clock.now(), at) < POLLS_APART);
+    let missed = ports.alerts_missed.swap(false, Ordering::SeqCst);
+    let young = before.alarms.observed_at().is_some_and(|at| age_at(ports.clock.now(), at) < POLLS_APART);
     if young && !missed {
-        return Polled::NoNews(before.alarms.clone());
+        return PollResult::NotFresh(before.alarms.clone());
     }
-    match tokio::time::timeout(SOURCE_MAX, alarms.poll()).await.unwrap_or_else(|_| too_slow("Alertmanager")) {
+    match tokio::time::timeout(SOURCE_MAX, alarms.poll_alerts())
+        .await
+        .unwrap_or_else(|_| timed_out_reading("Alertmanager"))
+    {
         Seen::Known { value, at } => {
-            log_changes(&value, before);
-            Polled::Now { view: value, at }
+            log_completeness_change(&value, before);
+            PollResult::Fresh { view: value, at }
         }
         unseen => {
             if missed {
-                // The missed alerts were not read: the next turn polls again.
-                world.alerts_missed.store(true, Ordering::SeqCst);
+                // The missed alerts are still unread, so the next turn must poll again.
+                ports.alerts_missed.store(true, Ordering::SeqCst);
             }
-            Polled::NoNews(unseen)
+            PollResult::NotFresh(unseen)
         }
     }
 }
 
-/// While one Alertmanager of a pair is silent, no absent alert counts as over: logged when it begins.
-fn log_changes(view: &AlarmsView, before: &Observed) {
-    let was = before.alarms.any_age().is_none_or(|before| before.whole);
+/// Logs when polls become incomplete or complete again. While one Alertmanager does not answer, no absent alert counts
+/// as ended.
+fn log_completeness_change(view: &AlarmsView, before: &Observed) {
+    let was = before.alarms.last_value().is_none_or(|before| before.whole);
     if was && !view.whole {
-        warn!(
-            "not every Alertmanager could be heard ({}): no absent alert counts as over",
-            view.silent.join("; ")
-        );
+        warn!("not every Alertmanager could be heard ({}): no absent alert counts as over", view.silent.join("; "));
     } else if !was && view.whole {
         info!("every Alertmanager answers again");
     }

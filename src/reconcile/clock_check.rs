@@ -1,52 +1,56 @@
-//! Compares pitlane's time with the members' clocks: at the start, and after the machine's clock was set. Never in a quiet turn.
+//! Compares pitlane's time with the members' clocks at startup and after the machine's clock has jumped. A quiet turn
+//! makes no such calls.
 
 use std::time::Duration;
 
 use pitlane_model::clock::{ClockCheck, STEP_MIN};
-use pitlane_model::state::State;
+use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
 
-use super::{Reconciler, World};
+use super::{Ports, Reconciler};
 
-/// A verdict has 15 s, of which its look may take 11.
-const QUICK: Duration = Duration::from_secs(3);
-/// For members that answer looks, and were too slow for the quick question.
-const PATIENT: Duration = Duration::from_secs(10);
+/// The usual timeout. A verdict must be ready in 15 s, of which the observation may take 11.
+const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
+/// The timeout for a retry, used if the members are reachable but did not answer within the short one.
+const LONG_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Reconciler {
-    /// Asks the members for their time if that is due. Each turn begins with it; an instance without the lease calls it by itself.
+    /// Asks the members for their time if that is due. Each turn starts with this, and an instance without the lease
+    /// calls it separately.
     pub async fn check_clock(&self) {
-        let (inputs, is_blind) = (self.inputs(), self.shown.borrow().observed.blind().is_some());
-        match inputs.world.clock.corrected().and_then(|clock| clock.due_check()) {
-            Some(ClockCheck::Repeated) if !is_blind => ask_members(&inputs.world, PATIENT).await,
-            Some(_) => ask_members(&inputs.world, QUICK).await,
+        let (inputs, is_blind) =
+            (self.current_inputs(), self.snapshot.borrow().observed.cluster_read_error().is_some());
+        match inputs.ports.clock.as_corrected().and_then(|clock| clock.due_check()) {
+            Some(ClockCheck::Repeated) if !is_blind => compare_with_members(&inputs.ports, LONG_TIMEOUT).await,
+            Some(_) => compare_with_members(&inputs.ports, SHORT_TIMEOUT).await,
             None => {}
         }
     }
 }
 
-/// For the moments at which the age of a reading or a step is judged: the machine may have been suspended since the turn began.
-pub(super) async fn check_new_step(world: &World) {
-    if world.clock.needs_check() {
-        ask_members(world, QUICK).await;
+/// Checks the time if the clock has just jumped. Call this before judging the age of a reading or a step, because the
+/// machine may have been suspended since the turn began.
+pub(super) async fn check_clock_if_jumped(ports: &Ports) {
+    if ports.clock.needs_check() {
+        compare_with_members(ports, SHORT_TIMEOUT).await;
     }
 }
 
-async fn ask_members(world: &World, within: Duration) {
-    let Some(clock) = world.clock.corrected() else { return };
-    // Not `load`, which deletes what is old by the very clock that is in doubt.
-    let state = world.store.snapshot().await.unwrap_or_default();
-    let asked_at = (world.clock.now(), world.clock.ran());
-    let members_ahead = world.pve.clocks_ahead(&pitlane_decide::wish(&state).avoid, within).await;
-    // Answers that were measured before another caller moved the time would move it a second time.
-    let passed = world.clock.ran().saturating_sub(asked_at.1);
-    let by_clock = world.clock.now().duration_since(asked_at.0).as_secs();
+async fn compare_with_members(ports: &Ports, within: Duration) {
+    let Some(clock) = ports.clock.as_corrected() else { return };
+    // A normal load would prune old data by the very clock that is in doubt.
+    let state = ports.store.load_state_read_only().await.unwrap_or_default();
+    let asked_at = (ports.clock.now(), ports.clock.monotonic_elapsed());
+    let members_ahead = ports.pve.read_clock_offsets(&pitlane_decide::plan_reads(&state).avoid, within).await;
+    // Discard the answers if another caller corrected the time meanwhile, or the correction would be applied twice.
+    let passed = ports.clock.monotonic_elapsed().saturating_sub(asked_at.1);
+    let by_clock = ports.clock.now().duration_since(asked_at.0).as_secs();
     if by_clock.abs_diff(passed.as_secs().cast_signed()) < STEP_MIN.as_secs() {
-        clock.compare(&members_ahead, newest_stored(&state));
+        clock.apply_member_offsets(&members_ahead, newest_stored_time(&state));
     }
 }
 
-fn newest_stored(state: &State) -> Option<Time> {
+fn newest_stored_time(state: &StoredState) -> Option<Time> {
     let cases = state.cases.iter().map(|case| case.phase.since());
     let closed = state.past.iter().map(|case| case.closed_at);
     let requests = state.requests.iter().map(|request| request.at);

@@ -1,100 +1,100 @@
-//! Delivers notices to people: beside the turns, so that a slow mail server never holds up a migration.
+//! Delivers notices in a background task, so that a slow mail server never delays a migration.
 //!
-//! At least once, always under the same id: what was sent and not written down is sent again, and the other side knows
-//! the id. It never gives up and never decides about text or recipients. The kill switch does not stop it: who pulled
-//! it wants to hear more, not less.
+//! Delivery is at least once and always under the same ID: a notice that was sent but not recorded is sent again, and
+//! the receiver recognizes the ID. The task never gives up, and never chooses text or recipients. The kill switch does
+//! not stop it, because an operator who used it still needs the notices.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use pitlane_model::notice::{ChannelName, Notice, SILENT_TRIES, Undelivered, retry_at};
-use pitlane_model::seen::Trouble;
-use pitlane_model::time::{Time, age};
-use pitlane_ports::{Clock, FileLock, LeaseCheck, Notifier, Outbox};
+use pitlane_model::notice::{ChannelName, FAILING_AFTER_ATTEMPTS, Notice, UndeliveredNotice, retry_at};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::{Time, age_at};
+use pitlane_ports::{Clock, FileLock, LeaseCheck, NoticeOutbox, Notifier};
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::lease;
 
-/// One delivery; every adapter keeps a shorter deadline of its own.
+/// The timeout of one delivery. Every adapter has a shorter one of its own.
 const DELIVERY_MAX: Duration = Duration::from_secs(60);
-/// Above that one: a delivery says itself that it is late.
+/// The outer timeout. It is longer than `DELIVERY_MAX`, so that a slow delivery reports its own error first.
 const CUT_AFTER: Duration = Duration::from_secs(2 * DELIVERY_MAX.as_secs());
-/// Deliveries of one channel in one round. More wait for the next one, which follows at once. Counted for each, so that
-/// a channel that is dead does not keep the living ones waiting.
-const ROUND_MAX: usize = 50;
-/// Unless woken it looks into the outbox so often: a lost wake costs this much.
-const ROUND_EVERY: Duration = Duration::from_secs(30);
+/// The maximum number of deliveries per channel in one batch; the rest follow in the next. The limit is per channel, so
+/// that a dead channel does not delay the others.
+const BATCH_MAX: usize = 50;
+/// How often the outbox is checked without a wake-up, which bounds the delay if one is lost.
+const POLL_EVERY: Duration = Duration::from_secs(30);
 
 /// Delivers the notices of one cluster.
-pub struct Delivery {
-    outbox: Arc<dyn Outbox>,
-    /// Replaced between two deliveries when the configuration is read again.
-    channels: watch::Sender<Arc<Channels>>,
+pub struct NoticeDelivery {
+    outbox: Arc<dyn NoticeOutbox>,
+    /// Replaced between deliveries when the configuration is reloaded.
+    channels: watch::Sender<Arc<NoticeChannels>>,
     clock: Arc<dyn Clock>,
-    /// Asked before each delivery.
+    /// Checked before each delivery.
     lease: Arc<dyn LeaseCheck>,
-    /// Told of each delivery, for the numbers.
-    on_result: OnResult,
+    /// Called after each delivery, for the metrics.
+    on_result: DeliveryCallback,
 }
 
-/// The ways to people.
-pub type Channels = BTreeMap<ChannelName, Arc<dyn Notifier>>;
+/// The notification channels by name.
+pub type NoticeChannels = BTreeMap<ChannelName, Arc<dyn Notifier>>;
 
-/// What became of one delivery.
-pub type OnResult = Arc<dyn Fn(&ChannelName, &Result<(), Trouble>) + Send + Sync>;
+/// A callback that receives the result of each delivery.
+pub type DeliveryCallback = Arc<dyn Fn(&ChannelName, &Result<(), PortError>) + Send + Sync>;
 
-impl Delivery {
+impl NoticeDelivery {
     pub fn new(
-        outbox: Arc<dyn Outbox>,
-        channels: Channels,
+        outbox: Arc<dyn NoticeOutbox>,
+        channels: NoticeChannels,
         clock: Arc<dyn Clock>,
-        on_result: OnResult,
+        on_result: DeliveryCallback,
     ) -> Self {
         let (channels, lease) = (watch::Sender::new(Arc::new(channels)), Arc::new(FileLock));
         Self { outbox, channels, clock, lease, on_result }
     }
 
-    /// Delivers only while this is good: another instance may have the cluster.
-    pub fn under(self, lease: Arc<dyn LeaseCheck>) -> Self {
+    /// Delivers only while `lease` is valid, because another instance may take over the cluster.
+    pub fn with_lease(self, lease: Arc<dyn LeaseCheck>) -> Self {
         Self { lease, ..self }
     }
 
-    /// From the next delivery on these channels count.
-    pub fn replace(&self, channels: Channels) {
+    /// Replaces the channels from the next delivery on.
+    pub fn replace_channels(&self, channels: NoticeChannels) {
         self.channels.send_replace(Arc::new(channels));
     }
 
-    /// Delivers everything that is due, the channels beside each other, each in the order in which it was written.
+    /// Delivers all due notices. Channels are served concurrently, each in the order in which its notices were stored.
     ///
     /// # Errors
-    /// The outbox could not be read; nothing was sent.
-    pub async fn round(&self) -> Result<(), Trouble> {
-        if !lease::good(&*self.lease) {
+    /// Fails without sending anything if the outbox cannot be read.
+    pub async fn deliver_due(&self) -> Result<(), PortError> {
+        if !lease::may_start_action(&*self.lease) {
             return Ok(());
         }
         let now = self.clock.now();
-        let mut due: BTreeMap<ChannelName, Vec<Undelivered>> = BTreeMap::new();
-        for owed in self.outbox.undelivered().await?.into_iter().filter(|owed| is_due(owed, now)) {
-            let channel = due.entry(owed.channel.clone()).or_default();
-            if channel.len() < ROUND_MAX {
-                channel.push(owed);
+        let mut due: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
+        for pending in self.outbox.list_undelivered().await?.into_iter().filter(|pending| is_due(pending, now)) {
+            let channel = due.entry(pending.channel.clone()).or_default();
+            if channel.len() < BATCH_MAX {
+                channel.push(pending);
             }
         }
-        join_all(due.into_iter().map(|(channel, owed)| self.channel(channel, owed))).await;
+        join_all(due.into_iter().map(|(channel, pending)| self.deliver_to_channel(channel, pending))).await;
         Ok(())
     }
 
-    /// Past the outbox, to these channels: for the one notice that cannot be stored. Returns the channels that did not take it.
-    pub async fn directly(&self, notice: &Notice, to: &BTreeSet<ChannelName>) -> BTreeSet<ChannelName> {
+    /// Sends a notice that cannot be stored, bypassing the outbox. Returns the channels that did not accept it.
+    pub async fn send_directly(&self, notice: &Notice, to: &BTreeSet<ChannelName>) -> BTreeSet<ChannelName> {
         let channels = Arc::clone(&self.channels.borrow());
         let each = to.iter().map(|name| {
             let channel = channels.get(name).cloned();
             async move {
-                let sent = deliver(channel.as_ref(), name, notice).await;
+                let sent = send_with_timeout(channel.as_ref(), name, notice).await;
                 (self.on_result)(name, &sent);
                 if let Err(why) = &sent {
                     info!(notice.id = %notice.id, "notice {} did not reach {name}: {why}", notice.id);
@@ -105,81 +105,81 @@ impl Delivery {
         join_all(each).await.into_iter().flatten().collect()
     }
 
-    async fn channel(&self, name: ChannelName, owed: Vec<Undelivered>) {
-        for Undelivered { notice, tries, .. } in owed {
-            if !lease::good(&*self.lease) {
+    async fn deliver_to_channel(&self, name: ChannelName, pending: Vec<UndeliveredNotice>) {
+        for UndeliveredNotice { notice, tries, .. } in pending {
+            if !lease::may_start_action(&*self.lease) {
                 return;
             }
             let channels = Arc::clone(&self.channels.borrow());
-            let sending = deliver(channels.get(&name), &name, &notice);
-            let Ok(sent) = lease::within(&*self.lease, CUT_AFTER, sending).await else {
-                // The instance that leads the cluster sends it again, under the same id.
+            let sending = send_with_timeout(channels.get(&name), &name, &notice);
+            let Ok(sent) = lease::run_within_lease(&*self.lease, CUT_AFTER, sending).await else {
+                // The next leader sends the notice again, under the same ID.
                 return;
             };
             (self.on_result)(&name, &sent);
             match &sent {
                 Ok(()) => debug!(notice.id = %notice.id, "notice {} reached {name}", notice.id),
-                Err(why) if tries + 1 == SILENT_TRIES => {
+                Err(why) if tries + 1 == FAILING_AFTER_ATTEMPTS => {
                     warn!(notice.id = %notice.id, "notices do not reach {name}: {why}; it is tried on and on");
                 }
                 Err(why) => info!(notice.id = %notice.id, "notice {} did not reach {name}: {why}", notice.id),
             }
             let at = self.clock.now();
-            if let Err(trouble) = self.outbox.delivered(&notice.id, &name, at, &sent).await {
-                // It stays owed and is sent again, under the same id.
-                warn!(notice.id = %notice.id, "the delivery of {} could not be written down: {trouble}", notice.id);
+            if let Err(error) = self.outbox.record_delivery(&notice.id, &name, at, &sent).await {
+                // The notice stays in the outbox and is sent again under the same ID.
+                warn!(notice.id = %notice.id, "the delivery of {} could not be written down: {error}", notice.id);
                 return;
             }
-            if matches!(sent, Err(Trouble::Unreachable(_) | Trouble::TooSlow(_))) {
-                // The channel does not answer: the others need not wait for the same deadline one by one.
+            if matches!(sent, Err(PortError::Unreachable(_) | PortError::TooSlow(_))) {
+                // The channel does not answer, so its remaining notices would only run into the same timeout.
                 return;
             }
         }
     }
 
-    /// Round after round until `stop`. A delivery that is under way then is torn, and made again by the next process.
+    /// Delivers notices until `stop`. A running delivery is then cancelled, and the next process repeats it.
     pub async fn run(&self, wake: Arc<Notify>, stop: CancellationToken) {
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
-                ended = self.round() => if let Err(trouble) = ended {
-                    warn!("the outbox could not be read: {trouble}");
+                ended = self.deliver_due() => if let Err(error) = ended {
+                    warn!("the outbox could not be read: {error}");
                 }
             }
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = wake.notified() => {}
-                () = tokio::time::sleep(self.pause().await) => {}
+                () = tokio::time::sleep(self.time_until_due().await) => {}
             }
         }
     }
 
-    /// Until the next try is due; a round's while at most.
-    async fn pause(&self) -> Duration {
+    /// The time until the next attempt is due, at most `POLL_EVERY`.
+    async fn time_until_due(&self) -> Duration {
         let now = self.clock.now();
-        let owed = self.outbox.undelivered().await.unwrap_or_default();
-        let next = owed.iter().map(|owed| age(due_at(owed), now)).min().unwrap_or(ROUND_EVERY);
-        next.clamp(Duration::from_secs(1), ROUND_EVERY)
+        let pending = self.outbox.list_undelivered().await.unwrap_or_default();
+        let next = pending.iter().map(|pending| age_at(next_attempt_at(pending), now)).min().unwrap_or(POLL_EVERY);
+        next.clamp(Duration::from_secs(1), POLL_EVERY)
     }
 }
 
-async fn deliver(
+async fn send_with_timeout(
     channel: Option<&Arc<dyn Notifier>>,
     name: &ChannelName,
     notice: &Notice,
-) -> Result<(), Trouble> {
+) -> Result<(), PortError> {
     let Some(channel) = channel else {
-        return Err(Trouble::NotConfigured(format!("there is no channel {name} any more")));
+        return Err(PortError::NotConfigured(format!("there is no channel {name} any more")));
     };
-    tokio::time::timeout(DELIVERY_MAX, channel.send(notice)).await.unwrap_or_else(|_| {
-        Err(Trouble::TooSlow(format!("no answer within {} s; it may have arrived", DELIVERY_MAX.as_secs())))
+    tokio::time::timeout(DELIVERY_MAX, channel.send_notice(notice)).await.unwrap_or_else(|_| {
+        Err(PortError::TooSlow(format!("no answer within {} s; it may have arrived", DELIVERY_MAX.as_secs())))
     })
 }
 
-fn due_at(owed: &Undelivered) -> Time {
-    if owed.tries == 0 { owed.at } else { retry_at(owed.at, owed.tries) }
+fn next_attempt_at(pending: &UndeliveredNotice) -> Time {
+    if pending.tries == 0 { pending.at } else { retry_at(pending.at, pending.tries) }
 }
 
-fn is_due(owed: &Undelivered, now: Time) -> bool {
-    owed.tries == 0 || now >= due_at(owed)
+fn is_due(pending: &UndeliveredNotice, now: Time) -> bool {
+    pending.tries == 0 || now >= next_attempt_at(pending)
 }

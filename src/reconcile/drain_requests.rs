@@ -1,27 +1,28 @@
-//! A node that a person has just asked to drain has no case yet, so nothing that is remembered wishes for a look at it. It is looked
-//! at all the same: else the first thing that the person reads is that nothing was read yet.
+//! Adds nodes with a pending drain request to the read plan. They have no case yet and would otherwise not be read, so
+//! the operator's first answer would be that nothing is known.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::Wish;
-use pitlane_model::request::{Ask, Request};
+use pitlane_model::observed::ReadPlan;
+use pitlane_model::request::{OperatorRequest, RequestKind};
 
-/// Adds what the first judgement of each asked node needs.
-pub(super) fn look_at_drained(mut wish: Wish, requests: &[Request]) -> Wish {
+/// Adds the reads that the first verdict on each requested node needs.
+pub(super) fn add_requested_nodes(mut read_plan: ReadPlan, requests: &[OperatorRequest]) -> ReadPlan {
     let drains = requests.iter().filter_map(|request| match &request.ask {
-        Ask::Drain { node, .. } | Ask::Schedule { node, .. } => Some(node),
+        RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => Some(node),
         _ => None,
     });
-    let new: Vec<&NodeName> = drains.filter(|node| !wish.nodes.contains(*node)).collect();
-    if wish.avoid.is_empty() {
-        // No node is read through itself, and one at a time: a small cluster needs its second opinion.
-        wish.avoid.extend(new.first().map(|node| (*node).clone()));
+    let new: Vec<&NodeName> = drains.filter(|node| !read_plan.nodes.contains(*node)).collect();
+    if read_plan.avoid.is_empty() {
+        // Calls are not sent through the node itself. Only one node is avoided, so that a small cluster keeps a second
+        // member to ask.
+        read_plan.avoid.extend(new.first().map(|node| (*node).clone()));
     }
     for node in new {
-        wish.nodes.insert(node.clone());
-        wish.surveys.insert(node.clone());
-        wish.inventory.insert(node.clone());
+        read_plan.nodes.insert(node.clone());
+        read_plan.surveys.insert(node.clone());
+        read_plan.inventory.insert(node.clone());
     }
-    wish
+    read_plan
 }
 
 #[cfg(test)]
@@ -31,17 +32,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_is_asked_for_is_looked_at_and_not_asked_about_itself() {
-        let drain = |node: &str| Request {
+    fn a_requested_node_is_read_through_other_members() {
+        let drain = |node: &str| OperatorRequest {
             id: RequestId::from(node),
             by: Person::from("anna"),
             at: "2026-03-01T10:00:00Z".parse().expect("an instant"),
-            ask: Ask::Drain { node: node.into(), reason: "fan".into(), yes: false },
+            ask: RequestKind::Drain { node: node.into(), reason: "fan".into(), yes: false },
         };
-        let wish = look_at_drained(Wish::default(), &[drain("pve2"), drain("pve3")]);
-        assert_eq!(wish.nodes, ["pve2", "pve3"].map(NodeName::from).into());
-        assert_eq!((wish.avoid, wish.surveys), ([NodeName::from("pve2")].into(), wish.nodes));
-        let busy = Wish { avoid: [NodeName::from("pve1")].into(), ..Wish::default() };
-        assert_eq!(look_at_drained(busy, &[drain("pve2")]).avoid, [NodeName::from("pve1")].into());
+        let read_plan = add_requested_nodes(ReadPlan::default(), &[drain("pve2"), drain("pve3")]);
+        assert_eq!(read_plan.nodes, ["pve2", "pve3"].map(NodeName::from).into());
+        assert_eq!((read_plan.avoid, read_plan.surveys), ([NodeName::from("pve2")].into(), read_plan.nodes));
+        let busy = ReadPlan { avoid: [NodeName::from("pve1")].into(), ..ReadPlan::default() };
+        assert_eq!(add_requested_nodes(busy, &[drain("pve2")]).avoid, [NodeName::from("pve1")].into());
     }
 }

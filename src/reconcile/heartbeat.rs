@@ -1,29 +1,32 @@
-//! Has the process stood still? Nothing is decided from it: facts are aged by the clock that dated them, and what is too old is
-//! looked at again. But a person who wonders about a gap shall find the reason in the log.
+//! Detects that the process was suspended, and logs it to explain the gap. No decision depends on this, because
+//! readings that are too old are fetched again anyway.
 //!
-//! A clock that was set is not reported here: the next look finds it, and the turn logs it.
+//! A clock jump is not reported here: the next observation detects it, and the turn logs it.
 
 use std::time::{Duration, Instant};
 
-/// A nap is ten seconds at most. Longer than this and the process was stopped, or its machine was.
-pub(super) const STOOD: Duration = Duration::from_secs(60);
+/// The loop sleeps for at most ten seconds at a time, so a gap longer than this means that the process or its machine
+/// was suspended.
+pub(super) const SUSPENDED_AFTER: Duration = Duration::from_secs(60);
 
-/// One moment, by a clock that goes on while the process is stopped and that cannot be set.
+/// The time of the last heartbeat, by a monotonic clock that keeps running while the process is stopped.
 pub(super) struct Heartbeat(Instant);
 
 impl Heartbeat {
-    pub(super) fn at(now: Instant) -> Self {
+    pub(super) fn starting_at(now: Instant) -> Self {
         Self(now)
     }
 
-    /// Records this moment. Returns a line for the log if more than `stop_max` has passed since the last one: a turn may take
-    /// long, a nap may not.
-    pub(super) fn beat(&mut self, now: Instant, stop_max: Duration) -> Option<String> {
+    /// Records a heartbeat, and returns a log message if more than `stop_max` has passed since the previous one.
+    /// Callers allow a long gap after a turn, but not after a sleep.
+    pub(super) fn record_beat(&mut self, now: Instant, stop_max: Duration) -> Option<String> {
         let passed = now.duration_since(self.0);
         self.0 = now;
         (passed > stop_max).then(|| {
             let secs = passed.as_secs();
-            format!("this process stood still for {secs} s (stopped, or its machine was); everything is looked at again")
+            format!(
+                "this process stood still for {secs} s (stopped, or its machine was); everything is looked at again"
+            )
         })
     }
 }
@@ -35,12 +38,12 @@ mod tests {
     #[test]
     fn a_long_pause_is_reported_once_and_a_short_one_never() {
         let began = Instant::now();
-        let mut heartbeat = Heartbeat::at(began);
+        let mut heartbeat = Heartbeat::starting_at(began);
         let later = |secs| began + Duration::from_secs(secs);
-        assert_eq!(heartbeat.beat(later(10), STOOD), None);
-        assert_eq!(heartbeat.beat(later(610), Duration::MAX), None, "a turn took its time");
-        let stop = heartbeat.beat(later(1210), STOOD).expect("a stop");
+        assert_eq!(heartbeat.record_beat(later(10), SUSPENDED_AFTER), None);
+        assert_eq!(heartbeat.record_beat(later(610), Duration::MAX), None, "a turn took its time");
+        let stop = heartbeat.record_beat(later(1210), SUSPENDED_AFTER).expect("a stop");
         assert!(stop.contains("stood still for 600 s"), "{stop}");
-        assert_eq!(heartbeat.beat(later(1220), STOOD), None);
+        assert_eq!(heartbeat.record_beat(later(1220), SUSPENDED_AFTER), None);
     }
 }

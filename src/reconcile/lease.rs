@@ -1,51 +1,51 @@
-//! No effect is begun that could outlast the lease, and an effect that runs ends with the lease.
+//! Ties actions to the lease: none starts shortly before it ends, and a running one is cancelled when it ends.
 //!
-//! So all effects of one holder have ended before the next holder begins.
+//! All actions of one holder have therefore ended before the next holder starts.
 
 use std::time::Duration;
 
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 use pitlane_ports::LeaseCheck;
 
-/// With less than this left nothing is begun: it would be cut before it is answered.
+/// No action starts with less lease time than this, because it would be cancelled before the answer arrives.
 const BEGIN_MIN: Duration = Duration::from_secs(1);
 
-/// The lease is checked so often: the clock may be set, or the process stopped, at any time.
-const ASK_EVERY: Duration = Duration::from_millis(250);
+/// How often the lease is checked during an action. The clock may be set or the process stopped at any time.
+const CHECK_EVERY: Duration = Duration::from_millis(250);
 
-/// May something be begun?
-pub(super) fn good(lease: &dyn LeaseCheck) -> bool {
-    lease.left() >= BEGIN_MIN
+/// Whether enough of the lease is left to start an action.
+pub(super) fn may_start_action(lease: &dyn LeaseCheck) -> bool {
+    lease.time_left() >= BEGIN_MIN
 }
 
-/// Waits for the answer, no longer than `max` and no longer than the lease lasts.
+/// Awaits `effect` for at most `max`, and no longer than the lease lasts.
 ///
 /// # Errors
-/// [`Trouble::TooSlow`]: it may have happened.
-pub(super) async fn within<T>(
+/// Returns [`PortError::TooSlow`] on either limit. The action may still have taken effect.
+pub(super) async fn run_within_lease<T>(
     lease: &dyn LeaseCheck,
     max: Duration,
     effect: impl Future<Output = T>,
-) -> Result<T, Trouble> {
+) -> Result<T, PortError> {
     tokio::select! {
-        // Asked first: a process that was stopped and goes on must not send what it was about to send.
+        // Check the lease first: a process that resumes after being stopped must not send what it was about to send.
         biased;
-        () = over(lease) => Err(Trouble::TooSlow(
+        () = wait_for_expiry(lease) => Err(PortError::TooSlow(
             "this instance's lease of the cluster ended meanwhile; it may have happened, whoever leads now looks".to_owned(),
         )),
         answer = tokio::time::timeout(max, effect) => answer.map_err(|_| {
-            Trouble::TooSlow(format!("no answer within {} s; it may have happened", max.as_secs()))
+            PortError::TooSlow(format!("no answer within {} s; it may have happened", max.as_secs()))
         }),
     }
 }
 
-async fn over(lease: &dyn LeaseCheck) {
+async fn wait_for_expiry(lease: &dyn LeaseCheck) {
     loop {
-        match lease.left() {
+        match lease.time_left() {
             Duration::ZERO => return,
-            // No clock is needed for what never ends.
+            // A lease that never ends needs no timer.
             Duration::MAX => std::future::pending::<()>().await,
-            left => tokio::time::sleep(left.min(ASK_EVERY)).await,
+            left => tokio::time::sleep(left.min(CHECK_EVERY)).await,
         }
     }
 }
@@ -55,42 +55,42 @@ mod tests {
     use std::sync::Mutex;
     use std::time::Instant;
 
-    use pitlane_ports::{Fence, FileLock, NoLease};
+    use pitlane_ports::{FencingToken, FileLock, NoLease};
 
     use super::*;
 
-    struct Until(Mutex<Instant>);
+    struct ExpiringLease(Mutex<Instant>);
 
-    impl LeaseCheck for Until {
-        fn fence(&self) -> Option<Fence> {
-            Some(Fence { holder: "me".into(), term: 1 })
+    impl LeaseCheck for ExpiringLease {
+        fn fencing_token(&self) -> Option<FencingToken> {
+            Some(FencingToken { holder: "me".into(), term: 1 })
         }
 
-        fn left(&self) -> Duration {
+        fn time_left(&self) -> Duration {
             self.0.lock().expect("whole").saturating_duration_since(Instant::now())
         }
     }
 
     #[tokio::test]
-    async fn a_call_ends_with_the_tenure() {
-        let soon = Until(Mutex::new(Instant::now() + Duration::from_millis(20)));
-        assert!(!good(&soon), "too little is left to begin");
-        let ended = within(&soon, Duration::from_secs(60), std::future::pending::<()>()).await;
-        assert!(matches!(&ended, Err(Trouble::TooSlow(text)) if text.contains("lease")), "{ended:?}");
+    async fn a_call_is_cancelled_when_the_lease_ends() {
+        let soon = ExpiringLease(Mutex::new(Instant::now() + Duration::from_millis(20)));
+        assert!(!may_start_action(&soon), "too little is left to begin");
+        let ended = run_within_lease(&soon, Duration::from_secs(60), std::future::pending::<()>()).await;
+        assert!(matches!(&ended, Err(PortError::TooSlow(text)) if text.contains("lease")), "{ended:?}");
     }
 
     #[tokio::test]
-    async fn what_is_over_sends_nothing_even_if_it_could_at_once() {
+    async fn nothing_is_sent_without_a_lease() {
         let mut sent = false;
-        let ended = within(&NoLease, Duration::from_secs(60), async { sent = true }).await;
+        let ended = run_within_lease(&NoLease, Duration::from_secs(60), async { sent = true }).await;
         assert!(ended.is_err() && !sent);
     }
 
     #[tokio::test]
-    async fn what_never_ends_leaves_the_calls_own_deadline() {
-        assert!(good(&FileLock));
-        let ended = within(&FileLock, Duration::from_millis(5), std::future::pending::<()>()).await;
-        assert!(matches!(&ended, Err(Trouble::TooSlow(text)) if text.contains("no answer")), "{ended:?}");
-        assert_eq!(within(&FileLock, Duration::from_secs(60), async { 7 }).await, Ok(7));
+    async fn an_endless_lease_leaves_only_the_calls_own_timeout() {
+        assert!(may_start_action(&FileLock));
+        let ended = run_within_lease(&FileLock, Duration::from_millis(5), std::future::pending::<()>()).await;
+        assert!(matches!(&ended, Err(PortError::TooSlow(text)) if text.contains("no answer")), "{ended:?}");
+        assert_eq!(run_within_lease(&FileLock, Duration::from_secs(60), async { 7 }).await, Ok(7));
     }
 }

@@ -1,34 +1,35 @@
-//! The loop: look, decide, write down, act. Again whenever it is woken, and on a timer, always by the same path.
+//! The control loop: observe, decide, commit, act. A turn runs when the loop is woken and on a timer, always in the
+//! same way.
 //!
-//! A wake carries no orders: a lost one costs a minute and never a case. Nothing is remembered here between turns
-//! but what faces show and when to try again after our own store failed.
+//! A wake-up carries no data, so losing one delays a case by a minute at most. Decisions depend on the store and on
+//! observations; between turns the loop keeps only caches, the snapshot for the front ends and its retry timing.
 
 mod act;
 mod alarms;
+mod budget_slots;
 mod clock_check;
 pub mod delivery;
 mod drain_requests;
-mod gap;
+mod failure_reasons;
 mod heartbeat;
-pub mod last_word;
-mod learn;
 mod lease;
 mod letters;
-mod look;
 mod machines;
-mod memory;
+mod measure;
+mod migration_watch;
+mod observe;
 mod on_request;
-mod places;
-mod quick_look;
 mod read_only;
-mod reasons;
-mod rest;
+mod recovery_catalog;
 mod rounds;
 mod silences;
-mod spread;
+mod sleep;
+mod stagger;
 mod storage_readings;
+mod store_cache;
+pub mod store_outage_alerts;
 mod survey;
-mod wills;
+mod turn_gap;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -38,229 +39,230 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use backoff::backoff::Backoff;
-use gap::TurnGap;
 use heartbeat::Heartbeat;
-use memory::Memory;
-use pitlane_model::fault::Unplaced;
+use migration_watch::MigrationWatch;
+use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::{Fingerprint, NodeName};
 use pitlane_model::note::Noted;
-use pitlane_model::observed::{BackupFails, Observed};
+use pitlane_model::observed::{Observed, StoreBackupFailure};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::round::{Round, RoundFile};
 use pitlane_model::rules::Rules;
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::{Judged, Shown};
-use pitlane_model::state::Decision;
+use pitlane_model::seen::PortError;
+use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, Time};
+use pitlane_model::views::{TurnSnapshot, VerdictWithPlan};
 use pitlane_ports::{
-    Alarms, Bmc, Ceph, Clock, Fleet, Helper, LeaseCheck, Looker, Mailing, Meter, Pve, Records, Sensors,
-    Store, Tickets, Uncommitted,
+    AlarmPort, BmcPort, CephPort, Clock, CommitError, HelperPort, LeaseCheck, LetterPorts, LiveQueries, LoopMetrics,
+    PvePort, RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
 };
-use quick_look::QuickLook;
-pub use spread::Spread;
+pub use recovery_catalog::load_recovery_catalog;
+pub use stagger::TurnOffset;
+use store_cache::StoreCache;
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, error, info, info_span, warn};
-pub use wills::load as load_wills;
+use turn_gap::TurnGap;
 
-/// A turn that wants to be followed at once comes after this: the systems need a moment to change.
-const AT_ONCE: Duration = Duration::from_secs(1);
+/// The minimum pause before a turn that was requested immediately, because outside systems need a moment to change.
+const TURN_PAUSE_MIN: Duration = Duration::from_secs(1);
 
-/// A turn logs so many alerts that newly lead to no node; the faces show all.
+/// The maximum number of newly unmapped alerts that one turn logs. The front ends show all of them.
 const UNPLACED_LOGGED_MAX: usize = 20;
 
-/// Everything outside.
+/// All outside systems that the loop uses.
 #[derive(Clone)]
-pub struct World {
-    pub pve: Arc<dyn Pve>,
-    pub helper: Option<Arc<dyn Helper>>,
-    pub ceph: Option<Arc<dyn Ceph>>,
-    pub sensors: Option<Arc<dyn Sensors>>,
-    pub alarms: Option<Arc<dyn Alarms>>,
-    /// Set when alerts were left out of a delivery: the next turn polls, however recent the last poll is.
+pub struct Ports {
+    pub pve: Arc<dyn PvePort>,
+    pub helper: Option<Arc<dyn HelperPort>>,
+    pub ceph: Option<Arc<dyn CephPort>>,
+    pub sensors: Option<Arc<dyn SensorPort>>,
+    pub alarms: Option<Arc<dyn AlarmPort>>,
+    /// Set when a delivery dropped alerts. The next turn then polls Alertmanager, however recent the last poll is.
     pub alerts_missed: Arc<AtomicBool>,
-    pub bmc: Option<Arc<dyn Bmc>>,
-    pub tickets: Arc<dyn Tickets>,
-    pub mailing: Option<Arc<Mailing>>,
-    pub store: Arc<dyn Store>,
-    pub records: Arc<dyn Records>,
-    /// Where there are other clusters, with which budgets are shared.
-    pub fleet: Option<Arc<dyn Fleet>>,
-    /// Asked immediately before each effect.
+    pub bmc: Option<Arc<dyn BmcPort>>,
+    pub tickets: Arc<dyn TicketPort>,
+    pub mailing: Option<Arc<LetterPorts>>,
+    pub store: Arc<dyn StorePort>,
+    pub records: Arc<dyn RecordPort>,
+    /// The shared budgets, if this cluster shares any with others.
+    pub fleet: Option<Arc<dyn SharedBudgetPort>>,
+    /// Checked immediately before each action.
     pub lease: Arc<dyn LeaseCheck>,
     pub clock: Arc<dyn Clock>,
-    pub meter: Arc<dyn Meter>,
-    /// While one of these files is there, nothing is begun.
+    pub meter: Arc<dyn LoopMetrics>,
+    /// While one of these files exists, no step is started.
     pub kill_files: Vec<PathBuf>,
 }
 
-/// The outside systems and the rules of a turn: one snapshot, from its first look to its last step.
+/// The ports and rules that one turn uses from its first read to its last step.
 struct TurnInputs {
-    world: World,
+    ports: Ports,
     rules: Rules,
 }
 
 /// The loop of one cluster.
 pub struct Reconciler {
-    spread: Spread,
-    /// Replaced between two turns when the configuration is read again.
+    spread: TurnOffset,
+    /// Replaced between turns when the configuration is reloaded.
     inputs: watch::Sender<Arc<TurnInputs>>,
     wake: Arc<Notify>,
-    shown: watch::Sender<Arc<Shown>>,
-    /// Notified when there is something to deliver.
+    snapshot: watch::Sender<Arc<TurnSnapshot>>,
+    /// Notified when there are notices to deliver.
     delivery: Arc<Notify>,
-    /// Held while logs are read; a turn never asks for it.
-    log_reader: tokio::sync::Mutex<learn::LogReader>,
-    /// Held while letters are sent; a turn never asks for it.
+    /// Locked while task logs are read. A turn never takes this lock.
+    log_reader: tokio::sync::Mutex<measure::LogReader>,
+    /// Locked while letters are sent. A turn never takes this lock.
     letters: tokio::sync::Mutex<letters::LetterSender>,
-    /// Held while the wills are renewed; a turn never asks for it.
-    wills: tokio::sync::Mutex<wills::LastRenewal>,
-    /// Why tasks failed.
-    reasons: tokio::sync::Mutex<reasons::Reasons>,
-    /// What runs between two turns.
-    quick_look: tokio::sync::Mutex<QuickLook>,
-    /// `None` before the first rest.
+    /// Locked while the recovery info is refreshed. A turn never takes this lock.
+    recovery_refresh: tokio::sync::Mutex<recovery_catalog::LastRenewal>,
+    /// The reasons why Proxmox tasks failed.
+    reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
+    /// The cheap poll that runs between turns.
+    quick_look: tokio::sync::Mutex<MigrationWatch>,
+    /// `None` until the loop first waits between turns.
     heartbeat: Mutex<Option<Heartbeat>>,
-    /// What was read of our store, until the next write to it.
-    memory: Memory,
-    /// Set by the task that makes backups of the store.
-    backup_fails: Mutex<Option<BackupFails>>,
+    /// Caches what was read from the store until the next write to it.
+    store_cache: StoreCache,
+    /// Set by the task that backs up the store.
+    backup_failure: Mutex<Option<StoreBackupFailure>>,
 }
 
 /// Why a turn ended without a decision.
 #[derive(Debug, thiserror::Error)]
-pub enum TurnFailed {
+pub enum TurnError {
     #[error("reading what is remembered: {0}")]
-    Load(Trouble),
+    Load(PortError),
     #[error("writing down what was decided: {0}")]
-    Commit(Trouble),
+    Commit(PortError),
     #[error("somebody else decided meanwhile")]
     Conflict,
 }
 
 impl Reconciler {
-    pub fn new(world: World, rules: Rules, wake: Arc<Notify>) -> Self {
-        let inputs = watch::Sender::new(Arc::new(TurnInputs { world, rules }));
-        let shown = watch::Sender::new(Arc::new(Shown::nothing()));
-        let (quick_look, log_reader, reasons, heartbeat, memory, backup_fails) = Default::default();
-        let spread = Spread::default();
+    pub fn new(ports: Ports, rules: Rules, wake: Arc<Notify>) -> Self {
+        let inputs = watch::Sender::new(Arc::new(TurnInputs { ports, rules }));
+        let snapshot = watch::Sender::new(Arc::new(TurnSnapshot::before_first_turn()));
+        let (quick_look, log_reader, reasons, heartbeat, store_cache, backup_failure) = Default::default();
+        let spread = TurnOffset::default();
         Self {
             spread,
             inputs,
             wake,
-            shown,
+            snapshot,
             delivery: Arc::default(),
             letters: Default::default(),
-            wills: Default::default(),
+            recovery_refresh: Default::default(),
             quick_look,
             log_reader,
             reasons,
             heartbeat,
-            memory,
-            backup_fails,
+            store_cache,
+            backup_failure,
         }
     }
 
-    /// One of several clusters in a process: they take turns.
+    /// Staggers this loop's turns with those of the other clusters in the process.
     #[must_use]
-    pub fn spread(self, spread: Spread) -> Self {
+    pub fn with_spread(self, spread: TurnOffset) -> Self {
         Self { spread, ..self }
     }
 
-    /// Shows where others look already: several loops of one cluster, one after the other.
+    /// Publishes snapshots on an existing channel, so that subscribers are kept when one loop of a cluster replaces
+    /// another.
     #[must_use]
-    pub fn showing(self, shown: watch::Sender<Arc<Shown>>) -> Self {
-        Self { shown, ..self }
+    pub fn with_snapshot_channel(self, snapshot: watch::Sender<Arc<TurnSnapshot>>) -> Self {
+        Self { snapshot, ..self }
     }
 
-    /// From the next turn on another world and other rules count. The turn that runs ends with what it began with.
-    /// The store must be the same: it remembers what is owed.
-    pub fn replace(&self, world: World, rules: Rules) {
-        self.inputs.send_replace(Arc::new(TurnInputs { world, rules }));
+    /// Replaces the ports and rules from the next turn on; a running turn keeps the old ones. The store must stay the
+    /// same, because it holds what is owed.
+    pub fn replace_inputs(&self, ports: Ports, rules: Rules) {
+        self.inputs.send_replace(Arc::new(TurnInputs { ports, rules }));
         self.wake.notify_one();
     }
 
-    fn inputs(&self) -> Arc<TurnInputs> {
+    fn current_inputs(&self) -> Arc<TurnInputs> {
         Arc::clone(&self.inputs.borrow())
     }
 
-    /// Whether backups of the store succeed: the next turn notifies people.
-    pub fn backup_fails(&self, fails: Option<BackupFails>) {
-        *self.backup_fails.lock().unwrap_or_else(PoisonError::into_inner) = fails;
+    /// Records whether backups of the store are failing. The next turn notifies the operators.
+    pub fn set_backup_failure(&self, fails: Option<StoreBackupFailure>) {
+        *self.backup_failure.lock().unwrap_or_else(PoisonError::into_inner) = fails;
         self.wake.notify_one();
     }
 
-    /// Wakes the delivery of notices.
-    pub fn delivery(&self) -> Arc<Notify> {
+    /// The signal that wakes the delivery of notices.
+    pub fn delivery_signal(&self) -> Arc<Notify> {
         Arc::clone(&self.delivery)
     }
 
-    /// What the last turn saw, for faces.
-    pub fn shown(&self) -> watch::Receiver<Arc<Shown>> {
-        self.shown.subscribe()
+    /// Subscribes to the snapshot of the last turn, for the front ends.
+    pub fn subscribe_snapshots(&self) -> watch::Receiver<Arc<TurnSnapshot>> {
+        self.snapshot.subscribe()
     }
 
-    /// One turn. The answer is when the next one is due at the latest.
+    /// Runs one turn and returns the maximum time until the next.
     ///
     /// # Errors
-    /// Our own store could not be read or written: nothing was done.
-    pub async fn turn(&self) -> Result<Period, TurnFailed> {
+    /// Fails without acting if the store could not be read or written, or if another process committed first.
+    pub async fn run_turn(&self) -> Result<Period, TurnError> {
         let began = Instant::now();
-        let inputs = self.inputs();
-        let TurnInputs { world, rules } = &*inputs;
-        world.meter.begins();
+        let inputs = self.current_inputs();
+        let TurnInputs { ports, rules } = &*inputs;
+        ports.meter.record_turn_start();
         self.check_clock().await;
-        let state = self.memory.state(world).await.map_err(TurnFailed::Load)?;
-        let wish = drain_requests::look_at_drained(pitlane_decide::wish(&state), &state.requests);
-        let before = Arc::clone(&self.shown.borrow());
-        let mut observed = look::look(world, rules, &self.memory, &wish, &state, &before.observed)
+        let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
+        let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(&state), &state.requests);
+        let before = Arc::clone(&self.snapshot.borrow());
+        let mut observed = observe::observe_all(ports, rules, &self.store_cache, &read_plan, &state, &before.observed)
             .await
-            .map_err(TurnFailed::Load)?;
-        observed.backup_fails = self.backup_fails.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        self.reasons.lock().await.explain(world, &state, &mut observed).await;
-        let decision = places::decide(world, rules, &state, &mut observed).await?;
-        if !nothing_to_write(&decision) {
-            match world.store.commit(&decision, observed.at).await {
+            .map_err(TurnError::Load)?;
+        observed.backup_fails = self.backup_failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        self.reasons.lock().await.explain_failed_tasks(ports, &state, &mut observed).await;
+        let decision = budget_slots::decide_and_claim(ports, rules, &state, &mut observed).await?;
+        if !has_nothing_to_write(&decision) {
+            match ports.store.commit(&decision, observed.at).await {
                 Ok(()) => {}
-                Err(Uncommitted::Conflict) => return Err(TurnFailed::Conflict),
-                Err(Uncommitted::Trouble(trouble)) => return Err(TurnFailed::Commit(trouble)),
+                Err(CommitError::Conflict) => return Err(TurnError::Conflict),
+                Err(CommitError::Store(error)) => return Err(TurnError::Commit(error)),
             }
         }
-        log_unplaced(&decision, &before.show.unplaced);
-        places::give_back(world, rules, &observed, &decision).await;
+        log_decision(&decision, &before.display.unplaced);
+        budget_slots::release_unused_slots(ports, rules, &observed, &decision).await;
         if !decision.notices.is_empty() {
             self.delivery.notify_one();
         }
-        self.log_oddities(&observed);
-        act::act(world, &decision.steps).await;
-        act::end_leaked(world, &decision.leaked).await;
+        self.log_outages_and_clock_jumps(&observed);
+        act::execute_steps(ports, &decision.steps).await;
+        act::end_leaked_silences(ports, &decision.leaked).await;
 
-        let Decision { show, pace, .. } = decision;
-        let state = self.memory.state(world).await.unwrap_or(state);
-        let (turn_at, not_asked) = (world.clock.now(), world.pve.not_asked());
-        let last_seen = before.remembered(&observed);
-        let pins = world.pve.certificate_pins();
-        let shown = Shown {
+        let TurnDecision { display, pace: turn_interval, .. } = decision;
+        let state = self.store_cache.load_state(ports).await.unwrap_or(state);
+        let (turn_at, skipped_members) = (ports.clock.now(), ports.pve.skipped_members());
+        let last_seen = before.last_known_cluster(&observed);
+        let pins = ports.pve.certificate_pins();
+        let snapshot = TurnSnapshot {
             state,
             observed,
-            show,
+            display,
             turn_at,
-            pace,
+            turn_interval,
             failing: None,
-            not_asked,
+            skipped_members,
             pins,
             led_by: None,
             last_seen,
         };
-        world.meter.turn(began.elapsed(), &shown);
-        *self.quick_look.lock().await = QuickLook::of(&shown);
-        self.shown.send_replace(Arc::new(shown));
-        Ok(pace)
+        ports.meter.record_turn(began.elapsed(), &snapshot);
+        *self.quick_look.lock().await = MigrationWatch::from_snapshot(&snapshot);
+        self.snapshot.send_replace(Arc::new(snapshot));
+        Ok(turn_interval)
     }
 
-    /// Says so when the cluster cannot be seen, and when it can be seen again: a blind service looks like a quiet one. And when
-    /// our clock was set: lines of the log that follow one another are hours apart.
-    fn log_oddities(&self, observed: &Observed) {
+    /// Logs when the cluster becomes unreadable or readable again, which would otherwise look like a quiet service.
+    /// Also logs clock jumps, which explain gaps between log lines.
+    fn log_outages_and_clock_jumps(&self, observed: &Observed) {
         if let Some(secs) = observed.jumped {
             let way = if secs < 0 { "back" } else { "forward" };
             warn!(
@@ -268,83 +270,88 @@ impl Reconciler {
                 secs.unsigned_abs()
             );
         }
-        let was = self.shown.borrow().blind().is_some();
-        match observed.blind() {
+        let was = self.snapshot.borrow().cluster_read_error().is_some();
+        match observed.cluster_read_error() {
             Some(why) if !was => error!("the cluster cannot be seen: {why}"),
             None if was => info!("the cluster can be seen again"),
             _ => {}
         }
     }
 
-    /// Reads the logs of migrations that the last turn saw ending.
-    pub async fn learn(&self) {
-        let (inputs, shown) = (self.inputs(), Arc::clone(&self.shown.borrow()));
-        self.log_reader.lock().await.round(&inputs.world, &shown).await;
+    /// Measures the migrations that the last turn saw finish, from their task logs.
+    pub async fn measure_migrations(&self) {
+        let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
+        self.log_reader.lock().await.read_new_logs(&inputs.ports, &snapshot).await;
     }
 
-    /// Turns until `stop`. A turn that has begun is finished; learning, letters and wills go on beside them, and are torn.
+    /// Runs turns until `stop`. A running turn is completed. The background tasks for measurements, letters and
+    /// recovery info are cancelled.
     pub async fn run(&self, stop: CancellationToken) {
-        let mut shown = self.shown.subscribe();
+        let mut snapshot = self.snapshot.subscribe();
         let learning = async {
-            while shown.changed().await.is_ok() {
-                self.learn().await;
+            while snapshot.changed().await.is_ok() {
+                self.measure_migrations().await;
             }
         };
         tokio::select! {
-            () = self.turns(stop) => {}
+            () = self.run_turns(stop) => {}
             () = learning => {}
-            () = self.keep_sending() => {}
-            () = self.keep_wills() => {}
+            () = self.run_letter_sender() => {}
+            () = self.maintain_recovery_catalog() => {}
         }
     }
 
-    /// With what is stored: a process that starts on a full disk has had no turn, and must not show that there are no cases.
-    async fn show_failure(&self, failed: &TurnFailed) {
-        self.shown.send_modify(|shown| Arc::make_mut(shown).failing = Some(failed.to_string()));
-        let (inputs, has_turned) = (self.inputs(), self.shown.borrow().turn_at != Time::MIN);
-        if !has_turned && let Ok(state) = inputs.world.store.snapshot().await {
-            self.shown.send_modify(|shown| Arc::make_mut(shown).state = Arc::new(state));
+    /// Publishes a turn's failure. Before the first turn it also loads the stored state, so that a process started on a
+    /// full disk does not appear to have no cases.
+    async fn publish_failure(&self, failed: &TurnError) {
+        self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(failed.to_string()));
+        let (inputs, has_turned) = (self.current_inputs(), self.snapshot.borrow().turn_at != Time::MIN);
+        if !has_turned && let Ok(state) = inputs.ports.store.load_state_read_only().await {
+            self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).state = Arc::new(state));
         }
     }
 
-    async fn turns(&self, stop: CancellationToken) {
-        let mut patience = backoff::ExponentialBackoff {
+    async fn run_turns(&self, stop: CancellationToken) {
+        let mut retry_backoff = backoff::ExponentialBackoff {
             initial_interval: Duration::from_secs(1),
             max_interval: Duration::from_secs(30),
-            // A reconciler never gives up.
+            // The loop retries forever.
             max_elapsed_time: None,
             ..backoff::ExponentialBackoff::default()
         };
-        rest::first(self.spread.first(), &self.wake, &stop).await;
-        let mut gap = TurnGap::at(Instant::now());
-        let mut slowness = rest::Slowness::default();
+        sleep::wait_for_first_turn(self.spread.first_turn_delay(), &self.wake, &stop).await;
+        let mut gap = TurnGap::starting_at(Instant::now());
+        let mut slowness = sleep::TurnTimeEstimate::default();
         while !stop.is_cancelled() {
             let began = Instant::now();
-            let pause = match self.turn().instrument(info_span!("turn")).await {
+            let pause = match self.run_turn().instrument(info_span!("turn")).await {
                 Ok(pace) => {
-                    patience.reset();
-                    slowness.took(began.elapsed());
-                    let now = self.inputs().world.clock.now();
-                    slowness.shorten(self.pause(pace), &self.shown.borrow(), now).max(AT_ONCE)
+                    retry_backoff.reset();
+                    slowness.record_turn(began.elapsed());
+                    let now = self.current_inputs().ports.clock.now();
+                    slowness
+                        .shorten_pause(self.pause_until_next_turn(pace), &self.snapshot.borrow(), now)
+                        .max(TURN_PAUSE_MIN)
                 }
-                Err(TurnFailed::Conflict) => {
+                Err(TurnError::Conflict) => {
                     info!("another decision came first; deciding again");
-                    AT_ONCE
+                    TURN_PAUSE_MIN
                 }
                 Err(failed) => {
                     error!(error = %failed, "the turn failed: {failed}");
-                    self.show_failure(&failed).await;
-                    patience.next_backoff().unwrap_or(AT_ONCE)
+                    self.publish_failure(&failed).await;
+                    retry_backoff.next_backoff().unwrap_or(TURN_PAUSE_MIN)
                 }
             };
-            let wakes_from = tokio::time::Instant::now() + gap::for_alerts(self.memory.alerts());
+            let wakes_from =
+                tokio::time::Instant::now() + turn_gap::wake_delay_for_alerts(self.store_cache.episode_count());
             let woken = async {
                 tokio::time::sleep_until(wakes_from).await;
                 self.wake.notified().await;
             };
-            tokio::time::sleep(gap.rest(began, Instant::now())).await;
+            tokio::time::sleep(gap.pause_after_turn(began, Instant::now())).await;
             tokio::select! {
-                () = self.rest(pause) => {}
+                () = self.sleep_until_next_turn(pause) => {}
                 () = woken => {}
                 () = stop.cancelled() => {}
             }
@@ -352,36 +359,36 @@ impl Reconciler {
     }
 }
 
-/// Records nothing. A look on a person's request is no sign of life of the loop: an open console would hide a loop that
-/// hangs.
-struct NoMeter;
+/// Records no metrics. A read on an operator's request must not count as activity of the loop, or an open console would
+/// hide a hung loop.
+struct NoMetrics;
 
-impl Meter for NoMeter {
-    fn turn(&self, _took: Duration, _shown: &Shown) {}
-    fn look(&self, _source: pitlane_model::wait::Source, _outcome: Result<(), &Trouble>) {}
-    fn step(&self, _action: &pitlane_model::step::Action, _outcome: &pitlane_model::step::Outcome) {}
+impl LoopMetrics for NoMetrics {
+    fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
+    fn record_read(&self, _source: pitlane_model::wait::Source, _outcome: Result<(), &PortError>) {}
+    fn record_step(&self, _action: &pitlane_model::step::StepAction, _outcome: &pitlane_model::step::StepOutcome) {}
 }
 
 #[async_trait]
-impl Looker for Reconciler {
-    async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble> {
+impl LiveQueries for Reconciler {
+    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
         self.show_recovery(query.clone()).await
     }
 
-    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
-        let inputs = self.inputs();
-        let world = inputs.world.for_reading();
-        rounds::plan(&world, &inputs.rules, &self.memory, file).await
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
+        let inputs = self.current_inputs();
+        let ports = inputs.ports.for_reading();
+        rounds::preview_round(&ports, &inputs.rules, &self.store_cache, file).await
     }
 
-    async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
-        let state = self.memory.state(&self.inputs().world.for_reading()).await?;
-        self.judge_with(node, &state).await
+    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+        let state = self.store_cache.load_state(&self.current_inputs().ports.for_reading()).await?;
+        self.assess_node_with_state(node, &state).await
     }
 }
 
-/// A quiet turn writes nothing.
-fn nothing_to_write(decision: &Decision) -> bool {
+/// Whether the decision changes nothing in the store, as in a quiet turn.
+fn has_nothing_to_write(decision: &TurnDecision) -> bool {
     decision.cases.is_empty()
         && decision.notes.is_empty()
         && decision.notices.is_empty()
@@ -391,20 +398,20 @@ fn nothing_to_write(decision: &Decision) -> bool {
         && decision.pause.is_none()
 }
 
-/// The journal's new entries, in the log as well. `logged`: alerts that led to no node at the last turn.
-fn log_unplaced(decision: &Decision, logged: &[Unplaced]) {
-    for note in &decision.notes {
-        match note.case {
-            // The one line about it: reported spans may be wrong by as much.
-            None if matches!(note.what, Noted::ClockJumped { .. } | Noted::MachineClockWrong { .. }) => {
-                warn!("{}", note.what);
+/// Logs the decision's journal entries and the newly unmapped alerts. `logged` holds those of the previous turn.
+fn log_decision(decision: &TurnDecision, logged: &[UnmappedAlert]) {
+    for entry in &decision.notes {
+        match entry.case {
+            // Warn about clock problems, because reported durations may be wrong by the same amount.
+            None if matches!(entry.what, Noted::ClockJumped { .. } | Noted::MachineClockWrong { .. }) => {
+                warn!("{}", entry.what);
             }
-            Some(case) => info!(case.id = %case, "case {case}: {}", note.what),
-            None => info!("{}", note.what),
+            Some(case) => info!(case.id = %case, "case {case}: {}", entry.what),
+            None => info!("{}", entry.what),
         }
     }
     let logged: BTreeSet<&Fingerprint> = logged.iter().map(|unplaced| &unplaced.fingerprint).collect();
-    let new = decision.show.unplaced.iter().filter(|unplaced| !logged.contains(&unplaced.fingerprint));
+    let new = decision.display.unplaced.iter().filter(|unplaced| !logged.contains(&unplaced.fingerprint));
     for unplaced in new.take(UNPLACED_LOGGED_MAX) {
         warn!(fingerprint = %unplaced.fingerprint, "{unplaced}");
     }

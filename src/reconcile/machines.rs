@@ -1,7 +1,7 @@
-//! What the machines say of themselves: parts, locate LEDs, power.
+//! Reads the machines' hardware: parts, locate LEDs and power.
 //!
-//! A list of parts is slow to get, so it is asked for once a minute at most, and the last answer is shown again in between, with the
-//! time at which it was true. A BMC may take minutes: its list is read in the background, and comes when it is done.
+//! Listing parts is slow, so it is done at most once a minute; in between, the last list is reused with its original
+//! time. A BMC may take minutes, so its list is read in the background and picked up when it is ready.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,46 +9,45 @@ use std::time::Duration;
 use futures::future::join_all;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{BmcView, Inventories, Inventory, Observed, Wish};
-use pitlane_model::request::Ask;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::state::State;
-use pitlane_model::time::{Time, age};
+use pitlane_model::observed::{BmcView, NodeInventories, Observed, PartInventory, ReadPlan};
+use pitlane_model::request::RequestKind;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{Time, age_at};
 
-use super::World;
+use super::Ports;
 
-/// A BMC that is asked more often has no time left for its fans.
+/// The minimum time between inventories. More frequent requests can overload a BMC.
 pub const INVENTORY_APART: Duration = Duration::from_secs(60);
 
-/// The parts of the wished nodes, from both sources.
-pub(super) async fn inventories(
-    world: &World,
-    wish: &Wish,
-    state: &State,
+/// Reads the parts of the nodes in the read plan, from Proxmox and from the BMC.
+pub(super) async fn read_inventories(
+    ports: &Ports,
+    read_plan: &ReadPlan,
+    state: &StoredState,
     before: &Observed,
     limit: Duration,
-) -> BTreeMap<NodeName, Inventories> {
-    let now = world.clock.now();
-    let answers = wish.inventory.iter().map(|node| async move {
-        let row = before.pve.first.any_age().and_then(|opinion| opinion.nodes.get(node));
+) -> BTreeMap<NodeName, NodeInventories> {
+    let now = ports.clock.now();
+    let answers = read_plan.inventory.iter().map(|node| async move {
+        let row = before.pve.first.last_value().and_then(|snapshot| snapshot.nodes.get(node));
         let since = done_claimed_at(state, node);
         let off = row.is_some_and(|row| !row.online);
-        // A reading from before the technician's "done" says nothing of the work; and a node that has just come back was not
-        // asked while it was off.
+        // Do not reuse a reading from before the technician's "done", or one from when a node that is now back was off.
         let known = before.inventory.get(node).filter(|seen| {
-            age(now, seen.asked_at) < INVENTORY_APART
+            age_at(now, seen.asked_at) < INVENTORY_APART
                 && since.is_none_or(|at| at <= seen.asked_at)
                 && (off || seen.proxmox != Seen::NotAsked)
         });
         let mut seen = match known {
-            Some(seen) if !under_way(seen) => seen.clone(),
-            Some(seen) => Inventories { bmc: ask_bmc(world, node, limit).await, ..seen.clone() },
-            None => ask(world, node, &wish.avoid, off, now, limit).await,
+            Some(seen) if !is_bmc_read_pending(seen) => seen.clone(),
+            Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, limit).await, ..seen.clone() },
+            None => read_node_inventories(ports, node, &read_plan.avoid, off, now, limit).await,
         };
-        // The configuration was read again, and with it the BMC: what it said before counts as long as it is fresh.
+        // A configuration reload restarts the BMC's first read. Keep its previous list, which counts while it is fresh.
         if let (
-            Seen::Unknown { why: Trouble::NotYet(_) },
-            Some(Inventories { bmc: bmc @ Seen::Known { .. }, .. }),
+            Seen::Unknown { why: PortError::NotYet(_) },
+            Some(NodeInventories { bmc: bmc @ Seen::Known { .. }, .. }),
         ) = (&seen.bmc, before.inventory.get(node))
         {
             seen.bmc = bmc.clone();
@@ -58,17 +57,17 @@ pub(super) async fn inventories(
     join_all(answers).await.into_iter().collect()
 }
 
-/// The BMC's list is older than our question, so a newer one is being read.
-fn under_way(seen: &Inventories) -> bool {
+/// Whether a newer BMC list is being read, because the current one predates the request or there is none yet.
+fn is_bmc_read_pending(seen: &NodeInventories) -> bool {
     match &seen.bmc {
         Seen::Known { at, .. } => *at < seen.asked_at,
-        Seen::Unknown { why } => matches!(why, Trouble::NotYet(_)),
+        Seen::Unknown { why } => matches!(why, PortError::NotYet(_)),
         Seen::NotAsked => false,
     }
 }
 
-/// When the technician said "done", in this very turn at the latest.
-fn done_claimed_at(state: &State, node: &NodeName) -> Option<Time> {
+/// When the technician reported the work as done, including a request that this turn has yet to answer.
+fn done_claimed_at(state: &StoredState, node: &NodeName) -> Option<Time> {
     let case = state.cases.iter().find(|case| case.node == *node)?;
     let claimed = match &case.phase {
         Phase::HandedOver { claim: Some(claim), .. } | Phase::Proving { claim, .. } => Some(claim.at),
@@ -77,64 +76,63 @@ fn done_claimed_at(state: &State, node: &NodeName) -> Option<Time> {
     let nodes = state
         .requests
         .iter()
-        .filter(|request| matches!(&request.ask, Ask::Done { case: id, .. } if *id == case.id));
+        .filter(|request| matches!(&request.ask, RequestKind::Done { case: id, .. } if *id == case.id));
     nodes.map(|request| request.at).chain(claimed).max()
 }
 
-async fn ask(
-    world: &World,
+async fn read_node_inventories(
+    ports: &Ports,
     node: &NodeName,
     avoid: &BTreeSet<NodeName>,
     off: bool,
     now: Time,
     limit: Duration,
-) -> Inventories {
+) -> NodeInventories {
     let proxmox = async {
-        // A question to a node that is off waits for nothing, and everything else with it.
+        // Skip a node that is off, because the request would only time out and delay the whole observation.
         match off {
-            true => Seen::<Inventory>::NotAsked,
-            false => in_time("Proxmox", limit, world.pve.inventory(node, avoid)).await,
+            true => Seen::<PartInventory>::NotAsked,
+            false => read_with_timeout("Proxmox", limit, ports.pve.read_inventory(node, avoid)).await,
         }
     };
-    let (proxmox, bmc) = tokio::join!(proxmox, ask_bmc(world, node, limit));
-    Inventories { asked_at: now, proxmox, bmc }
+    let (proxmox, bmc) = tokio::join!(proxmox, read_bmc_inventory(ports, node, limit));
+    NodeInventories { asked_at: now, proxmox, bmc }
 }
 
-async fn ask_bmc(world: &World, node: &NodeName, limit: Duration) -> Seen<Inventory> {
-    match &world.bmc {
-        None => not_configured(),
-        Some(bmc) => in_time("the BMC", limit, bmc.inventory(node)).await,
+async fn read_bmc_inventory(ports: &Ports, node: &NodeName, limit: Duration) -> Seen<PartInventory> {
+    match &ports.bmc {
+        None => bmc_not_configured(),
+        Some(bmc) => read_with_timeout("the BMC", limit, bmc.read_inventory(node)).await,
     }
 }
 
-/// LEDs and power of the wished nodes.
-pub(super) async fn views(
-    world: &World,
-    wish: &Wish,
-    state: &State,
+/// Reads the LEDs and power state of the nodes in the read plan.
+pub(super) async fn read_bmc_views(
+    ports: &Ports,
+    read_plan: &ReadPlan,
+    state: &StoredState,
     wanted: impl Fn(&Case) -> bool,
     limit: Duration,
 ) -> BTreeMap<NodeName, Seen<BmcView>> {
-    let Some(bmc) = &world.bmc else { return BTreeMap::new() };
+    let Some(bmc) = &ports.bmc else { return BTreeMap::new() };
     let asks = |node: &&NodeName| {
         state.cases.iter().any(|case| &case.node == *node && wanted(case))
             || state.outages.iter().any(|outage| &outage.node == *node)
     };
-    let answers = wish
-        .bmc
-        .iter()
-        .filter(asks)
-        .map(|node| async move { (node.clone(), in_time("the BMC", limit, bmc.look(node)).await) });
+    let answers =
+        read_plan.bmc.iter().filter(asks).map(|node| async move {
+            (node.clone(), read_with_timeout("the BMC", limit, bmc.observe_bmc(node)).await)
+        });
     join_all(answers).await.into_iter().collect()
 }
 
-async fn in_time<T>(who: &str, limit: Duration, answer: impl Future<Output = Seen<T>>) -> Seen<T> {
+async fn read_with_timeout<T>(who: &str, limit: Duration, answer: impl Future<Output = Seen<T>>) -> Seen<T> {
     match tokio::time::timeout(limit, answer).await {
         Ok(seen) => seen,
-        Err(_) => Trouble::TooSlow(format!("{who} did not answer within {} s", limit.as_secs())).into(),
+        Err(_) => PortError::TooSlow(format!("{who} did not answer within {} s", limit.as_secs())).into(),
     }
 }
 
-fn not_configured<T>() -> Seen<T> {
-    Trouble::NotConfigured("no BMC is configured; write bmc: {nodes: …}".to_owned()).into()
+fn bmc_not_configured<T>() -> Seen<T> {
+    PortError::NotConfigured("no BMC is configured; write bmc: {nodes: …}".to_owned()).into()
 }

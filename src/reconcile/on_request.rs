@@ -1,38 +1,44 @@
-//! A look and a verdict for a person who asks about a node. Nothing is stored or touched.
+//! Observes and assesses one node on an operator's request. Nothing is stored or changed.
 
 use std::sync::Arc;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::Judged;
-use pitlane_model::state::State;
+use pitlane_model::seen::PortError;
+use pitlane_model::state::StoredState;
+use pitlane_model::views::VerdictWithPlan;
 
-use super::{Reconciler, TurnInputs, look};
+use super::{Reconciler, TurnInputs, observe};
 
 impl Reconciler {
-    /// `state` may be that of another process's store.
+    /// Assesses `node` against `state`, which may come from another process's store.
     ///
     /// # Errors
-    /// Our own store cannot be read, or there is no policy to judge the node by.
-    pub async fn judge_with(&self, node: &NodeName, state: &State) -> Result<Judged, Trouble> {
-        let inputs = self.inputs();
-        let TurnInputs { world, rules } = &*inputs;
-        let world = &world.for_reading();
-        let mut wish = pitlane_decide::wish(state);
-        wish.nodes.insert(node.clone());
-        wish.surveys.insert(node.clone());
-        // One node in place of the loop's choice, never in addition: three nodes would be left without a second opinion.
-        if !state.cases.iter().any(|case| case.holds_the_node()) {
-            wish.avoid = [node.clone()].into();
+    /// Fails if the store cannot be read, or if there is no policy by which to assess the node.
+    pub async fn assess_node_with_state(
+        &self,
+        node: &NodeName,
+        state: &StoredState,
+    ) -> Result<VerdictWithPlan, PortError> {
+        let inputs = self.current_inputs();
+        let TurnInputs { ports, rules } = &*inputs;
+        let ports = &ports.for_reading();
+        let mut read_plan = pitlane_decide::plan_reads(state);
+        read_plan.nodes.insert(node.clone());
+        read_plan.surveys.insert(node.clone());
+        // Avoid this node instead of the loop's choice, not in addition, so that a three-node cluster keeps a second
+        // member to ask.
+        if !state.cases.iter().any(|case| case.is_holding_node()) {
+            read_plan.avoid = [node.clone()].into();
         }
-        let before = Arc::clone(&self.shown.borrow());
-        let mut observed = look::look(world, rules, &self.memory, &wish, state, &before.observed).await?;
-        let more = pitlane_decide::might_make_room(node, state, &observed, rules);
+        let before = Arc::clone(&self.snapshot.borrow());
+        let mut observed =
+            observe::observe_all(ports, rules, &self.store_cache, &read_plan, state, &before.observed).await?;
+        let more = pitlane_decide::room_making_candidates(node, state, &observed, rules);
         if !more.is_empty() {
-            wish.guests.extend(more);
-            observed = look::look(world, rules, &self.memory, &wish, state, &observed).await?;
+            read_plan.guests.extend(more);
+            observed = observe::observe_all(ports, rules, &self.store_cache, &read_plan, state, &observed).await?;
         }
-        pitlane_decide::judge(node, state, &observed, rules)
-            .map_err(|wait| Trouble::NotConfigured(wait.to_string()))
+        pitlane_decide::judge_node(node, state, &observed, rules)
+            .map_err(|wait| PortError::NotConfigured(wait.to_string()))
     }
 }

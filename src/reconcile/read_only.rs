@@ -1,81 +1,86 @@
-//! The world as commands that only read see it. A turn refuses to read a store that takes no writes, because it could not save its
-//! decision. A verdict or a recovery plan saves nothing, and is needed most on such a day.
+//! The ports for commands that only read. A turn refuses to read a store that accepts no writes, because it could not
+//! save its decision. A verdict or a recovery plan saves nothing, and is needed most during such a failure.
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::ids::RequestId;
-use pitlane_model::rates::Measured;
-use pitlane_model::request::{Reply, Request};
-use pitlane_model::seen::Trouble;
-use pitlane_model::state::{Decision, State};
-use pitlane_model::step::{Outcome, StepId};
+use pitlane_model::rates::MeasuredMigration;
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::seen::PortError;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::{StepId, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_ports::{Ingested, Store, Uncommitted};
+use pitlane_ports::{CommitError, IngestCounts, StorePort};
 
-use super::{NoMeter, World};
+use super::{NoMetrics, Ports};
 
-impl World {
-    /// For a look on a person's request.
+impl Ports {
+    /// The ports for a query by a person: the store stays readable while writes fail, and no metrics are recorded.
     pub(super) fn for_reading(&self) -> Self {
         let store = Arc::new(ReadableStore(self.store.clone()));
-        Self { store, meter: Arc::new(NoMeter), ..self.clone() }
+        Self { store, meter: Arc::new(NoMetrics), ..self.clone() }
     }
 }
 
-/// Its reads succeed while writes fail.
-struct ReadableStore(Arc<dyn Store>);
+/// A store whose reads succeed even while writes fail.
+struct ReadableStore(Arc<dyn StorePort>);
 
 #[async_trait]
-impl Store for ReadableStore {
-    async fn load(&self) -> Result<State, Trouble> {
-        self.0.snapshot().await
+impl StorePort for ReadableStore {
+    async fn load_state(&self) -> Result<StoredState, PortError> {
+        self.0.load_state_read_only().await
     }
 
-    /// Without a count nothing is cached.
-    async fn written(&self) -> Result<Option<u64>, Trouble> {
-        Ok(self.0.written().await.unwrap_or(None))
+    /// An error is reported as an unknown write count, which turns caching off.
+    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
+        Ok(self.0.write_counter().await.unwrap_or(None))
     }
 
-    async fn episodes(&self, since: Time) -> Result<Episodes, Trouble> {
-        self.0.episodes(since).await
+    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
+        self.0.load_episodes(since).await
     }
 
-    async fn commit(&self, decision: &Decision, at: Time) -> Result<(), Uncommitted> {
+    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
         self.0.commit(decision, at).await
     }
 
-    async fn record(&self, step: &StepId, at: Time, outcome: &Outcome) -> Result<(), Trouble> {
-        self.0.record(step, at, outcome).await
+    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
+        self.0.record_step_outcome(step, at, outcome).await
     }
 
-    async fn ingest(&self, episodes: Vec<Episode>) -> Result<Ingested, Trouble> {
-        self.0.ingest(episodes).await
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
+        self.0.ingest_alerts(episodes).await
     }
 
-    /// Its failure stays one: a verdict must not overlook an alert that could not be stored.
-    async fn level(&self, listed: Vec<Listed>, gone: Vec<EpisodeKey>, at: Time) -> Result<Ingested, Trouble> {
-        self.0.level(listed, gone, at).await
+    /// Errors are passed on: a verdict must not overlook an alert that could not be stored.
+    async fn sync_active_alerts(
+        &self,
+        listed: Vec<ListedAlert>,
+        gone: Vec<EpisodeKey>,
+        at: Time,
+    ) -> Result<IngestCounts, PortError> {
+        self.0.sync_active_alerts(listed, gone, at).await
     }
 
-    async fn poison(&self, body: &[u8], why: &str, at: Time) -> Result<(), Trouble> {
-        self.0.poison(body, why, at).await
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        self.0.save_unreadable(body, why, at).await
     }
 
-    async fn learn(&self, measured: Vec<Measured>) -> Result<(), Trouble> {
-        self.0.learn(measured).await
+    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {
+        self.0.save_measurements(measured).await
     }
 
-    async fn learned(&self) -> Result<Vec<Measured>, Trouble> {
-        self.0.learned().await
+    async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError> {
+        self.0.load_measurements().await
     }
 
-    async fn request(&self, request: &Request) -> Result<(), Trouble> {
-        self.0.request(request).await
+    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError> {
+        self.0.submit_request(request).await
     }
 
-    async fn reply(&self, id: &RequestId) -> Result<Option<Reply>, Trouble> {
-        self.0.reply(id).await
+    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
+        self.0.find_reply(id).await
     }
 }

@@ -1,91 +1,93 @@
-//! What is read for rounds: the software of nodes, the running tasks, and the looks that a plan needs.
+//! Readings for rounds: the nodes' software, the running tasks, and the observations that a round's plan needs.
 
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::software::Software;
-use pitlane_model::observed::{Observed, Task, Wish};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::observed::{Observed, PveTask, ReadPlan};
 use pitlane_model::round::{Round, RoundFile};
 use pitlane_model::rules::Rules;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::state::State;
-use pitlane_model::time::{Time, age};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{Time, age_at};
 
-use super::look::{SOURCE_MAX, look, too_slow};
-use super::{Memory, World};
+use super::observe::{SOURCE_MAX, observe_all, timed_out_reading};
+use super::{Ports, StoreCache};
 
-/// Processes of ssh in one look. The other nodes are read by the next ones.
-const AT_ONCE: usize = 8;
-const SLOW_LOOKS_MAX: usize = 3;
+/// The most ssh processes per turn. The remaining nodes are read in later turns.
+const SSH_CALLS_MAX: usize = 8;
+const SLOW_READS_MAX: usize = 3;
 
-pub(super) async fn software(
-    world: &World,
-    wish: &Wish,
+pub(super) async fn read_due_software(
+    world: &Ports,
+    read_plan: &ReadPlan,
     before: &Observed,
-) -> BTreeMap<NodeName, Seen<Software>> {
+) -> BTreeMap<NodeName, Seen<NodeSoftware>> {
     let (mut all, mut due) = (BTreeMap::new(), Vec::new());
-    for (node, age_max) in &wish.software {
+    for (node, age_max) in &read_plan.software {
         match before.software.get(node) {
-            Some(seen @ Seen::Known { at, .. }) if age(world.clock.now(), *at) < age_max.0 => {
+            Some(seen @ Seen::Known { at, .. }) if age_at(world.clock.now(), *at) < age_max.0 => {
                 drop(all.insert(node.clone(), seen.clone()))
             }
             _ => due.push(node),
         }
     }
-    let answers =
-        due.into_iter().take(AT_ONCE).map(|node| async move { (node.clone(), read(world, node).await) });
+    let answers = due
+        .into_iter()
+        .take(SSH_CALLS_MAX)
+        .map(|node| async move { (node.clone(), read_node_software(world, node).await) });
     all.extend(join_all(answers).await);
     all
 }
 
-async fn read(world: &World, node: &NodeName) -> Seen<Software> {
+async fn read_node_software(world: &Ports, node: &NodeName) -> Seen<NodeSoftware> {
     let Some(helper) = &world.helper else {
-        return Trouble::NotConfigured("no root helper is configured".to_owned()).into();
+        return PortError::NotConfigured("no root helper is configured".to_owned()).into();
     };
     let at = world.clock.now();
-    match tokio::time::timeout(SOURCE_MAX, helper.software(node)).await {
+    match tokio::time::timeout(SOURCE_MAX, helper.read_software(node)).await {
         Ok(answer) => answer.map_or_else(Seen::from, |software| Seen::known(software, at)),
-        Err(_) => too_slow(node.as_str()),
+        Err(_) => timed_out_reading(node.as_str()),
     }
 }
 
-pub(super) async fn running_tasks(world: &World, wish: &Wish) -> Seen<Vec<Task>> {
-    if !wish.running_tasks {
+pub(super) async fn read_running_tasks(world: &Ports, read_plan: &ReadPlan) -> Seen<Vec<PveTask>> {
+    if !read_plan.running_tasks {
         return Seen::NotAsked;
     }
-    match tokio::time::timeout(SOURCE_MAX, world.pve.running_tasks(&wish.avoid)).await {
+    match tokio::time::timeout(SOURCE_MAX, world.pve.read_running_tasks(&read_plan.avoid)).await {
         Ok(answer) => answer.map_or_else(Seen::from, |tasks| Seen::known(tasks, world.clock.now())),
-        Err(_) => too_slow("Proxmox"),
+        Err(_) => timed_out_reading("Proxmox"),
     }
 }
 
-/// Plans as the turns would, and stores nothing. The inner error: what is wrong with the file.
-pub(super) async fn plan(
-    world: &World,
+/// Plans a round as the turns would, but stores nothing. The inner error says what is wrong with the round file.
+pub(super) async fn preview_round(
+    world: &Ports,
     rules: &Rules,
-    memory: &Memory,
+    memory: &StoreCache,
     file: &RoundFile,
-) -> Result<Result<Round, String>, Trouble> {
-    let mut state = State { round: None, ..State::clone(&*memory.state(world).await?) };
-    let nothing = Observed::nothing(Time::MIN);
-    let mut seen = look(world, rules, memory, &Wish::default(), &state, &nothing).await?;
-    seen.blind().map_or(Ok(()), Err)?;
+) -> Result<Result<Round, String>, PortError> {
+    let mut state = StoredState { round: None, ..StoredState::clone(&*memory.load_state(world).await?) };
+    let nothing = Observed::empty_at(Time::MIN);
+    let mut seen = observe_all(world, rules, memory, &ReadPlan::default(), &state, &nothing).await?;
+    seen.cluster_read_error().map_or(Ok(()), Err)?;
     let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
-    // Each look brings at least one node, unless it took too long.
-    let mut looks_left = round.nodes.len() + SLOW_LOOKS_MAX;
+    // Each pass plans at least one node, unless its readings took too long.
+    let mut passes_left = round.nodes.len() + SLOW_READS_MAX;
     loop {
         state.round = Some(round.clone());
-        seen = look(world, rules, memory, &pitlane_decide::wish(&state), &state, &seen).await?;
-        round = match pitlane_decide::plan_round_further(round, &state, &seen, rules) {
+        seen = observe_all(world, rules, memory, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
+        round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
-            (round, Err(wait)) if wait.wants_a_deeper_look() && looks_left > 0 => round,
-            (round, Err(wait)) if wait.is_stale() && looks_left > 0 => Round { wait: Some(wait), ..round },
-            (_, Err(wait)) => return Err(Trouble::Unreachable(format!("{wait}; {}", wait.remedy()))),
+            (round, Err(wait)) if wait.wants_a_deeper_look() && passes_left > 0 => round,
+            (round, Err(wait)) if wait.is_stale() && passes_left > 0 => Round { wait: Some(wait), ..round },
+            (_, Err(wait)) => return Err(PortError::Unreachable(format!("{wait}; {}", wait.remedy()))),
         };
-        looks_left -= 1;
+        passes_left -= 1;
     }
 }

@@ -1,37 +1,38 @@
-//! What Alertmanager shows of our silences: asked for where they may be set, or are owed, and as seldom as what fires.
+//! Reads pitlane's silences from Alertmanager, if silences are configured or one is still owed. They are polled no more
+//! often than the firing alerts.
 
 use std::time::Duration;
 
-use pitlane_model::observed::{Observed, Wish};
+use pitlane_model::observed::{Observed, ReadPlan};
 use pitlane_model::rules::Rules;
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::silence::SilencesView;
-use pitlane_model::time::age;
+use pitlane_model::time::age_at;
 
-use super::World;
-use super::look::{SOURCE_MAX, too_slow};
+use super::Ports;
+use super::observe::{SOURCE_MAX, timed_out_reading};
 
-/// A list of silences is small, and every ten seconds would be more than is needed.
-const LOOKS_APART: Duration = Duration::from_secs(30);
+/// Reading the silences in every turn, ten seconds apart, would be more than is needed.
+const POLL_INTERVAL: Duration = Duration::from_secs(30);
 
-pub(super) async fn silences(
-    world: &World,
+pub(super) async fn read_silences(
+    world: &Ports,
     rules: &Rules,
-    wish: &Wish,
+    read_plan: &ReadPlan,
     before: &Observed,
 ) -> Seen<SilencesView> {
-    if rules.silences.is_none() && wish.silences.is_none() {
+    if rules.silences.is_none() && read_plan.silences.is_none() {
         return Seen::NotAsked;
     }
     let Some(alarms) = &world.alarms else {
         let why = "no Alertmanager is configured to be asked; write alertmanager: {urls: …}".to_owned();
-        return Trouble::NotConfigured(why).into();
+        return PortError::NotConfigured(why).into();
     };
-    let young = before.silences.at().is_some_and(|at| {
-        age(world.clock.now(), at) < LOOKS_APART && wish.silences.is_none_or(|asked_at| at > asked_at)
+    let is_recent = before.silences.observed_at().is_some_and(|at| {
+        age_at(world.clock.now(), at) < POLL_INTERVAL && read_plan.silences.is_none_or(|asked_at| at > asked_at)
     });
-    if young {
+    if is_recent {
         return before.silences.clone();
     }
-    tokio::time::timeout(SOURCE_MAX, alarms.silences()).await.unwrap_or_else(|_| too_slow("Alertmanager"))
+    tokio::time::timeout(SOURCE_MAX, alarms.list_silences()).await.unwrap_or_else(|_| timed_out_reading("Alertmanager"))
 }

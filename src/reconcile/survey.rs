@@ -1,7 +1,7 @@
-//! Backups, replication and processors of the nodes that are judged.
+//! Reads the backups, replication jobs and processors of the nodes that need a verdict.
 //!
-//! Listing backups is slow and grows with their number, so it is asked for every few minutes at most. What could not be
-//! read is tried again sooner, but not each turn: a backup server in trouble is not helped by more of us.
+//! Listing backups is slow, and slower the more there are, so it is done at most every few minutes. A failed read is
+//! retried sooner, but not in every turn, to spare a backup server that is already struggling.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,48 +10,50 @@ use std::time::Duration;
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{Observed, Survey, Wish};
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::time::age;
+use pitlane_model::observed::{NodeSurvey, Observed, ReadPlan};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::age_at;
 
-use super::{Reconciler, World};
+use super::{Ports, Reconciler};
 
-/// A backup that ended a moment ago is seen after this time.
+/// A backup that has just ended is seen after this time at the latest.
 const REREAD_AFTER: Duration = Duration::from_secs(300);
-/// The same where something could not be read.
-const REREAD_UNREAD_AFTER: Duration = Duration::from_secs(60);
+/// The shorter interval that applies if part of a survey could not be read.
+const RETRY_INCOMPLETE_AFTER: Duration = Duration::from_secs(60);
 
-/// A container that is sent to a node without its storage stays down, so this part of a survey is read apart, and often.
+/// The state of storages is read separately and often, because a container sent to a node without its storage stays
+/// down.
 const STORAGES_REREAD_AFTER: Duration = Duration::from_secs(30);
-/// The other readings of the look grow old meanwhile.
-const STORAGES_WITHIN: Duration = Duration::from_secs(8);
+/// Kept short, because the turn's other readings age while the storages are read.
+const STORAGES_TIMEOUT: Duration = Duration::from_secs(8);
 const STORAGES_AT_ONCE: usize = 16;
 
 impl Reconciler {
-    /// For a process without turns, which has no wills: the next verdict on this node has its slow lists, too.
-    pub async fn survey_patiently(&self, node: &NodeName) {
-        let survey = self.inputs().world.pve.survey_patiently(node, &[node.clone()].into()).await;
-        self.shown
-            .send_modify(|shown| drop(Arc::make_mut(shown).observed.surveys.insert(node.clone(), survey)));
+    /// Reads the node's slow lists for its next verdict. For a process that runs no turns and therefore has no recovery
+    /// catalog.
+    pub async fn prefetch_survey(&self, node: &NodeName) {
+        let survey = self.current_inputs().ports.pve.survey_node_slowly(node, &[node.clone()].into()).await;
+        self.snapshot
+            .send_modify(|snapshot| drop(Arc::make_mut(snapshot).observed.surveys.insert(node.clone(), survey)));
     }
 }
 
-pub(super) async fn surveys(
-    world: &World,
-    wish: &Wish,
+pub(super) async fn read_surveys(
+    world: &Ports,
+    read_plan: &ReadPlan,
     before: &Observed,
     limit: Duration,
-) -> BTreeMap<NodeName, Survey> {
+) -> BTreeMap<NodeName, NodeSurvey> {
     let now = world.clock.now();
-    let answers = wish.surveys.iter().map(|node| async move {
+    let answers = read_plan.surveys.iter().map(|node| async move {
         let recent = before.surveys.get(node).filter(|survey| {
-            age(now, survey.asked_at) < if complete(survey) { REREAD_AFTER } else { REREAD_UNREAD_AFTER }
+            age_at(now, survey.asked_at) < if is_complete(survey) { REREAD_AFTER } else { RETRY_INCOMPLETE_AFTER }
         });
         let survey = match recent {
-            Some(survey) => with_current_storages(survey.clone(), world, wish).await,
-            None => match tokio::time::timeout(limit, world.pve.survey(node, &wish.avoid)).await {
+            Some(survey) => with_current_storages(survey.clone(), world, read_plan).await,
+            None => match tokio::time::timeout(limit, world.pve.survey_node(node, &read_plan.avoid)).await {
                 Ok(survey) => survey,
-                Err(_) => blind(now, limit),
+                Err(_) => timed_out_survey(now, limit),
             },
         };
         (node.clone(), survey)
@@ -59,21 +61,20 @@ pub(super) async fn surveys(
     join_all(answers).await.into_iter().collect()
 }
 
-async fn with_current_storages(mut survey: Survey, world: &World, wish: &Wish) -> Survey {
-    let (now, until) = (world.clock.now(), tokio::time::Instant::now() + STORAGES_WITHIN);
+async fn with_current_storages(mut survey: NodeSurvey, world: &Ports, read_plan: &ReadPlan) -> NodeSurvey {
+    let (now, until) = (world.clock.now(), tokio::time::Instant::now() + STORAGES_TIMEOUT);
     let mut readings = Vec::new();
     for (node, seen) in &mut survey.machines {
         let Seen::Known { value: machine, at } = seen else { continue };
-        if age(now, *at) < STORAGES_REREAD_AFTER {
+        if age_at(now, *at) < STORAGES_REREAD_AFTER {
             continue;
         }
         readings.push(async move {
-            // A node that was not asked in time has not shown that its storages hang.
-            if tokio::time::Instant::now() + STORAGES_WITHIN / 2 < until {
-                let down = tokio::time::timeout_at(until, world.pve.storages_down(node, &wish.avoid)).await;
-                machine.update_storages(
-                    down.unwrap_or_else(|_| Err(Trouble::TooSlow(format!("{node}'s storages")))),
-                );
+            // Skip a node if too little time is left: a time-out would wrongly suggest that its storages hang.
+            if tokio::time::Instant::now() + STORAGES_TIMEOUT / 2 < until {
+                let down =
+                    tokio::time::timeout_at(until, world.pve.read_inactive_storages(node, &read_plan.avoid)).await;
+                machine.update_storages(down.unwrap_or_else(|_| Err(PortError::TooSlow(format!("{node}'s storages")))));
                 *at = now;
             }
         });
@@ -82,14 +83,14 @@ async fn with_current_storages(mut survey: Survey, world: &World, wish: &Wish) -
     survey
 }
 
-fn complete(survey: &Survey) -> bool {
-    let known = |store: &pitlane_model::observed::Store| !matches!(store.backups, Seen::Unknown { .. });
-    survey.replicas.any_age().is_some()
-        && survey.stores.any_age().is_some_and(|stores| stores.values().all(known))
-        && survey.machines.values().all(|machine| machine.any_age().is_some())
+fn is_complete(survey: &NodeSurvey) -> bool {
+    let known = |store: &pitlane_model::observed::StorageDefinition| !matches!(store.backups, Seen::Unknown { .. });
+    survey.replicas.last_value().is_some()
+        && survey.stores.last_value().is_some_and(|stores| stores.values().all(known))
+        && survey.machines.values().all(|machine| machine.last_value().is_some())
 }
 
-fn blind(at: pitlane_model::time::Time, limit: Duration) -> Survey {
-    let why = Trouble::TooSlow(format!("Proxmox did not answer within {} s", limit.as_secs()));
-    Survey { asked_at: at, replicas: why.clone().into(), stores: why.into(), machines: BTreeMap::new() }
+fn timed_out_survey(at: pitlane_model::time::Time, limit: Duration) -> NodeSurvey {
+    let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", limit.as_secs()));
+    NodeSurvey { asked_at: at, replicas: why.clone().into(), stores: why.into(), machines: BTreeMap::new() }
 }

@@ -1,19 +1,20 @@
-//! What our key may do at Ceph, asked by a person.
+//! An operator's check of the permissions of pitlane's Ceph key.
 
 use std::sync::Arc;
 
-use pitlane_config::Config;
+use pitlane_config::ClusterConfig;
 use pitlane_model::rights::CephRights;
 use pitlane_model::rules::CephSetup;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 use pitlane_ports::Clock;
 
-/// Tries the key that `ceph.client` names; nothing in Ceph changes. `None`: pitlane asks no Ceph in this cluster.
-pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<CephRights, Trouble>> {
+/// Tests the key that `ceph.client` names, without changing anything in Ceph. Returns `None` if pitlane does not use
+/// Ceph in this cluster.
+pub async fn check_ceph_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
     if config.rules.ceph != CephSetup::Hyperconverged {
         return None;
     }
-    let ceph = super::outside::ceph(config, &clock)?;
+    let ceph = super::wiring::build_ceph_client(config, &clock)?;
     let key = config.ceph.client.as_ref()?.name.clone();
-    Some(ceph.rights().await.map(|found| CephRights { key, ..found }))
+    Some(ceph.probe_capabilities().await.map(|found| CephRights { key, ..found }))
 }

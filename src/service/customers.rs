@@ -1,135 +1,139 @@
-//! The list of customers from its file or address, and the channels to them.
+//! Reads the customer list from a file or URL, and sets up the channels to customers.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use pitlane_adapters::customer_list::ListServer;
-use pitlane_cli::Stop;
-use pitlane_config::customers::{LIST_MAX, ListReader};
-use pitlane_config::{Config, Mistake, Mistakes};
-use pitlane_model::customers::{CustomerList, Letterhead, Route};
-use pitlane_model::seen::Trouble;
-use pitlane_ports::{Customers, Mailing, Records};
+use pitlane_adapters::customer_list::CustomerListClient;
+use pitlane_cli::CliError;
+use pitlane_config::customers::{CustomerListReader, LIST_MAX};
+use pitlane_config::{ClusterConfig, Mistake, Mistakes};
+use pitlane_model::customers::{CustomerList, CustomerRoute, Letterhead};
+use pitlane_model::seen::PortError;
+use pitlane_ports::{CustomerSource, LetterPorts, RecordPort};
 use tokio::sync::Mutex;
 
-use super::outside::trust;
-use super::{notify, usage};
+use super::wiring::build_tls_trust;
+use super::{notify, usage_error};
 
 const READ_EVERY: Duration = Duration::from_secs(60);
-/// The last good list serves so long: the system that has it may run on the very node that is out.
-const KEPT_MAX: Duration = Duration::from_secs(24 * 3600);
+/// How long the last good list stays in use: the system that serves it may run on the node that is down.
+const STALE_LIST_MAX: Duration = Duration::from_secs(24 * 3600);
 
-/// `None`: no customers are configured.
+/// Sets up letters to customers; `None` if no customers are configured.
 ///
 /// # Errors
-/// A matter of configuration.
-pub fn mailing(config: &Config, records: Arc<dyn Records>) -> Result<Option<Arc<Mailing>>, Stop> {
+/// The configuration is invalid.
+pub fn build_mailing(
+    config: &ClusterConfig,
+    records: Arc<dyn RecordPort>,
+) -> Result<Option<Arc<LetterPorts>>, CliError> {
     let (Some(settings), Some(public), Some(source)) =
-        (&config.customers, &config.public, ListSource::of(config)?)
+        (&config.customers, &config.public, CustomerListSource::from_config(config)?)
     else {
         return Ok(None);
     };
     let test_to = settings.mail.first().and_then(|channel| {
         let own = config.notify.channels.get(channel)?.smtp.as_ref()?.to.first();
-        Some(Route { channel: channel.clone(), address: settings.test_to.as_ref().or(own)?.clone() })
+        Some(CustomerRoute { channel: channel.clone(), address: settings.test_to.as_ref().or(own)?.clone() })
     });
-    // Every instance knows it, and it never leaves the service. Links that were sent stay valid when it changes.
-    let secret = config.proxmox.as_ref().map_or("", |proxmox| proxmox.token()).to_owned();
-    let letterhead = Letterhead { provider: public.provider(), texts: config.texts.clone(), secret };
-    let channels = notify::customer_channels(config)?;
-    Ok(Some(Arc::new(Mailing { customers: Box::new(source), channels, records, letterhead, test_to })))
+    // Use the Proxmox token as the secret: every instance has it, and it never leaves the service. Links already sent
+    // stay valid if it changes.
+    let secret = config.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token()).to_owned();
+    let letterhead = Letterhead { provider: public.to_provider(), texts: config.texts.clone(), secret };
+    let channels = notify::build_customer_channels(config)?;
+    Ok(Some(Arc::new(LetterPorts { customers: Box::new(source), channels, records, letterhead, test_to })))
 }
 
-pub struct ListSource {
-    location: Location,
-    reader: ListReader,
-    cache: Mutex<Cache>,
+pub struct CustomerListSource {
+    location: ListLocation,
+    reader: CustomerListReader,
+    cache: Mutex<ListCache>,
 }
 
-enum Location {
+enum ListLocation {
     File(PathBuf),
-    Url(ListServer),
+    Url(CustomerListClient),
 }
 
 #[derive(Default)]
-struct Cache {
+struct ListCache {
     good: Option<(Instant, Arc<CustomerList>)>,
-    failed: Option<(Instant, Trouble)>,
+    failed: Option<(Instant, PortError)>,
     logged: Vec<Mistake>,
 }
 
-impl ListSource {
+impl CustomerListSource {
     /// # Errors
-    /// A matter of configuration.
-    pub fn of(config: &Config) -> Result<Option<Self>, Stop> {
+    /// The `customers` section of the configuration is invalid.
+    pub fn from_config(config: &ClusterConfig) -> Result<Option<Self>, CliError> {
         let (Some(settings), Some(reader)) =
-            (config.customers.clone(), ListReader::of(config, config.texts.clone()))
+            (config.customers.clone(), CustomerListReader::from_config(config, config.texts.clone()))
         else {
             return Ok(None);
         };
         let location = match (settings.file, settings.url) {
-            (Some(path), _) => Location::File(path),
+            (Some(path), _) => ListLocation::File(path),
             (None, Some(url)) => {
-                let trust = trust("customers", settings.ca_pem, settings.fingerprint.as_slice())?;
-                let server = ListServer::new(url, settings.token.map(|token| token.0), trust, LIST_MAX);
-                Location::Url(server.map_err(|why| usage(format!("customers: {why}")))?)
+                let trust = build_tls_trust("customers", settings.ca_pem, settings.fingerprint.as_slice())?;
+                let server = CustomerListClient::new(url, settings.token.map(|token| token.0), trust, LIST_MAX);
+                ListLocation::Url(server.map_err(|why| usage_error(format!("customers: {why}")))?)
             }
-            (None, None) => return Err(usage("customers: write file or url")),
+            (None, None) => return Err(usage_error("customers: write file or url")),
         };
         Ok(Some(Self { location, reader, cache: Mutex::default() }))
     }
 
-    async fn read(&self) -> Result<(CustomerList, Vec<Mistake>), Trouble> {
-        let (reader, mut mistakes) = (self.reader.clone(), Mistakes::of("customers.url"));
+    async fn read_list(&self) -> Result<(CustomerList, Vec<Mistake>), PortError> {
+        let (reader, mut mistakes) = (self.reader.clone(), Mistakes::for_file("customers.url"));
         let reading = match &self.location {
-            Location::File(path) => {
+            ListLocation::File(path) => {
                 let path = path.clone();
                 tokio::task::spawn_blocking(move || {
-                    Ok((reader.file(&path, &mut mistakes)?, mistakes.take_notes()))
+                    Ok((reader.read_file(&path, &mut mistakes)?, mistakes.take_notes()))
                 })
             }
-            Location::Url(server) => {
-                let text = server.fetch().await?;
+            ListLocation::Url(server) => {
+                let text = server.fetch_list().await?;
                 tokio::task::spawn_blocking(move || {
-                    Ok((reader.read(&text, &mut mistakes)?, mistakes.take_notes()))
+                    Ok((reader.parse_list(&text, &mut mistakes)?, mistakes.take_notes()))
                 })
             }
         };
-        reading.await.unwrap_or_else(|why| Err(why.to_string())).map_err(Trouble::Nonsense)
+        reading.await.unwrap_or_else(|why| Err(why.to_string())).map_err(PortError::BadResponse)
     }
 }
 
 #[async_trait]
-impl Customers for ListSource {
-    async fn list(&self) -> Result<Arc<CustomerList>, Trouble> {
+impl CustomerSource for CustomerListSource {
+    async fn load_customers(&self) -> Result<Arc<CustomerList>, PortError> {
         let mut cache = self.cache.lock().await;
-        if let Some(list) = within(&cache.good, READ_EVERY) {
+        if let Some(list) = cached_if_younger_than(&cache.good, READ_EVERY) {
             return Ok(list);
         }
-        if let Some(trouble) = within(&cache.failed, READ_EVERY) {
-            return within(&cache.good, KEPT_MAX).ok_or(trouble);
+        if let Some(error) = cached_if_younger_than(&cache.failed, READ_EVERY) {
+            return cached_if_younger_than(&cache.good, STALE_LIST_MAX).ok_or(error);
         }
-        match self.read().await {
+        match self.read_list().await {
             Ok((list, notes)) => {
                 if notes != cache.logged {
                     notes.iter().for_each(|note| tracing::warn!("{note}"));
                 }
                 let list = Arc::new(list);
-                *cache = Cache { good: Some((Instant::now(), list.clone())), failed: None, logged: notes };
+                *cache = ListCache { good: Some((Instant::now(), list.clone())), failed: None, logged: notes };
                 Ok(list)
             }
-            Err(trouble) => {
-                if cache.failed.replace((Instant::now(), trouble.clone())).is_none() {
-                    tracing::warn!("the list of customers cannot be read: {trouble}");
+            Err(error) => {
+                if cache.failed.replace((Instant::now(), error.clone())).is_none() {
+                    tracing::warn!("the list of customers cannot be read: {error}");
                 }
-                within(&cache.good, KEPT_MAX).ok_or(trouble)
+                cached_if_younger_than(&cache.good, STALE_LIST_MAX).ok_or(error)
             }
         }
     }
 }
 
-fn within<T: Clone>(cached: &Option<(Instant, T)>, limit: Duration) -> Option<T> {
+fn cached_if_younger_than<T: Clone>(cached: &Option<(Instant, T)>, limit: Duration) -> Option<T> {
     cached.as_ref().filter(|(at, _)| at.elapsed() < limit).map(|(_, value)| value.clone())
 }

@@ -1,134 +1,158 @@
-//! The surface of what runs: of the one cluster, or of a fleet with all of its clusters behind it.
+//! The service's HTTP router: that of a single cluster, or that of a fleet with all of its clusters below it.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use axum::Router;
-use pitlane_adapters::alertmanager::{self, Answer, Directory, HasNode, Intake, Receiver, Sink, Sorter};
-use pitlane_cli::Stop;
-use pitlane_config::{Config, Service};
+use pitlane_adapters::alertmanager::{
+    self, ClusterDirectory, ClusterInbox, FleetInbox, HasNode, IntakeOutcome, WebhookIntake, WebhookState,
+};
+use pitlane_cli::CliError;
+use pitlane_config::{ClusterConfig, ServiceConfig};
 use pitlane_model::access::Role;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::matcher::Labels;
-use pitlane_model::shown::Shown;
-use pitlane_web::{Access, Front, Member};
+use pitlane_model::views::TurnSnapshot;
+use pitlane_web::{AcceptedTokens, FleetMember, FleetWebContext};
 use tokio::sync::Notify;
 
+use super::cluster_service::ClusterService;
 use super::running::FleetParts;
-use super::unit::Unit;
-use super::{counted, unserved, usage};
+use super::{count_alert_delivery, unserved, usage_error};
 
-/// The router of everything, as this configuration wants it. `hooks`: of the units' ticket systems, in their order.
+/// Builds the complete router from this configuration. `hooks` are the ticket webhooks, in the same order as
+/// `cluster_services`.
 ///
 /// # Errors
-/// The configuration has not the clusters that run.
-pub fn surface(
-    service: &Service,
-    units: &Arc<Vec<Unit>>,
+/// A running cluster is missing from the configuration.
+pub fn build_service_router(
+    service: &ServiceConfig,
+    cluster_services: &Arc<Vec<ClusterService>>,
     hooks: Vec<Router>,
     fleet_parts: Option<&FleetParts>,
-) -> Result<Router, Stop> {
-    let own = |unit: &Unit, hook: Router| -> Result<Router, Stop> {
-        let config = service.cluster(unit.name.as_ref().map(ClusterName::as_str)).map_err(usage)?;
-        Ok(unit.context.surface(config, hook, &unit.leadership))
+) -> Result<Router, CliError> {
+    let own = |cluster_service: &ClusterService, hook: Router| -> Result<Router, CliError> {
+        let config =
+            service.find_cluster(cluster_service.name.as_ref().map(ClusterName::as_str)).map_err(usage_error)?;
+        Ok(cluster_service.context.build_router(config, hook, &cluster_service.leadership))
     };
     let Some(fleet_parts) = fleet_parts else {
-        let alone = units.iter().zip(hooks).next();
-        return alone.map_or_else(|| Ok(Router::new()), |(unit, hook)| own(unit, hook));
+        let alone = cluster_services.iter().zip(hooks).next();
+        return alone.map_or_else(|| Ok(Router::new()), |(cluster_service, hook)| own(cluster_service, hook));
     };
     let mut members = std::collections::BTreeMap::new();
-    for (unit, hook) in units.iter().zip(hooks) {
-        let Some(name) = unit.name.clone() else { continue };
-        let member = Member {
-            mode: service.cluster(Some(name.as_str())).map_err(usage)?.rules.mode,
-            surface: own(unit, hook)?,
-            shown: unit.leadership.shown(),
-            registry: unit.context.metrics.registry(),
+    for (cluster_service, hook) in cluster_services.iter().zip(hooks) {
+        let Some(name) = cluster_service.name.clone() else { continue };
+        let member = FleetMember {
+            mode: service.find_cluster(Some(name.as_str())).map_err(usage_error)?.rules.mode,
+            router: own(cluster_service, hook)?,
+            last_turn: cluster_service.leadership.subscribe_snapshot(),
+            registry: cluster_service.context.metrics.registry(),
         };
         members.insert(name, member);
     }
     for (name, why) in fleet_parts.broken.iter() {
-        let mode = service.cluster(Some(name)).map(|config| config.rules.mode).unwrap_or_default();
+        let mode = service.find_cluster(Some(name)).map(|config| config.rules.mode).unwrap_or_default();
         let name = ClusterName(name.clone());
-        members.insert(name.clone(), unserved::member(&name, mode, why)?);
+        members.insert(name.clone(), unserved::placeholder_member(&name, mode, why)?);
     }
-    let config = service.front();
-    let any = units.first().map(|unit| &unit.context);
-    let front = Front {
+    let config = service.process_config();
+    let any = cluster_services.first().map(|cluster_service| &cluster_service.context);
+    let front = FleetWebContext {
         members: Arc::new(members),
         archive: fleet_parts.refused.archive.clone(),
-        clock: clock_of(units),
-        access: Arc::new(Access::new(config.tokens.clone(), config.http.tls.is_some())),
-        pace: any.map(|context| context.pace.clone()).unwrap_or_default(),
+        clock: fleet_clock(cluster_services),
+        access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.tls.is_some())),
+        rate_limiter: any.map(|context| context.rate_limiter.clone()).unwrap_or_default(),
         configuration: any.and_then(|context| context.configuration.clone()),
         registry: fleet_parts.metrics.registry(),
     };
-    Ok(pitlane_web::front(front, alerts(service, config, units, fleet_parts)))
+    Ok(pitlane_web::fleet_router(front, fleet_alert_router(service, config, cluster_services, fleet_parts)))
 }
 
-/// For what belongs to no single cluster: any cluster's clock is free of the machine's steps.
-fn clock_of(units: &[Unit]) -> Arc<dyn pitlane_ports::Clock> {
-    match units.first() {
-        Some(unit) => unit.context.clock.clone(),
+/// A clock for work that belongs to no single cluster. Any cluster's clock will do, since each compensates for jumps of
+/// the system clock.
+fn fleet_clock(cluster_services: &[ClusterService]) -> Arc<dyn pitlane_ports::Clock> {
+    match cluster_services.first() {
+        Some(cluster_service) => cluster_service.context.clock.clone(),
         None => Arc::new(super::SystemClock),
     }
 }
 
-/// The receiver for alerts of all clusters: each alert goes to its own cluster. For tokens that are valid for all clusters.
-fn alerts(service: &Service, config: &Config, units: &Arc<Vec<Unit>>, fleet_parts: &FleetParts) -> Router {
-    let directory = units.first().map(|unit| unit.context.directory.clone()).unwrap_or_default();
-    directory.put(directory_of(service, config, units, fleet_parts));
-    let sinks = units.iter().filter_map(|unit| {
-        let (inbox, wake) = (unit.context.stored.inbox.clone(), unit.context.wake.clone());
-        Some((unit.name.clone()?, Sink { inbox, wake }))
+/// Builds the fleet's alert webhook, which routes each alert to its cluster. It accepts only tokens that are valid for
+/// all clusters.
+fn fleet_alert_router(
+    service: &ServiceConfig,
+    config: &ClusterConfig,
+    cluster_services: &Arc<Vec<ClusterService>>,
+    fleet_parts: &FleetParts,
+) -> Router {
+    let directory =
+        cluster_services.first().map(|cluster_service| cluster_service.context.directory.clone()).unwrap_or_default();
+    directory.replace_directory(build_alert_directory(service, config, cluster_services, fleet_parts));
+    let sinks = cluster_services.iter().filter_map(|cluster_service| {
+        let (inbox, wake) = (cluster_service.context.stored.inbox.clone(), cluster_service.context.wake.clone());
+        Some((cluster_service.name.clone()?, ClusterInbox { inbox, wake }))
     });
-    let clock = clock_of(units);
-    let sorter = Sorter {
+    let clock = fleet_clock(cluster_services);
+    let sorter = FleetInbox {
         clusters: sinks.collect(),
         directory,
         refused: fleet_parts.refused.inbox.clone(),
         clock: clock.clone(),
     };
     let of_alerts = config.tokens.iter().filter(|t| t.role == Role::Alerts && t.clusters.is_none());
-    let tokens = alertmanager::Tokens::of_hashes(of_alerts.map(|token| token.sha256));
-    let (metrics, all) = (fleet_parts.metrics.clone(), units.clone());
-    let on_answer = Arc::new(move |answer: &Answer| {
-        counted(&metrics, answer);
-        if matches!(answer, Answer::Cut { .. }) {
-            // It is unknown whose alerts were left out.
-            for unit in all.iter() {
-                unit.context.alerts_missed.store(true, Ordering::SeqCst);
-                unit.context.wake.notify_one();
+    let tokens = alertmanager::WebhookTokens::from_hashes(of_alerts.map(|token| token.sha256));
+    let (metrics, all) = (fleet_parts.metrics.clone(), cluster_services.clone());
+    let on_outcome = Arc::new(move |answer: &IntakeOutcome| {
+        count_alert_delivery(&metrics, answer);
+        if matches!(answer, IntakeOutcome::Truncated { .. }) {
+            // It is unknown which cluster's alerts were cut off, so make all of them poll.
+            for cluster_service in all.iter() {
+                cluster_service.context.alerts_missed.store(true, Ordering::SeqCst);
+                cluster_service.context.wake.notify_one();
             }
         }
     });
-    // The sorter itself wakes the loop of each cluster that an alert belongs to.
+    // This notifier is unused: the sorter itself wakes the loop of each alert's cluster.
     let unused = Arc::new(Notify::new());
-    let intake = Arc::new(Intake::new(alertmanager::Limits::default(), Arc::default()));
-    alertmanager::router(Receiver { store: Arc::new(sorter), clock, wake: unused, intake, tokens, on_answer })
+    let intake = Arc::new(WebhookIntake::new(alertmanager::IntakeLimits::default(), Arc::default()));
+    alertmanager::webhook_router(WebhookState {
+        store: Arc::new(sorter),
+        clock,
+        wake: unused,
+        intake,
+        tokens,
+        on_outcome,
+    })
 }
 
-/// Whose alerts are whose. The nodes of a cluster that is not served are unknown.
-fn directory_of(service: &Service, config: &Config, units: &[Unit], fleet_parts: &FleetParts) -> Directory {
-    let served = units.iter().filter_map(|unit| {
-        let name = unit.name.clone()?;
-        let rules = service.cluster(Some(name.as_str())).ok()?.rules.clone();
-        let shown = unit.leadership.shown();
-        let of_it: HasNode = Arc::new(move |labels: &Labels| has(labels, &shown.borrow(), &rules));
+/// Builds the directory that assigns alerts to clusters. For a cluster that is not being served, the nodes are unknown.
+fn build_alert_directory(
+    service: &ServiceConfig,
+    config: &ClusterConfig,
+    cluster_services: &[ClusterService],
+    fleet_parts: &FleetParts,
+) -> ClusterDirectory {
+    let served = cluster_services.iter().filter_map(|cluster_service| {
+        let name = cluster_service.name.clone()?;
+        let rules = service.find_cluster(Some(name.as_str())).ok()?.rules.clone();
+        let snapshot = cluster_service.leadership.subscribe_snapshot();
+        let of_it: HasNode = Arc::new(move |labels: &Labels| has_labelled_node(labels, &snapshot.borrow(), &rules));
         Some((name, of_it))
     });
     let unknown_nodes = |name: &String| (ClusterName(name.clone()), Arc::new(|_: &Labels| None) as HasNode);
-    // A cluster that no file names receives no alerts.
-    let named = fleet_parts.broken.keys().filter(|name| service.cluster(Some(name)).is_ok());
-    Directory {
+    // A broken cluster that is not in the configuration receives no alerts.
+    let named = fleet_parts.broken.keys().filter(|name| service.find_cluster(Some(name)).is_ok());
+    ClusterDirectory {
         clusters: served.chain(named.map(unknown_nodes)).collect(),
         labels: config.cluster_labels.clone(),
     }
 }
 
-/// Does this cluster have the node that the labels name? `None`: its members were not seen since the start.
-fn has(labels: &Labels, shown: &Shown, rules: &pitlane_model::rules::Rules) -> Option<bool> {
-    let members = shown.observed.pve.first.any_age()?;
-    let cluster = pitlane_decide::Cluster { members, ceph: shown.observed.ceph.any_age() };
-    Some(pitlane_decide::explain_alert(labels, rules, cluster).1.is_ok())
+/// Whether the cluster has the node that the labels name; `None` if its members have not been observed since startup.
+fn has_labelled_node(labels: &Labels, snapshot: &TurnSnapshot, rules: &pitlane_model::rules::Rules) -> Option<bool> {
+    let members = snapshot.observed.pve.first.last_value()?;
+    let cluster = pitlane_decide::ResolverCluster { members, ceph: snapshot.observed.ceph.last_value() };
+    Some(pitlane_decide::explain_resolution(labels, rules, cluster).1.is_ok())
 }

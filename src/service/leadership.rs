@@ -1,7 +1,7 @@
-//! Which instance decides for a cluster: this one, in a loop that holds the lease, or another one.
+//! Tracks whether this instance decides for a cluster, and runs the reconcile loop while it does.
 //!
-//! Each lease has a loop of its own that knows nothing of the loop before it, as after a restart, and ends with the lease. The
-//! adapters and the state that is shown outlast it.
+//! Each lease gets a new loop, which knows nothing of the previous one, as after a restart, and ends with the lease.
+//! The adapters and the displayed state outlive it.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -10,152 +10,160 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::round::{Round, RoundFile};
-use pitlane_model::rules::{Mode, Rules};
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::{Judged, Shown};
-use pitlane_ports::{Looker, Mailing};
-use pitlane_reconcile::delivery::{Channels, Delivery};
-use pitlane_reconcile::{Reconciler, Spread};
+use pitlane_model::rules::{AutomationMode, Rules};
+use pitlane_model::seen::PortError;
+use pitlane_model::views::{TurnSnapshot, VerdictWithPlan};
+use pitlane_ports::{LetterPorts, LiveQueries};
+use pitlane_reconcile::delivery::{NoticeChannels, NoticeDelivery};
+use pitlane_reconcile::{Reconciler, TurnOffset};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
-use super::public::Leader;
-use super::stored::Stored;
-use super::{ClusterContext, Outside, notify};
+use super::status_page::LeaderHandles;
+use super::store_handles::StoreHandles;
+use super::{Adapters, ClusterContext, notify};
 
 /// Whether this instance decides for one cluster, and the loop that does so.
 pub struct Leadership {
     context: ClusterContext,
-    shown: watch::Sender<Arc<Shown>>,
-    /// Sends notices to people without the outbox, with or without the lease.
-    pub last_words: Arc<Delivery>,
-    /// Of the configuration in force.
-    pub mailing: watch::Sender<Option<Arc<Mailing>>>,
+    snapshot: watch::Sender<Arc<TurnSnapshot>>,
+    /// Sends notices directly, bypassing the outbox, with or without the lease.
+    pub direct_delivery: Arc<NoticeDelivery>,
+    /// The current configuration's setup for letters to customers.
+    pub mailing: watch::Sender<Option<Arc<LetterPorts>>>,
     current: Mutex<CurrentSetup>,
 }
 
-/// The configuration in force, and the loop that runs.
+/// The current configuration, and the running loop if there is one.
 struct CurrentSetup {
-    outside: Outside,
+    adapters: Adapters,
     rules: Rules,
-    channels: Channels,
-    term: Option<Term>,
+    channels: NoticeChannels,
+    term: Option<LeaderTerm>,
 }
 
-/// A loop, from the moment at which the right was taken to its end.
+/// One reconcile loop, from acquiring the lease until its end.
 #[derive(Clone)]
-pub struct Term {
+pub struct LeaderTerm {
     pub reconciler: Arc<Reconciler>,
-    delivery: Arc<Delivery>,
-    stored: Stored,
-    /// How often the cluster had been woken before.
+    delivery: Arc<NoticeDelivery>,
+    stored: StoreHandles,
+    /// The cluster's wake counter at the start of this term.
     wakes: u64,
 }
 
 impl Leadership {
-    /// No loop runs yet.
-    pub fn new(context: ClusterContext, outside: Outside, rules: Rules, channels: Channels) -> Self {
-        let last_words = Arc::new(notify::delivery(channels.clone(), &context, &context.stored));
-        let mailing = watch::Sender::new(outside.mailing());
-        let current = Mutex::new(CurrentSetup { outside, rules, channels, term: None });
-        Self { context, shown: watch::Sender::new(Arc::new(Shown::nothing())), last_words, mailing, current }
+    /// Creates the leadership state without starting a loop.
+    pub fn new(context: ClusterContext, adapters: Adapters, rules: Rules, channels: NoticeChannels) -> Self {
+        let direct_delivery = Arc::new(notify::build_delivery(channels.clone(), &context, &context.stored));
+        let mailing = watch::Sender::new(adapters.mailing());
+        let current = Mutex::new(CurrentSetup { adapters, rules, channels, term: None });
+        Self {
+            context,
+            snapshot: watch::Sender::new(Arc::new(TurnSnapshot::before_first_turn())),
+            direct_delivery,
+            mailing,
+            current,
+        }
     }
 
-    /// Begins to look after the cluster, by the right that `stored` has. `wakes`: how often other instances had woken it before.
-    pub fn start(&self, stored: Stored, wakes: u64) -> Term {
-        let mut current = self.current();
-        // What an earlier loop saw must not be taken for what this one has seen.
-        self.forget(None);
+    /// Creates the loop for a new term, which writes through `stored` and its lease. `wakes` is the cluster's wake
+    /// counter so far.
+    pub fn start_term(&self, stored: StoreHandles, wakes: u64) -> LeaderTerm {
+        let mut current = self.lock_setup();
+        // Discard the previous loop's observations, so that they are not mistaken for this loop's.
+        self.clear_observations(None);
         let spread =
-            self.context.cluster.as_ref().map_or_else(Spread::default, |name| Spread::of(name.as_str()));
-        let world = current.outside.world(&stored);
-        let reconciler = Reconciler::new(world, current.rules.clone(), self.context.wake.clone());
-        let reconciler = Arc::new(reconciler.spread(spread).showing(self.shown.clone()));
-        let delivery = Arc::new(notify::delivery(current.channels.clone(), &self.context, &stored));
-        let term = Term { reconciler, delivery, stored, wakes };
+            self.context.cluster.as_ref().map_or_else(TurnOffset::default, |name| TurnOffset::from_name(name.as_str()));
+        let ports = current.adapters.ports_for(&stored);
+        let reconciler = Reconciler::new(ports, current.rules.clone(), self.context.wake.clone());
+        let reconciler = Arc::new(reconciler.with_spread(spread).with_snapshot_channel(self.snapshot.clone()));
+        let delivery = Arc::new(notify::build_delivery(current.channels.clone(), &self.context, &stored));
+        let term = LeaderTerm { reconciler, delivery, stored, wakes };
         current.term = Some(term.clone());
         drop(current);
-        self.context.metrics.leads(true);
+        self.context.metrics.set_leading(true);
         term
     }
 
-    /// The right is over.
-    pub fn end(&self) {
-        self.current().term = None;
-        self.context.metrics.leads(false);
-        self.forget(Some("the lease of the cluster ended".to_owned()));
+    /// Marks the end of the term, once the lease is lost or released.
+    pub fn end_term(&self) {
+        self.lock_setup().term = None;
+        self.context.metrics.set_leading(false);
+        self.clear_observations(Some("the lease of the cluster ended".to_owned()));
     }
 
-    /// Nothing is seen here. What is stored was so when it was last read, and is more than nothing.
-    fn forget(&self, failing: Option<String>) {
-        self.shown.send_modify(|shown| {
-            let state = shown.state.clone();
-            *shown = Arc::new(Shown { state, failing, ..Shown::nothing() });
+    /// Clears the observations from the displayed snapshot. The stored state is kept, since an old view is better than
+    /// none.
+    fn clear_observations(&self, failing: Option<String>) {
+        self.snapshot.send_modify(|snapshot| {
+            let state = snapshot.state.clone();
+            *snapshot = Arc::new(TurnSnapshot { state, failing, ..TurnSnapshot::before_first_turn() });
         });
     }
 
-    /// What faces see while there is no loop here.
-    pub fn show(&self, shown: Shown) {
-        self.shown.send_replace(Arc::new(shown));
+    /// Sets what the front ends display while no loop runs in this instance.
+    pub fn publish_snapshot(&self, snapshot: TurnSnapshot) {
+        self.snapshot.send_replace(Arc::new(snapshot));
     }
 
-    /// Why nothing is known of the cluster, while there is no loop here.
-    pub fn fails(&self, why: String) {
-        self.shown.send_modify(|shown| Arc::make_mut(shown).failing = Some(why));
+    /// Displays why the cluster's state is unknown, while no loop runs in this instance.
+    pub fn publish_failure(&self, why: String) {
+        self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(why));
     }
 
-    pub fn shown(&self) -> watch::Receiver<Arc<Shown>> {
-        self.shown.subscribe()
+    pub fn subscribe_snapshot(&self) -> watch::Receiver<Arc<TurnSnapshot>> {
+        self.snapshot.subscribe()
     }
 
-    /// Is the cluster looked after here? Then, how often it had been woken before.
-    pub fn leads(&self) -> Option<u64> {
-        self.current().term.as_ref().map(|term| term.wakes)
+    /// The wake counter at the start of the current term, or `None` if this instance does not lead.
+    pub fn wakes_at_term_start(&self) -> Option<u64> {
+        self.lock_setup().term.as_ref().map(|term| term.wakes)
     }
 
-    /// `None` without the lease, and in mode observe.
-    pub fn leader(&self) -> Option<Leader> {
-        let current = self.current();
-        let term = current.term.as_ref().filter(|_| current.rules.mode != Mode::Observe)?;
-        Some(Leader {
+    /// The handles for acting as the leader; `None` without the lease or in observe mode.
+    pub fn leader_handles(&self) -> Option<LeaderHandles> {
+        let current = self.lock_setup();
+        let term = current.term.as_ref().filter(|_| current.rules.mode != AutomationMode::Observe)?;
+        Some(LeaderHandles {
             store: term.stored.store.clone(),
             notify: current.rules.notify.clone(),
-            delivery: term.reconciler.delivery(),
+            delivery: term.reconciler.delivery_signal(),
         })
     }
 
-    /// The channels that page people; none in mode observe.
-    pub fn pages(&self) -> Vec<ChannelName> {
-        let rules = &self.current().rules;
-        if rules.mode == Mode::Observe { Vec::new() } else { rules.notify.page.clone() }
+    /// The channels that page people; none in observe mode.
+    pub fn paging_channels(&self) -> Vec<ChannelName> {
+        let rules = &self.lock_setup().rules;
+        if rules.mode == AutomationMode::Observe { Vec::new() } else { rules.notify.page.clone() }
     }
 
-    /// From the next turn on this counts, and for every loop that begins later.
-    pub fn replace(&self, outside: Outside, rules: Rules, channels: Channels) {
-        let mut current = self.current();
-        self.mailing.send_replace(outside.mailing());
-        self.last_words.replace(channels.clone());
+    /// Applies a new configuration to the running loop from its next turn on, and to all later loops.
+    pub fn replace_config(&self, adapters: Adapters, rules: Rules, channels: NoticeChannels) {
+        let mut current = self.lock_setup();
+        self.mailing.send_replace(adapters.mailing());
+        self.direct_delivery.replace_channels(channels.clone());
         if let Some(term) = &current.term {
-            term.reconciler.replace(outside.world(&term.stored), rules.clone());
-            term.delivery.replace(channels.clone());
+            term.reconciler.replace_inputs(adapters.ports_for(&term.stored), rules.clone());
+            term.delivery.replace_channels(channels.clone());
         }
-        (current.outside, current.rules, current.channels) = (outside, rules, channels);
+        (current.adapters, current.rules, current.channels) = (adapters, rules, channels);
     }
 
-    fn current(&self) -> MutexGuard<'_, CurrentSetup> {
-        // A panic elsewhere does not make a configuration wrong.
+    fn lock_setup(&self) -> MutexGuard<'_, CurrentSetup> {
+        // Ignore poisoning: a panic in another thread leaves the configuration valid.
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Term {
-    /// Its turns and its deliveries.
-    pub fn begin(&self, leadership: &Leadership, stop: &CancellationToken) -> JoinSet<()> {
-        let span = leadership.context.span();
+impl LeaderTerm {
+    /// Spawns the term's reconcile loop and its notice delivery.
+    pub fn spawn_tasks(&self, leadership: &Leadership, stop: &CancellationToken) -> JoinSet<()> {
+        let span = leadership.context.tracing_span();
         let (reconciler, delivery, wake) =
-            (self.reconciler.clone(), self.delivery.clone(), self.reconciler.delivery());
+            (self.reconciler.clone(), self.delivery.clone(), self.reconciler.delivery_signal());
         let mut tasks = JoinSet::new();
         let ends = stop.clone();
         tasks.spawn(async move { delivery.run(wake, ends).await });
@@ -166,33 +174,34 @@ impl Term {
 }
 
 #[async_trait]
-impl Looker for Leadership {
-    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, Trouble> {
-        self.looker().plan_round(file).await
+impl LiveQueries for Leadership {
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
+        self.reconciler_for_queries().plan_round(file).await
     }
 
-    async fn judge(&self, node: &NodeName) -> Result<Judged, Trouble> {
-        self.looker().judge(node).await
+    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+        self.reconciler_for_queries().assess_node(node).await
     }
 
-    async fn recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, Trouble> {
-        self.looker().recovery(query).await
+    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
+        self.reconciler_for_queries().query_recovery(query).await
     }
 }
 
 impl Leadership {
-    /// For an instance without the lease: it dates requests and posts, and has no turns that would check its clock.
+    /// Checks the clock of an instance without the lease, which timestamps requests and posts but runs no turns that
+    /// would check it.
     pub async fn check_clock(&self) {
-        self.looker().check_clock().await;
+        self.reconciler_for_queries().check_clock().await;
     }
 
-    /// An instance without the lease may look, and nothing more.
-    fn looker(&self) -> Arc<Reconciler> {
-        let current = self.current();
+    /// The running reconciler or, without the lease, a temporary one that can only read.
+    fn reconciler_for_queries(&self) -> Arc<Reconciler> {
+        let current = self.lock_setup();
         match &current.term {
             Some(term) => term.reconciler.clone(),
             None => Arc::new(Reconciler::new(
-                current.outside.world(&self.context.stored),
+                current.adapters.ports_for(&self.context.stored),
                 current.rules.clone(),
                 Arc::default(),
             )),

@@ -1,34 +1,34 @@
-//! The running program: of which parts it is made, and in which order they start and stop.
+//! The running program: which parts it consists of, and the order in which they start and stop.
 
-mod answers;
+mod backups;
 mod ceph_rights;
-mod copies;
+mod cluster_service;
 mod customers;
 mod discover;
 mod fleet;
 mod helpers;
 mod inspection;
-mod keep;
-mod lead;
 mod leadership;
+mod lease_loop;
 mod lease_watch;
 mod notify;
 mod offline_recovery;
-mod outside;
 mod program;
-pub mod public;
+mod reachability;
 mod reload;
 mod rights;
 mod running;
 mod sensors;
 mod standalone;
-mod stored;
+pub mod status_page;
+mod store_command;
+mod store_handles;
 mod systemd;
 pub mod telemetry;
 mod tickets;
-mod unit;
 mod unserved;
 mod wakes;
+mod wiring;
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -37,222 +37,232 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use async_trait::async_trait;
-use fleet::surface;
+use cluster_service::ClusterService;
+use fleet::build_service_router;
 use leadership::Leadership;
-use notify::channels;
-use outside::{Outside, outside};
-use pitlane_adapters::alertmanager::{self, Answer, Intake, Receiver};
+use notify::build_channels;
+use pitlane_adapters::alertmanager::{self, IntakeOutcome, WebhookIntake, WebhookState};
 use pitlane_adapters::store;
 use pitlane_cli::{
-    self, Command, DiscoverArgs, Discovered, DrainArgs, Ended, Exit, Global, Local, Output, Stop,
-    StoreCommand, TicketsTold,
+    self, CliCommand, CliError, CliExit, CliResult, CommandOutput, DiscoverArgs, DiscoveredCluster, DrainArgs,
+    GlobalArgs, LocalBackend, StoreCommand, TicketCheckResult,
 };
-use pitlane_config::{Config, LogFormat, Service, Whereabouts};
+use pitlane_config::{ClusterConfig, LogFormat, ServiceConfig, StoreLocation};
 use pitlane_model::access::{KnownToken, Role};
-use pitlane_model::coverage::Coverage;
+use pitlane_model::coverage::SensorCoverage;
 use pitlane_model::ids::{CaseId, ClusterName, NodeName};
-use pitlane_model::jobs::Jobs;
+use pitlane_model::jobs::JobSheetSettings;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::observed::HelperVersion;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::rights::{CephRights, TokenRights};
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::Judged;
+use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
-use pitlane_ports::{Archive, Clock, Configuration, random_hex};
-use pitlane_web::{Access, App, Clients};
-pub use program::program;
-use running::{FleetParts, Running};
+use pitlane_model::views::VerdictWithPlan;
+use pitlane_ports::{ArchivePort, Clock, ConfigPort, random_hex};
+use pitlane_web::{AcceptedTokens, CertificateClients, WebContext};
+pub use program::run_program;
+use running::{FleetParts, RunningService};
 use sha2::{Digest, Sha256};
-use stored::Stored;
-use telemetry::{Delivery, Lines, Metrics};
-use tickets::lacks as tickets_lack;
+use store_handles::StoreHandles;
+use telemetry::{AlertDeliveryOutcome, LogLineFormat, ServiceMetrics};
+use tickets::check_ticket_configuration;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 use tracing::level_filters::LevelFilter;
-use unit::Unit;
+use wiring::{Adapters, build_adapters};
 
-/// The machine's clock.
+/// The system's wall clock.
 struct SystemClock;
 
 impl Clock for SystemClock {
     fn now(&self) -> Time {
-        // Whole milliseconds: what is dated by it is read by people and compared by machines, never to the nanosecond.
+        // Truncate to milliseconds: people read these timestamps, and nothing needs finer precision.
         let now = Time::now();
         Time::from_millisecond(now.as_millisecond()).unwrap_or(now)
     }
 }
 
-/// The state on this machine, for the command line.
-struct LocalState;
+/// Implements the commands that the CLI runs in its own process, without a service.
+struct InProcessBackend;
 
 #[async_trait]
-impl Local for LocalState {
-    async fn archive(&self, state: &Whereabouts) -> Result<Arc<dyn Archive>, Trouble> {
+impl LocalBackend for InProcessBackend {
+    async fn open_archive(&self, state: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError> {
         Ok(match state {
-            Whereabouts::Dir(dir) => Arc::new(store::open_to_read(dir, Arc::new(SystemClock), true)?),
-            Whereabouts::Database { database, cluster, .. } => {
-                Arc::new(stored::reader(database, cluster).await?)
+            StoreLocation::Dir(dir) => Arc::new(store::open_store_read_only(dir, Arc::new(SystemClock), true)?),
+            StoreLocation::Database { database, cluster, .. } => {
+                Arc::new(store_handles::open_postgres_reader(database, cluster).await?)
             }
         })
     }
 
-    async fn verify(&self, state: &Whereabouts) -> Result<String, Trouble> {
+    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError> {
         let head = match state {
-            Whereabouts::Dir(dir) => store::open_to_read(dir, Arc::new(SystemClock), false)?.verify().await?,
-            Whereabouts::Database { database, cluster, .. } => {
-                stored::reader(database, cluster).await?.verify().await?
+            StoreLocation::Dir(dir) => {
+                store::open_store_read_only(dir, Arc::new(SystemClock), false)?.verify_journal().await?
+            }
+            StoreLocation::Database { database, cluster, .. } => {
+                store_handles::open_postgres_reader(database, cluster).await?.verify_journal().await?
             }
         };
         let gone = match head.begins_after {
             0 => String::new(),
             last => format!(" Those up to number {last} were let go (store.keep)."),
         };
-        Ok(format!(
-            "The journal is whole: {} entries, the last one's hash is {}.{gone}",
-            head.entries(),
-            head.hash
-        ))
+        Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
     }
 
     async fn journal_lines(
         &self,
-        state: &Whereabouts,
+        state: &StoreLocation,
         case: Option<CaseId>,
         after: u64,
         limit: usize,
-    ) -> Result<Vec<(u64, String)>, Trouble> {
+    ) -> Result<Vec<(u64, String)>, PortError> {
         Ok(match state {
-            Whereabouts::Dir(dir) => {
-                store::open_to_read(dir, Arc::new(SystemClock), false)?.lines(case, after, limit).await?
+            StoreLocation::Dir(dir) => {
+                store::open_store_read_only(dir, Arc::new(SystemClock), false)?
+                    .export_journal_lines(case, after, limit)
+                    .await?
             }
-            Whereabouts::Database { database, cluster, .. } => {
-                stored::reader(database, cluster).await?.lines(case, after, limit).await?
+            StoreLocation::Database { database, cluster, .. } => {
+                store_handles::open_postgres_reader(database, cluster)
+                    .await?
+                    .export_journal_lines(case, after, limit)
+                    .await?
             }
         })
     }
 
-    async fn store(&self, state: &Whereabouts, command: &StoreCommand) -> Result<Output, Stop> {
-        keep::keep(state, command).await
-    }
-
-    async fn discover(&self, at: &DiscoverArgs) -> Result<Discovered, Stop> {
-        discover::ask(at, Arc::new(SystemClock)).await
-    }
-
-    async fn test_channels(&self, config: &Config) -> Vec<(ChannelName, Result<(), Trouble>)> {
-        notify::test(config).await
-    }
-
-    async fn test_rights(&self, config: &Config) -> Option<Result<TokenRights, Trouble>> {
-        rights::ask(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_ceph_rights(&self, config: &Config) -> Option<Result<CephRights, Trouble>> {
-        ceph_rights::ask(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_helpers(&self, config: &Config) -> Vec<(NodeName, Result<HelperVersion, Trouble>)> {
-        helpers::ask(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_answers(&self, config: &Config) -> BTreeMap<String, Result<(), Trouble>> {
-        answers::ask(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_privileges(&self, config: &Config) -> Option<pitlane_model::observed::Privileges> {
-        inspection::privileges(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_pins(&self, config: &Config) -> BTreeMap<String, pitlane_model::certificate_pin::PinState> {
-        inspection::certificate_pins(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_alert_route(&self, config: &Config) -> std::collections::BTreeSet<String> {
-        inspection::unrouted_alerts(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_alertmanager(&self, config: &Config) -> Option<Result<(), Trouble>> {
-        answers::alertmanager(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_sensors(&self, config: &Config) -> Option<Result<Coverage, Trouble>> {
-        sensors::ask(config, Arc::new(SystemClock)).await
-    }
-
-    async fn judge(
+    async fn run_store_command(
         &self,
-        config: &Config,
-        state: Option<&Whereabouts>,
+        state: &StoreLocation,
+        command: &StoreCommand,
+    ) -> Result<CommandOutput, CliError> {
+        store_command::run_store_command(state, command).await
+    }
+
+    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError> {
+        discover::discover_cluster(at, Arc::new(SystemClock)).await
+    }
+
+    async fn test_channels(&self, config: &ClusterConfig) -> Vec<(ChannelName, Result<(), PortError>)> {
+        notify::send_test_notices(config).await
+    }
+
+    async fn test_token_rights(&self, config: &ClusterConfig) -> Option<Result<TokenRights, PortError>> {
+        rights::check_token_rights(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_ceph_rights(&self, config: &ClusterConfig) -> Option<Result<CephRights, PortError>> {
+        ceph_rights::check_ceph_rights(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_helpers(&self, config: &ClusterConfig) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
+        helpers::fetch_helper_versions(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_reachability(&self, config: &ClusterConfig) -> BTreeMap<String, Result<(), PortError>> {
+        reachability::check_reachability(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_privileges(&self, config: &ClusterConfig) -> Option<pitlane_model::observed::TokenPrivileges> {
+        inspection::fetch_privileges(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_certificate_pins(
+        &self,
+        config: &ClusterConfig,
+    ) -> BTreeMap<String, pitlane_model::certificate_pin::PinState> {
+        inspection::check_certificate_pins(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_alert_route(&self, config: &ClusterConfig) -> std::collections::BTreeSet<String> {
+        inspection::find_unrouted_alerts(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_alertmanager(&self, config: &ClusterConfig) -> Option<Result<(), PortError>> {
+        reachability::check_alertmanager(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_sensors(&self, config: &ClusterConfig) -> Option<Result<SensorCoverage, PortError>> {
+        sensors::check_sensor_coverage(config, Arc::new(SystemClock)).await
+    }
+
+    async fn compute_verdicts(
+        &self,
+        config: &ClusterConfig,
+        state: Option<&StoreLocation>,
         only: Option<&NodeName>,
-    ) -> Result<Vec<Judged>, Stop> {
-        standalone::judge(config, state, only).await
+    ) -> Result<Vec<VerdictWithPlan>, CliError> {
+        standalone::compute_verdicts(config, state, only).await
     }
 
-    async fn recovery(
+    async fn offline_recovery_view(
         &self,
-        state: &Whereabouts,
-        config: Option<&Config>,
+        state: &StoreLocation,
+        config: Option<&ClusterConfig>,
         query: &RecoveryQuery,
-    ) -> Result<RecoveryView, Stop> {
-        offline_recovery::show(state, config, query).await
+    ) -> Result<RecoveryView, CliError> {
+        offline_recovery::offline_recovery_view(state, config, query).await
     }
 
-    fn site_copy(&self, dir: &std::path::Path) -> Box<dyn pitlane_cli::SiteCopy> {
-        Box::new(public::LocalCopy::open(dir))
+    fn open_status_page_copy(&self, dir: &std::path::Path) -> Box<dyn pitlane_cli::SiteCopy> {
+        Box::new(status_page::LocalStatusPageCopy::open_and_lock(dir))
     }
 
-    fn calls(&self) -> Vec<pitlane_model::reach::Call> {
-        pitlane_adapters::statement()
+    fn list_calls(&self) -> Vec<pitlane_model::call_catalog::ExternalCall> {
+        pitlane_adapters::list_calls()
     }
 
-    async fn test_tickets(&self, config: &Config) -> Option<TicketsTold> {
-        let survey = tickets::survey(config, Arc::new(SystemClock)).await?;
-        Some(TicketsTold { saw: survey.saw, lacks: survey.lacks })
+    async fn test_tickets(&self, config: &ClusterConfig) -> Option<TicketCheckResult> {
+        let survey = tickets::check_ticket_setup(config, Arc::new(SystemClock)).await?;
+        Some(TicketCheckResult { saw: survey.confirmed, lacks: survey.problems })
     }
 }
 
-pub fn usage(text: impl Into<String>) -> Stop {
-    Stop::new(Exit::Usage, text)
+pub fn usage_error(text: impl Into<String>) -> CliError {
+    CliError::new(CliExit::Usage, text)
 }
 
-pub fn failed(what: &str, error: impl std::fmt::Display) -> Stop {
-    Stop::new(Exit::Failed, format!("{what}: {error}"))
+pub fn failure_error(what: &str, error: impl std::fmt::Display) -> CliError {
+    CliError::new(CliExit::Failed, format!("{what}: {error}"))
 }
 
-fn configured(global: &Global) -> Result<Service, Stop> {
-    pitlane_config::serve(&global.config).map_err(|mistakes| usage(mistakes.to_string()))
+fn load_service_config(global: &GlobalArgs) -> Result<ServiceConfig, CliError> {
+    pitlane_config::load_service_config(&global.config).map_err(|mistakes| usage_error(mistakes.to_string()))
 }
 
-/// `pitlane run`: until SIGTERM or SIGINT. SIGHUP reads the configuration again.
-pub async fn service(global: &Global) -> Ended {
-    // Before anything is begun: whoever hears that we are ready may stop us in the same moment.
-    let mut stop = StopSignals::listen()?;
-    let service = configured(global)?;
-    start_logging(service.front(), global, LevelFilter::INFO);
-    for hint in pitlane_config::hints_of(&service) {
+/// Implements `pitlane run`: serves until SIGTERM or SIGINT. SIGHUP reloads the configuration.
+pub async fn run_service(global: &GlobalArgs) -> CliResult {
+    // Install the signal handlers first: a stop signal may arrive as soon as readiness is reported.
+    let mut stop = StopSignals::install_handlers()?;
+    let service = load_service_config(global)?;
+    start_logging(service.process_config(), global, LevelFilter::INFO);
+    for hint in pitlane_config::service_hints(&service) {
         tracing::warn!("{hint}");
     }
-    let listen = service.front().http.listen;
-    let running = Running::start(service, listen, Some(global.config.clone())).await?;
+    let listen = service.process_config().http.listen;
+    let running = RunningService::start_service(service, listen, Some(global.config.clone())).await?;
     tracing::info!("pitlane {} serves {}", env!("CARGO_PKG_VERSION"), running.address);
     let looking = async {
-        running.first_look().await;
-        systemd::ready();
+        running.wait_for_first_turns().await;
+        systemd::notify_ready();
         std::future::pending::<()>().await;
     };
     tokio::select! {
-        () = stop.asked() => {}
+        () = stop.wait_for_signal() => {}
         () = looking => {}
     }
-    systemd::stopping();
+    systemd::notify_stopping();
     tracing::info!("stopping: the running turn is finished first");
-    Ok(running.stop().await)
+    Ok(running.shut_down().await)
 }
 
-/// `drain --standalone`: the same service on a loopback port, for one drain, asked through its own API.
-pub async fn drain_here(global: &Global, args: &DrainArgs) -> Ended {
-    let mut config = configured(global)?.cluster(global.cluster.as_deref()).map_err(usage)?.clone();
+/// Implements `drain --standalone`: starts the service on a loopback port, and runs one drain through its API.
+pub async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> CliResult {
+    let mut config = load_service_config(global)?.find_cluster(global.cluster.as_deref()).map_err(usage_error)?.clone();
     start_logging(&config, global, LevelFilter::WARN);
     let token = random_hex::<32>();
     let name = std::env::var("USER").unwrap_or_else(|_| "root".to_owned());
@@ -260,61 +270,58 @@ pub async fn drain_here(global: &Global, args: &DrainArgs) -> Ended {
     config.tokens = vec![KnownToken { name, role: Role::Operate, sha256, clusters: None }];
     config.file.http.tls = None;
     if config.store.postgres.is_some() {
-        return Err(usage(
+        return Err(usage_error(
             "the state is in a database that instances share, so the cluster is drained by the one that looks after it: drain \
              without --standalone",
         ));
     }
-    // Its budgets beside other clusters are kept by the fleet's process, which would have to be stopped for this.
+    // Shared budgets are held by the fleet's process, which would have to be stopped for a standalone drain.
     if config.rules.shared.is_some() {
-        return Err(usage(
+        return Err(usage_error(
             "this cluster shares budgets with others, so it is drained by their service: drain without --standalone",
         ));
     }
     let listen = SocketAddr::from(([127, 0, 0, 1], 0));
-    let mut stop = StopSignals::listen()?;
-    let running = Running::start(Service::One(Box::new(config)), listen, None).await?;
+    let mut stop = StopSignals::install_handlers()?;
+    let running = RunningService::start_service(ServiceConfig::Single(Box::new(config)), listen, None).await?;
     let url = Some(format!("http://{}", running.address));
-    let here = Global { url, token: Some(token), cluster: None, ..global.clone() };
+    let here = GlobalArgs { url, token: Some(token), cluster: None, ..global.clone() };
     let mut args = args.clone();
     args.wait.wait = true;
-    let drain = Command::Drain(args);
+    let drain = CliCommand::Drain(args);
     let exit = tokio::select! {
-        exit = pitlane_cli::run(&here, &drain, &LocalState) => exit,
-        () = stop.asked() => Exit::Waiting,
+        exit = pitlane_cli::run_command(&here, &drain, &InProcessBackend) => exit,
+        () = stop.wait_for_signal() => CliExit::Waiting,
     };
-    running.stop().await;
-    if exit == Exit::Done {
-        // A closed pipe is the reader's choice.
-        let _ = writeln!(
-            std::io::stderr(),
-            "The node stays out until `pitlane run` is told that the work is done."
-        );
+    running.shut_down().await;
+    if exit == CliExit::Done {
+        // Ignore write errors: the reader may have closed the pipe.
+        let _ = writeln!(std::io::stderr(), "The node stays out until `pitlane run` is told that the work is done.");
     }
     Ok(exit)
 }
 
-fn start_logging(config: &Config, global: &Global, level: LevelFilter) {
+fn start_logging(config: &ClusterConfig, global: &GlobalArgs, level: LevelFilter) {
     let lines = match global.log_format.unwrap_or(config.log) {
-        LogFormat::Text => Lines::Text,
-        LogFormat::Json => Lines::Json,
+        LogFormat::Text => LogLineFormat::Text,
+        LogFormat::Json => LogLineFormat::Json,
     };
-    telemetry::start(lines, level);
+    telemetry::init_logging(lines, level);
 }
 
-/// SIGTERM and SIGINT. Those that came since `listen` count.
+/// Handlers for SIGTERM and SIGINT. A signal that arrives after `install_handlers` is not lost.
 struct StopSignals {
     term: Signal,
     int: Signal,
 }
 
 impl StopSignals {
-    fn listen() -> Result<Self, Stop> {
-        let listen = |kind| signal(kind).map_err(|e| failed("signals cannot be heard", e));
+    fn install_handlers() -> Result<Self, CliError> {
+        let listen = |kind| signal(kind).map_err(|e| failure_error("signals cannot be heard", e));
         Ok(Self { term: listen(SignalKind::terminate())?, int: listen(SignalKind::interrupt())? })
     }
 
-    async fn asked(&mut self) {
+    async fn wait_for_signal(&mut self) {
         tokio::select! {
             _ = self.term.recv() => {}
             _ = self.int.recv() => {}
@@ -322,101 +329,111 @@ impl StopSignals {
     }
 }
 
-/// What stays when the configuration is read again.
+/// The parts of a cluster's service that survive a configuration reload.
 #[derive(Clone)]
 pub struct ClusterContext {
-    /// Its name in a fleet; `None`: there is but one cluster.
+    /// The cluster's name in a fleet; `None` if the service manages a single cluster.
     pub cluster: Option<ClusterName>,
-    /// As long as this instance has no other right to it, for reading and taking in.
-    pub stored: Stored,
-    /// Which alerts belong to which cluster, where there are several.
+    /// The store as it can be used without the cluster's lease: for reading and for recording input.
+    pub stored: StoreHandles,
+    /// In a fleet, assigns each alert to its cluster.
     pub directory: alertmanager::SharedDirectory,
     pub clock: Arc<dyn Clock>,
-    pub metrics: Arc<Metrics>,
-    pub meter: Arc<systemd::Watched>,
+    pub metrics: Arc<ServiceMetrics>,
+    pub loop_metrics: Arc<systemd::WatchdogMetrics>,
     pub wake: Arc<Notify>,
-    /// Alertmanager left alerts out of a delivery: the next poll is due at once.
+    /// Set when Alertmanager truncated a delivery, so that the next poll runs at once.
     pub alerts_missed: Arc<AtomicBool>,
-    pub pace: Arc<pitlane_web::Pace>,
-    pub status_page: Arc<pitlane_web::public::StatusPage>,
-    pub configuration: Option<Arc<dyn Configuration>>,
+    pub rate_limiter: Arc<pitlane_web::RateLimiter>,
+    pub status_page: Arc<pitlane_web::public::StatusPageState>,
+    pub configuration: Option<Arc<dyn ConfigPort>>,
 }
 
 impl ClusterContext {
-    /// Lines of the log say in it which cluster of a fleet they are about.
-    pub fn span(&self) -> tracing::Span {
+    /// A tracing span that labels log lines with the cluster's name in a fleet.
+    pub fn tracing_span(&self) -> tracing::Span {
         match &self.cluster {
             Some(name) => tracing::info_span!("cluster", cluster.name = %name),
             None => tracing::Span::none(),
         }
     }
 
-    /// The operators' surface and the webhook, as this configuration wants them.
-    pub fn surface(&self, config: &Config, hook: axum::Router, leadership: &Arc<Leadership>) -> axum::Router {
-        pitlane_web::router(self.app(config, leadership), alerts(config, self).merge(hook))
+    /// Builds the router for the operators' API and pages and for the webhooks, from this configuration.
+    pub fn build_router(
+        &self,
+        config: &ClusterConfig,
+        hook: axum::Router,
+        leadership: &Arc<Leadership>,
+    ) -> axum::Router {
+        pitlane_web::cluster_router(
+            self.build_web_app(config, leadership),
+            alert_webhook_router(config, self).merge(hook),
+        )
     }
 
-    fn app(&self, config: &Config, leadership: &Arc<Leadership>) -> App {
-        App {
+    fn build_web_app(&self, config: &ClusterConfig, leadership: &Arc<Leadership>) -> WebContext {
+        WebContext {
             cluster: self.cluster.clone(),
             store: self.stored.store.clone(),
             archive: self.stored.archive.clone(),
             records: self.stored.records.clone(),
-            shown: leadership.shown(),
+            last_turn: leadership.subscribe_snapshot(),
             mailing: leadership.mailing.subscribe(),
-            looker: leadership.clone(),
+            live_queries: leadership.clone(),
             clock: self.clock.clone(),
             rules: Arc::new(config.rules.clone()),
             wake: self.wake.clone(),
             registry: self.metrics.registry(),
-            access: Arc::new(Access::new(config.tokens.clone(), config.http.tls.is_some())),
-            pace: self.pace.clone(),
+            access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.tls.is_some())),
+            rate_limiter: self.rate_limiter.clone(),
             configuration: self.configuration.clone(),
-            jobs: Arc::new(jobs(config, self.cluster.as_ref())),
+            jobs: Arc::new(job_sheet_settings(config, self.cluster.as_ref())),
             status_page: self.status_page.clone(),
-            needed_rights: &pitlane_decide::NEEDED_PRIVILEGES,
+            needed_rights: &pitlane_decide::REQUIRED_PRIVILEGES,
         }
     }
 }
 
-/// What the technicians' sheets of this cluster need.
-pub(crate) fn jobs(config: &Config, cluster: Option<&ClusterName>) -> Jobs {
-    config.jobs(&cluster.map(|cluster| format!("/clusters/{cluster}")).unwrap_or_default())
+/// The settings for this cluster's technician job sheets.
+pub(crate) fn job_sheet_settings(config: &ClusterConfig, cluster: Option<&ClusterName>) -> JobSheetSettings {
+    config.job_sheet_settings(&cluster.map(|cluster| format!("/clusters/{cluster}")).unwrap_or_default())
 }
 
-/// The receiver of alerts; its answers are counted.
-fn alerts(config: &Config, context: &ClusterContext) -> axum::Router {
+/// Builds the alert webhook's router, which counts its responses in the metrics.
+fn alert_webhook_router(config: &ClusterConfig, context: &ClusterContext) -> axum::Router {
     let ClusterContext { stored, clock, metrics, wake, alerts_missed, .. } = context.clone();
-    let intake = Arc::new(Intake::new(alertmanager::Limits::default(), alerts_missed));
+    let intake = Arc::new(WebhookIntake::new(alertmanager::IntakeLimits::default(), alerts_missed));
     let here = |token: &&KnownToken| match (&token.clusters, &context.cluster) {
         (Some(only), Some(cluster)) => only.contains(cluster),
         _ => true,
     };
     let of_alerts = config.tokens.iter().filter(|token| token.role == Role::Alerts).filter(here);
-    let tokens = alertmanager::Tokens::of_hashes(of_alerts.map(|token| token.sha256));
-    let on_answer = Arc::new(move |answer: &Answer| counted(&metrics, answer));
-    alertmanager::router(Receiver { store: stored.inbox, clock, wake, intake, tokens, on_answer })
+    let tokens = alertmanager::WebhookTokens::from_hashes(of_alerts.map(|token| token.sha256));
+    let on_outcome = Arc::new(move |answer: &IntakeOutcome| count_alert_delivery(&metrics, answer));
+    alertmanager::webhook_router(WebhookState { store: stored.inbox, clock, wake, intake, tokens, on_outcome })
 }
 
-/// Every answer to a delivery is counted.
-fn counted(metrics: &Metrics, answer: &Answer) {
-    metrics.delivery(match answer {
-        Answer::Stored(_) => Delivery::Stored,
-        Answer::Cut { .. } => Delivery::Truncated,
-        Answer::Poison => Delivery::Unreadable,
-        Answer::TooLarge => Delivery::TooLarge,
-        Answer::NotNow(_) => Delivery::NotNow,
-        Answer::NotStored(_) => Delivery::NotStored,
+/// Records the response to an alert delivery in the metrics.
+fn count_alert_delivery(metrics: &ServiceMetrics, answer: &IntakeOutcome) {
+    metrics.count_alert_delivery(match answer {
+        IntakeOutcome::Stored(_) => AlertDeliveryOutcome::Stored,
+        IntakeOutcome::Truncated { .. } => AlertDeliveryOutcome::Truncated,
+        IntakeOutcome::Unreadable => AlertDeliveryOutcome::Unreadable,
+        IntakeOutcome::TooLarge => AlertDeliveryOutcome::TooLarge,
+        IntakeOutcome::NotNow(_) => AlertDeliveryOutcome::Overloaded,
+        IntakeOutcome::NotStored(_) => AlertDeliveryOutcome::NotStored,
     });
-    if let Answer::Stored(ingested) | Answer::Cut { ingested, .. } = answer {
-        metrics.ingested(ingested);
+    if let IntakeOutcome::Stored(ingested) | IntakeOutcome::Truncated { ingested, .. } = answer {
+        metrics.count_ingested_alerts(ingested);
     }
 }
 
-/// Certificate and key, and whose certificates are known, where they are configured.
-pub fn tls(config: &Config) -> Result<Option<(Arc<rustls::ServerConfig>, Clients)>, Stop> {
+/// Builds the listener's TLS configuration and its known client certificates; `None` if TLS is not configured.
+pub fn build_server_tls(
+    config: &ClusterConfig,
+) -> Result<Option<(Arc<rustls::ServerConfig>, CertificateClients)>, CliError> {
     let Some(tls) = &config.http.tls else { return Ok(None) };
-    let clients = Clients::of(tls.known_clients()).map_err(|e| failed("http.tls", e))?;
-    let speaks = pitlane_web::tls_config(&tls.cert, &tls.key, tls.client_ca.as_deref());
-    speaks.map(|speaks| Some((speaks, clients))).map_err(|e| failed("http.tls", e))
+    let clients = CertificateClients::from_names(tls.known_clients()).map_err(|e| failure_error("http.tls", e))?;
+    let server_config = pitlane_web::load_tls_config(&tls.cert, &tls.key, tls.client_ca.as_deref());
+    server_config.map(|server_config| Some((server_config, clients))).map_err(|e| failure_error("http.tls", e))
 }

@@ -4,47 +4,47 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_adapters::notify::{MailChannel, Service, ServiceConfig, Webhook, WebhookConfig};
-use pitlane_adapters::smtp::PostConfig;
-use pitlane_cli::Stop;
-use pitlane_config::{ChannelSettings, Config, MailSettings};
+use pitlane_adapters::notify::{MailChannel, ServiceChannel, ServiceChannelConfig, WebhookChannel, WebhookConfig};
+use pitlane_adapters::smtp::SmtpConfig;
+use pitlane_cli::CliError;
+use pitlane_config::{ChannelSettings, ClusterConfig, MailSettings};
 use pitlane_model::ids::ClusterName;
-use pitlane_model::notice::{ChannelName, Notice, NoticeId, Urgency};
-use pitlane_model::seen::Trouble;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
+use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 use pitlane_ports::{CustomerChannel, Notifier};
-use pitlane_reconcile::delivery::{Channels, Delivery};
+use pitlane_reconcile::delivery::{NoticeChannels, NoticeDelivery};
 
-use super::outside::{own_certificate, trust};
-use super::stored::Stored;
-use super::{ClusterContext, usage};
+use super::store_handles::StoreHandles;
+use super::wiring::{build_tls_trust, client_certificate};
+use super::{ClusterContext, usage_error};
 
-/// Delivers notices to people, beside the turns, as long as the right lasts that `stored` has.
-pub fn delivery(channels: Channels, context: &ClusterContext, stored: &Stored) -> Delivery {
+/// Builds the background delivery of notices, which works only while the lease in `stored` is held.
+pub fn build_delivery(channels: NoticeChannels, context: &ClusterContext, stored: &StoreHandles) -> NoticeDelivery {
     let metrics = context.metrics.clone();
-    let on_result = Arc::new(move |_: &ChannelName, sent: &Result<(), Trouble>| metrics.notice(sent));
-    Delivery::new(stored.outbox.clone(), channels, context.clock.clone(), on_result)
-        .under(stored.lease.clone())
+    let on_result = Arc::new(move |_: &ChannelName, sent: &Result<(), PortError>| metrics.count_notice_attempt(sent));
+    NoticeDelivery::new(stored.outbox.clone(), channels, context.clock.clone(), on_result)
+        .with_lease(stored.lease.clone())
 }
 
-/// All channels of a configuration. `cluster`: which one of a fleet it is.
+/// Builds all notification channels of a configuration. `cluster` is the cluster's name in a fleet.
 ///
 /// # Errors
-/// A matter of configuration.
-pub fn channels(config: &Config, cluster: Option<&ClusterName>) -> Result<Channels, Stop> {
+/// A channel's configuration is invalid.
+pub fn build_channels(config: &ClusterConfig, cluster: Option<&ClusterName>) -> Result<NoticeChannels, CliError> {
     let channels = config.notify.channels.iter();
-    channels.map(|(name, settings)| Ok((name.clone(), channel(name, settings, config, cluster)?))).collect()
+    channels.map(|(name, settings)| Ok((name.clone(), build_notifier(name, settings, config, cluster)?))).collect()
 }
 
-/// Says which cluster of a fleet it is, as mails do by themselves. Cases are counted in each of them: `case 7` alone, as a title or as an idempotency key,
-/// would be that of another.
+/// Prefixes notices with their cluster's name, which mail does by itself. Each cluster numbers its own cases, so `case
+/// 7` alone would be ambiguous as a title or idempotency key.
 struct ClusterNotifier {
     cluster: ClusterName,
-    all: Arc<dyn Notifier>,
+    inner: Arc<dyn Notifier>,
 }
 
 impl ClusterNotifier {
-    fn named(&self, notice: &Notice) -> Notice {
+    fn with_cluster_prefix(&self, notice: &Notice) -> Notice {
         let id = |id: &NoticeId| NoticeId(format!("{}/{id}", self.cluster));
         let title = format!("{}: {}", self.cluster, notice.title);
         Notice { id: id(&notice.id), title, ends: notice.ends.iter().map(id).collect(), ..notice.clone() }
@@ -53,23 +53,23 @@ impl ClusterNotifier {
 
 #[async_trait]
 impl Notifier for ClusterNotifier {
-    async fn send(&self, notice: &Notice) -> Result<(), Trouble> {
-        self.all.send(&self.named(notice)).await
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        self.inner.send_notice(&self.with_cluster_prefix(notice)).await
     }
 
-    async fn try_out(&self, notice: &Notice) -> Result<(), Trouble> {
-        self.all.try_out(&self.named(notice)).await
+    async fn send_test_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        self.inner.send_test_notice(&self.with_cluster_prefix(notice)).await
     }
 }
 
-/// Sends a test notice to each channel; what became of it.
-pub async fn test(config: &Config) -> Vec<(ChannelName, Result<(), Trouble>)> {
+/// Sends a test notice to each channel, and returns the results.
+pub async fn send_test_notices(config: &ClusterConfig) -> Vec<(ChannelName, Result<(), PortError>)> {
     let at = Time::now();
-    // A person looks for this one: a new id each time, so that no receiver takes it for the last one.
+    // Use a new id each time, so that no receiver drops the notice as a duplicate.
     let notice = Notice {
         id: NoticeId(format!("test/{at}")),
         at,
-        urgency: Urgency::Tell,
+        urgency: NoticeUrgency::Tell,
         title: "pitlane: a test notice".to_owned(),
         body: "Somebody asked pitlane to try this channel. There is nothing to do.\n".to_owned(),
         node: None,
@@ -79,103 +79,97 @@ pub async fn test(config: &Config) -> Vec<(ChannelName, Result<(), Trouble>)> {
     };
     let mut results = Vec::new();
     for (name, settings) in &config.notify.channels {
-        let sent = match channel(name, settings, config, None) {
-            Ok(channel) => channel.try_out(&notice).await,
-            Err(stop) => Err(Trouble::NotConfigured(stop.text)),
+        let sent = match build_notifier(name, settings, config, None) {
+            Ok(channel) => channel.send_test_notice(&notice).await,
+            Err(stop) => Err(PortError::NotConfigured(stop.text)),
         };
         results.push((name.clone(), sent));
     }
     results
 }
 
-fn channel(
+fn build_notifier(
     name: &ChannelName,
     channel: &ChannelSettings,
-    config: &Config,
+    config: &ClusterConfig,
     cluster: Option<&ClusterName>,
-) -> Result<Arc<dyn Notifier>, Stop> {
-    let all: Arc<dyn Notifier> = adapter(name, channel, config, cluster)?;
+) -> Result<Arc<dyn Notifier>, CliError> {
+    let inner: Arc<dyn Notifier> = build_channel_adapter(name, channel, config, cluster)?;
     Ok(match cluster.filter(|_| channel.smtp.is_none()) {
-        Some(cluster) => Arc::new(ClusterNotifier { cluster: cluster.clone(), all }),
-        None => all,
+        Some(cluster) => Arc::new(ClusterNotifier { cluster: cluster.clone(), inner }),
+        None => inner,
     })
 }
 
-/// The same channels as ways to customers.
+/// Builds the configured channels for sending letters to customers.
 ///
 /// # Errors
-/// A matter of configuration.
-pub fn customer_channels(config: &Config) -> Result<BTreeMap<ChannelName, Arc<dyn CustomerChannel>>, Stop> {
+/// A channel's configuration is invalid.
+pub fn build_customer_channels(
+    config: &ClusterConfig,
+) -> Result<BTreeMap<ChannelName, Arc<dyn CustomerChannel>>, CliError> {
     let channels = config.notify.channels.iter();
-    channels.map(|(name, settings)| Ok((name.clone(), adapter(name, settings, config, None)? as _))).collect()
+    channels
+        .map(|(name, settings)| Ok((name.clone(), build_channel_adapter(name, settings, config, None)? as _)))
+        .collect()
 }
 
-trait Adapter: Notifier + CustomerChannel {}
+trait ChannelAdapter: Notifier + CustomerChannel {}
 
-impl<A: Notifier + CustomerChannel> Adapter for A {}
+impl<A: Notifier + CustomerChannel> ChannelAdapter for A {}
 
-fn adapter(
+fn build_channel_adapter(
     name: &ChannelName,
     channel: &ChannelSettings,
-    config: &Config,
+    config: &ClusterConfig,
     cluster: Option<&ClusterName>,
-) -> Result<Arc<dyn Adapter>, Stop> {
-    let place = format!("notify.channels.{name}");
-    let wrong = |why: String| usage(format!("{place}: {why}"));
+) -> Result<Arc<dyn ChannelAdapter>, CliError> {
+    let section = format!("notify.channels.{name}");
+    let wrong = |why: String| usage_error(format!("{section}: {why}"));
     if let Some(mail) = &channel.smtp {
         let name = config.cluster.as_deref().unwrap_or_default();
         return Ok(Arc::new(
-            MailChannel::new(post(mail, &format!("{place}.smtp"))?, name)
+            MailChannel::new(build_smtp_config(mail, &format!("{section}.smtp"))?, name)
                 .map_err(|e| wrong(e.to_string()))?,
         ));
     }
-    let ChannelSettings {
-        webhook,
-        secret_webhook,
-        template,
-        values,
-        token,
-        ca_pem,
-        fingerprint,
-        cert,
-        key,
-        ..
-    } = channel.clone();
+    let ChannelSettings { webhook, secret_webhook, template, values, token, ca_pem, fingerprint, cert, key, .. } =
+        channel.clone();
     let webhook = webhook.or(secret_webhook.map(|address| address.0));
     let url = webhook.unwrap_or_default().parse().map_err(|e| wrong(format!("webhook: {e}")))?;
     let webhook = WebhookConfig {
         url,
         bearer: token.map(|token| token.0),
-        trust: trust(&place, ca_pem, fingerprint.as_slice())?,
-        certificate: own_certificate(cert, key),
+        trust: build_tls_trust(&section, ca_pem, fingerprint.as_slice())?,
+        certificate: client_certificate(cert, key),
         limit: None,
     };
-    let all: Result<Arc<dyn Adapter>, _> = match template {
-        None => Webhook::new(webhook).map(|webhook| Arc::new(webhook) as _),
+    let all: Result<Arc<dyn ChannelAdapter>, _> = match template {
+        None => WebhookChannel::new(webhook).map(|webhook| Arc::new(webhook) as _),
         Some(template) => {
-            let pages = config.http.public_url.as_deref().map(|url| pages(url, cluster));
-            // A fleet's notices name their cluster already.
+            let pages = config.http.public_url.as_deref().map(|url| cluster_pages_url(url, cluster));
+            // In a fleet, `ClusterNotifier` already adds the cluster's name.
             let name = config.cluster.clone().filter(|_| cluster.is_none());
-            let service = ServiceConfig { webhook, template: *template, values, cluster: name, pages };
-            Service::new(service).map(|service| Arc::new(service) as _)
+            let service = ServiceChannelConfig { webhook, template: *template, values, cluster: name, pages };
+            ServiceChannel::new(service).map(|service| Arc::new(service) as _)
         }
     };
     all.map_err(|e| wrong(e.to_string()))
 }
 
-/// Where the pages of this cluster begin.
-fn pages(public_url: &str, cluster: Option<&ClusterName>) -> String {
+/// The base URL of this cluster's web pages.
+fn cluster_pages_url(public_url: &str, cluster: Option<&ClusterName>) -> String {
     let root = public_url.trim_end_matches('/');
     cluster.map_or_else(|| root.to_owned(), |cluster| format!("{root}/clusters/{cluster}"))
 }
 
-/// A mail server as the section at `place` says.
+/// Converts mail settings to an SMTP configuration. `section` is their configuration path, for error messages.
 ///
 /// # Errors
-/// A matter of configuration.
-pub fn post(mail: &MailSettings, place: &str) -> Result<PostConfig, Stop> {
-    let (port, login) = (mail.port(), mail.login());
+/// A fingerprint is malformed.
+pub fn build_smtp_config(mail: &MailSettings, section: &str) -> Result<SmtpConfig, CliError> {
+    let (port, login) = (mail.port(), mail.to_login());
     let MailSettings { host, tls, ca_pem, fingerprint, from, to, .. } = mail.clone();
-    let trust = trust(place, ca_pem, fingerprint.as_slice())?;
-    Ok(PostConfig { host, port, tls, login, trust, from, to, limit: None })
+    let trust = build_tls_trust(section, ca_pem, fingerprint.as_slice())?;
+    Ok(SmtpConfig { host, port, tls, login, trust, from, to, limit: None })
 }

@@ -1,56 +1,52 @@
-//! Reads the command line, and either is the service or asks one.
+//! Parses the command line, and then either runs the service or acts as its client.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use pitlane_cli::{Cli, Command, Exit, Stop};
+use pitlane_cli::{CliArgs, CliCommand, CliError, CliExit};
 use tracing::level_filters::LevelFilter;
 
 use crate::demo::{self, DemoOptions};
-use crate::service::telemetry::{self, Lines};
+use crate::service::telemetry::{self, LogLineFormat};
 
-/// What still runs when a command is done (a look at a silent member) is not waited for.
-const LEAVE_WITHIN: Duration = Duration::from_millis(500);
+/// How long exit waits for tasks that are still running, such as a read from an unresponsive member.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The whole program, from its command line to its exit code.
-pub fn program() -> ExitCode {
-    // Before anything that speaks TLS. It fails only when it was done already.
+pub fn run_program() -> ExitCode {
+    // Install the crypto provider before any use of TLS. This fails only if one is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    pitlane_cli::answer_the_shell();
-    let cli = Cli::parse_from(pitlane_cli::normal(std::env::args_os()));
+    pitlane_cli::handle_completion_request();
+    let cli = CliArgs::parse_from(pitlane_cli::expand_drain_flag(std::env::args_os()));
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
-            let stop = Stop::new(Exit::Failed, format!("the runtime does not start: {error}"));
-            return pitlane_cli::told(&cli.global, &stop).into();
+            let stop = CliError::new(CliExit::Failed, format!("the runtime does not start: {error}"));
+            return pitlane_cli::report_error(&cli.global, &stop).into();
         }
     };
-    let exit = runtime.block_on(run(&cli));
-    runtime.shutdown_timeout(LEAVE_WITHIN);
+    let exit = runtime.block_on(dispatch_command(&cli));
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     exit.into()
 }
 
-async fn run(cli: &Cli) -> Exit {
+async fn dispatch_command(cli: &CliArgs) -> CliExit {
     let global = &cli.global;
     let ended = match &cli.command {
-        None => Err(Stop::new(Exit::Usage, "what shall be done? See `pitlane --help`")),
-        Some(Command::Run) => super::service(global).await,
-        Some(Command::Demo(args)) => {
-            let options = DemoOptions {
-                speed: args.speed,
-                serve: args.serve,
-                dir: args.dir.clone(),
-                json: global.json,
-            };
-            telemetry::start(Lines::Text, LevelFilter::ERROR);
-            demo::run(options)
+        None => Err(CliError::new(CliExit::Usage, "what shall be done? See `pitlane --help`")),
+        Some(CliCommand::Run) => super::run_service(global).await,
+        Some(CliCommand::Demo(args)) => {
+            let options =
+                DemoOptions { speed: args.speed, serve: args.serve, dir: args.dir.clone(), json: global.json };
+            telemetry::init_logging(LogLineFormat::Text, LevelFilter::ERROR);
+            demo::run_demo(options)
                 .await
-                .map(|()| Exit::Done)
-                .map_err(|e| Stop::new(Exit::Failed, format!("{e:#}")))
+                .map(|()| CliExit::Done)
+                .map_err(|e| CliError::new(CliExit::Failed, format!("{e:#}")))
         }
-        Some(Command::Drain(args)) if args.standalone => super::drain_here(global, args).await,
-        Some(command) => return pitlane_cli::run(global, command, &super::LocalState).await,
+        Some(CliCommand::Drain(args)) if args.standalone => super::drain_standalone(global, args).await,
+        Some(command) => return pitlane_cli::run_command(global, command, &super::InProcessBackend).await,
     };
-    ended.unwrap_or_else(|stop| pitlane_cli::told(global, &stop))
+    ended.unwrap_or_else(|error| pitlane_cli::report_error(global, &error))
 }

@@ -1,12 +1,13 @@
-//! Reloads the configuration, at SIGHUP or on request.
+//! Reloads the configuration, on SIGHUP or on request.
 //!
-//! All of it or nothing: everything that the new files ask for is built first, and only when all of it could be built
-//! does any of it count, from the next turn on. Mistakes are reported in the log, as a metric and by `status`, and
-//! change nothing. Settings that need a restart are reported, too.
+//! A reload is all or nothing: everything that the new files need is built first, and only then applied, from the next
+//! turn on. Mistakes change nothing, and are reported in the log, as a metric and by `status`. Settings that need a
+//! restart are reported too.
 //!
-//! Files are not watched: an editor saves twice, and half of a new configuration must not be used.
+//! Files are not watched, because an editor may save in several steps and a half-written configuration must not be
+//! used.
 
-mod another;
+mod cluster_identity;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -14,72 +15,74 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use another::Cluster;
 use async_trait::async_trait;
+pub use cluster_identity::ClusterIdentity;
 use futures::future::join_all;
-use pitlane_cli::Stop;
-use pitlane_config::{Backup, Config, Database, Keep, LogFormat, Service};
+use pitlane_cli::CliError;
+use pitlane_config::{
+    ClusterConfig, LogFormat, PostgresSettings, RetentionSettings, ServiceConfig, StoreBackupSettings,
+};
 use pitlane_model::ids::ClusterName;
-use pitlane_model::shown::{InForce, RefusedConfig};
 use pitlane_model::time::Time;
-use pitlane_model::words::list;
-use pitlane_ports::{Clock, Configuration};
-use pitlane_reconcile::delivery::Channels;
-use pitlane_web::{Clients, Renewal, Replace};
+use pitlane_model::views::{ActiveConfig, RefusedConfig};
+use pitlane_model::words::format_list;
+use pitlane_ports::{Clock, ConfigPort};
+use pitlane_reconcile::delivery::NoticeChannels;
+use pitlane_web::{CertificateClients, RouterReplacer, TlsRenewer};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::service::public::{PublicListener, PublicSurface};
+use crate::service::status_page::{PublicListener, PublicSetup};
 use crate::service::systemd;
-use crate::service::telemetry::Metrics;
-use crate::service::{self, FleetParts, Outside, Unit};
+use crate::service::telemetry::ServiceMetrics;
+use crate::service::{self, Adapters, ClusterService, FleetParts};
 
-/// People who wait for an answer at once; more of them would learn the same.
-const ASKING_MAX: usize = 4;
-/// Reading some files ends sooner, unless their disk hangs. Below the surface's own deadline.
-const ANSWER_WITHIN: Duration = Duration::from_secs(15);
+/// The capacity of the queue of reload requests. Further ones would only get the same result.
+const QUEUED_RELOADS_MAX: usize = 4;
+/// How long a caller waits for a reload. Only a hung disk takes longer. Shorter than the HTTP request deadline.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// What a running service cannot change.
+/// The settings that take effect only after a restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FixedSettings {
     listen: SocketAddr,
-    speaks_tls: bool,
-    /// Of each cluster: where its public pages listen, and whether with TLS.
+    uses_tls: bool,
+    /// For each cluster, the address of its public listener and whether it uses TLS.
     public: Vec<Option<(SocketAddr, bool)>>,
     state: PathBuf,
     log: LogFormat,
-    backup: Option<Backup>,
-    keep: Keep,
-    database: Option<Database>,
-    /// Of a fleet.
+    backup: Option<StoreBackupSettings>,
+    keep: RetentionSettings,
+    database: Option<PostgresSettings>,
+    /// The names of a fleet's clusters; `None` for a single cluster.
     clusters: Option<BTreeSet<String>>,
 }
 
 impl FixedSettings {
-    pub fn of(service: &Service) -> Self {
-        let front = service.front();
+    pub fn from_service(service: &ServiceConfig) -> Self {
+        let front = service.process_config();
         let names = || service.clusters().iter().filter_map(|config| config.cluster.clone()).collect();
         let public =
-            |config: &Config| config.public.as_ref().map(|public| (public.listen, public.tls.is_some()));
+            |config: &ClusterConfig| config.public.as_ref().map(|public| (public.listen, public.tls.is_some()));
         Self {
             listen: front.http.listen,
-            speaks_tls: front.http.tls.is_some(),
+            uses_tls: front.http.tls.is_some(),
             public: service.clusters().iter().map(public).collect(),
             state: front.state.clone(),
             log: front.log,
             backup: front.store.backup.clone(),
             keep: front.store.keep.clone(),
             database: front.store.postgres.clone(),
-            clusters: matches!(service, Service::Fleet { .. }).then(names),
+            clusters: matches!(service, ServiceConfig::Fleet { .. }).then(names),
         }
     }
 
-    /// The keys that differ, and count only after a restart.
-    fn differs(&self, new: &Self) -> Vec<String> {
+    /// The keys whose values differ in `new`, and which therefore need a restart.
+    fn changed_keys(&self, new: &Self) -> Vec<String> {
         [
             ("http.listen", self.listen != new.listen),
-            ("http.tls (with or without it)", self.speaks_tls != new.speaks_tls),
+            ("http.tls (with or without it)", self.uses_tls != new.uses_tls),
             ("public (its listener, or TLS on it)", self.public != new.public),
             ("state", self.state != new.state),
             ("log", self.log != new.log),
@@ -93,63 +96,58 @@ impl FixedSettings {
         .collect()
     }
 
-    /// Why nothing of the new configuration can count while this process runs.
-    fn other_clusters(&self, new: &Self) -> Option<String> {
+    /// Describes a change in the set of clusters, which rules out the whole reload; `None` if the set is the same.
+    fn describe_cluster_set_change(&self, new: &Self) -> Option<String> {
         let (old, new) = match (&self.clusters, &new.clusters) {
             (None, None) => return None,
             (Some(old), Some(new)) => (old, new),
             (None, Some(_)) => {
-                return Some(
-                    "clusters: one cluster is served, and this is a fleet; restart pitlane".to_owned(),
-                );
+                return Some("clusters: one cluster is served, and this is a fleet; restart pitlane".to_owned());
             }
             (Some(_), None) => {
-                return Some(
-                    "clusters: a fleet is served, and this is one cluster; restart pitlane".to_owned(),
-                );
+                return Some("clusters: a fleet is served, and this is one cluster; restart pitlane".to_owned());
             }
         };
         let changed =
-            |what: &str, names: Vec<&String>| (!names.is_empty()).then(|| format!("{what} {}", list(names)));
+            |what: &str, names: Vec<&String>| (!names.is_empty()).then(|| format!("{what} {}", format_list(names)));
         let new_ones = changed("new are", new.difference(old).collect());
         let gone = changed("gone are", old.difference(new).collect());
         let changed: Vec<String> = new_ones.into_iter().chain(gone).collect();
-        (!changed.is_empty())
-            .then(|| format!("clusters: {}; restart pitlane to serve these ones", changed.join(", ")))
+        (!changed.is_empty()).then(|| format!("clusters: {}; restart pitlane to serve these ones", changed.join(", ")))
     }
 }
 
-/// Asks for a reload, and has the configuration in force.
+/// Requests reloads, and reports the status of the configuration in force.
 pub struct ReloadHandle {
-    ask: mpsc::Sender<oneshot::Sender<()>>,
-    now: watch::Sender<InForce>,
-    metrics: Arc<Metrics>,
+    request_sender: mpsc::Sender<oneshot::Sender<()>>,
+    status: watch::Sender<ActiveConfig>,
+    metrics: Arc<ServiceMetrics>,
 }
 
-/// Requests for a reload, as the reloading task receives them.
-pub struct Requests {
+/// The receiving end of the reload requests, owned by the reload task.
+pub struct ReloadRequests {
     requests: mpsc::Receiver<oneshot::Sender<()>>,
     reload: Arc<ReloadHandle>,
 }
 
-pub fn reload(since: Time, metrics: Arc<Metrics>) -> (Arc<ReloadHandle>, Requests) {
-    let (ask, requests) = mpsc::channel(ASKING_MAX);
-    let now = InForce { since, needs_restart: Vec::new(), tickets_lack: Vec::new(), refused: None };
-    metrics.configuration(&now);
-    let reload = Arc::new(ReloadHandle { ask, now: watch::Sender::new(now), metrics });
-    (reload.clone(), Requests { requests, reload })
+pub fn reload_channel(since: Time, metrics: Arc<ServiceMetrics>) -> (Arc<ReloadHandle>, ReloadRequests) {
+    let (request_sender, requests) = mpsc::channel(QUEUED_RELOADS_MAX);
+    let now = ActiveConfig { since, needs_restart: Vec::new(), tickets_lack: Vec::new(), refused: None };
+    metrics.record_config_status(&now);
+    let reload = Arc::new(ReloadHandle { request_sender, status: watch::Sender::new(now), metrics });
+    (reload.clone(), ReloadRequests { requests, reload })
 }
 
 impl ReloadHandle {
-    /// When the configuration began to count that counts.
-    pub fn since(&self) -> Time {
-        self.now.borrow().since
+    /// When the current configuration took effect.
+    pub fn in_force_since(&self) -> Time {
+        self.status.borrow().since
     }
 
-    /// What the ticket system lacks for the configuration that is in force since `since`. Ignored if another configuration
-    /// is in force by then.
-    pub fn tickets_lack(&self, since: Time, lacks: Vec<String>) {
-        self.now.send_if_modified(|now| {
+    /// Records the ticket system's problems with the configuration that took effect at `since`. Ignored if a newer
+    /// configuration is in force.
+    pub fn record_ticket_problems(&self, since: Time, lacks: Vec<String>) {
+        self.status.send_if_modified(|now| {
             let current = now.since == since;
             if current {
                 now.tickets_lack.extend(lacks);
@@ -160,63 +158,61 @@ impl ReloadHandle {
 }
 
 #[async_trait]
-impl Configuration for ReloadHandle {
-    async fn reload(&self) -> InForce {
+impl ConfigPort for ReloadHandle {
+    async fn reload_config(&self) -> ActiveConfig {
         let (answer, answered) = oneshot::channel();
         let asking = async {
-            if self.ask.send(answer).await.is_ok() {
+            if self.request_sender.send(answer).await.is_ok() {
                 let _ = answered.await;
             }
         };
-        if tokio::time::timeout(ANSWER_WITHIN, asking).await.is_err() {
-            tracing::warn!("the configuration is still being read after {} s", ANSWER_WITHIN.as_secs());
+        if tokio::time::timeout(RELOAD_TIMEOUT, asking).await.is_err() {
+            tracing::warn!("the configuration is still being read after {} s", RELOAD_TIMEOUT.as_secs());
         }
-        self.in_force()
+        self.active_config()
     }
 
-    fn in_force(&self) -> InForce {
-        self.now.borrow().clone()
+    fn active_config(&self) -> ActiveConfig {
+        self.status.borrow().clone()
     }
 }
 
-/// Reads the configuration again, one time after the other.
-pub struct Reload {
+/// The task that performs reloads, one at a time.
+pub struct Reloader {
     pub path: PathBuf,
     pub fixed: FixedSettings,
-    pub units: Arc<Vec<Unit>>,
-    /// Of a fleet.
+    pub cluster_services: Arc<Vec<ClusterService>>,
+    /// `None` for a single cluster.
     pub fleet_parts: Option<FleetParts>,
     pub clock: Arc<dyn Clock>,
-    pub replace: Replace,
-    pub renewal: Renewal,
-    /// In the order of the units.
+    pub replace: RouterReplacer,
+    pub renewal: TlsRenewer,
+    /// In the same order as `cluster_services`.
     pub public: Vec<Option<PublicListener>>,
 }
 
-/// Everything that a new configuration needs, ready to be used.
+/// Everything that a new configuration needs, built but not yet applied.
 struct NewConfiguration {
-    service: Service,
-    /// In the order of the units.
-    units: Vec<NewUnit>,
-    surface: axum::Router,
-    tls: Option<(Arc<rustls::ServerConfig>, Clients)>,
+    service: ServiceConfig,
+    /// In the same order as the running cluster services.
+    cluster_setups: Vec<NewClusterSetup>,
+    router: axum::Router,
+    tls: Option<(Arc<rustls::ServerConfig>, CertificateClients)>,
 }
 
-struct NewUnit {
-    config: Config,
-    outside: Outside,
-    channels: Channels,
-    public: PublicSurface,
+struct NewClusterSetup {
+    config: ClusterConfig,
+    adapters: Adapters,
+    channels: NoticeChannels,
+    public: PublicSetup,
 }
 
-impl Reload {
-    /// Until `stop`.
-    pub async fn run(self, mut requests: Requests, stop: CancellationToken) {
+impl Reloader {
+    /// Reloads on each SIGHUP or request, until `stop` is cancelled.
+    pub async fn run_reload_loop(self, mut requests: ReloadRequests, stop: CancellationToken) {
         let this = Arc::new(self);
         let Ok(mut hangup) = signal(SignalKind::hangup()) else {
-            tracing::error!(
-                "SIGHUP cannot be heard; the configuration is read again by `pitlane reload` alone"
-            );
+            tracing::error!("SIGHUP cannot be heard; the configuration is read again by `pitlane reload` alone");
             return;
         };
         loop {
@@ -225,111 +221,117 @@ impl Reload {
                 _ = hangup.recv() => None,
                 Some(answer) = requests.requests.recv() => Some(answer),
             };
-            systemd::reloading();
-            this.clone().again(&requests.reload).await;
-            systemd::ready();
-            // The caller may have gone.
+            systemd::notify_reloading();
+            this.clone().reload_once(&requests.reload).await;
+            systemd::notify_ready();
+            // Ignore the result: the caller may have stopped waiting.
             answer.map(|answer| answer.send(()));
         }
     }
 
-    async fn again(self: Arc<Self>, reload: &ReloadHandle) {
+    async fn reload_once(self: Arc<Self>, reload: &ReloadHandle) {
         let this = self.clone();
-        // Files are read: off the threads that serve.
-        let built = tokio::task::spawn_blocking(move || this.build()).await;
+        // Building reads files, so run it on a blocking thread.
+        let built = tokio::task::spawn_blocking(move || this.build_configuration()).await;
         let now = self.clock.now();
-        let before = reload.in_force();
+        let before = reload.active_config();
         let in_force = match built {
-            Ok(Ok(built)) => match self.of_other_clusters(&built.units).await {
+            Ok(Ok(built)) => match self.check_same_clusters(&built.cluster_setups).await {
                 none if none.is_empty() => {
-                    let ticket_systems: Vec<_> =
-                        built.units.iter().filter_map(|unit| unit.outside.ticket_system()).collect();
-                    let mut in_force = self.take(built, now);
+                    let ticket_systems: Vec<_> = built
+                        .cluster_setups
+                        .iter()
+                        .filter_map(|cluster_service| cluster_service.adapters.ticket_system())
+                        .collect();
+                    let mut in_force = self.apply_configuration(built, now);
                     for lacks in
-                        join_all(ticket_systems.iter().map(|system| service::tickets_lack(system))).await
+                        join_all(ticket_systems.iter().map(|system| service::check_ticket_configuration(system))).await
                     {
                         in_force.tickets_lack.extend(lacks);
                     }
                     in_force
                 }
-                mistakes => refused(before, now, mistakes),
+                mistakes => refuse_reload(before, now, mistakes),
             },
-            Ok(Err(mistakes)) => refused(before, now, mistakes),
-            Err(error) => refused(before, now, vec![format!("reading it ended badly: {error}")]),
+            Ok(Err(mistakes)) => refuse_reload(before, now, mistakes),
+            Err(error) => refuse_reload(before, now, vec![format!("reading it ended badly: {error}")]),
         };
-        reload.metrics.configuration(&in_force);
-        reload.now.send_replace(in_force);
+        reload.metrics.record_config_status(&in_force);
+        reload.status.send_replace(in_force);
     }
 
-    /// Why this configuration must not count while the cases that are open are.
-    async fn of_other_clusters(&self, built: &[NewUnit]) -> Vec<String> {
+    /// Returns a mistake for each new configuration that points to a different cluster while a case is open.
+    async fn check_same_clusters(&self, built: &[NewClusterSetup]) -> Vec<String> {
         let mut mistakes = Vec::new();
-        for (unit, new) in self.units.iter().zip(built) {
-            let Some(what) = unit.cluster().turned_into(&Cluster::of(&new.config)) else { continue };
+        for (cluster_service, new) in self.cluster_services.iter().zip(built) {
+            let Some(what) =
+                cluster_service.lock_identity().describe_difference(&ClusterIdentity::from_config(&new.config))
+            else {
+                continue;
+            };
             let what = format!("{}: {what}", self.path.display());
-            match unit.context.stored.store.load().await {
-                Ok(state) => mistakes.extend(another::refusal(&what, &state.cases)),
-                Err(trouble) => {
-                    mistakes.push(format!("{what}, and whether a case is open cannot be read: {trouble}"))
-                }
+            match cluster_service.context.stored.store.load_state().await {
+                Ok(state) => mistakes.extend(cluster_identity::refusal_if_cases_open(&what, &state.cases)),
+                Err(error) => mistakes.push(format!("{what}, and whether a case is open cannot be read: {error}")),
             }
         }
         mistakes
     }
 
     /// # Errors
-    /// All mistakes, as lines.
-    fn build(&self) -> Result<NewConfiguration, Vec<String>> {
-        let mistake = |stop: Stop| vec![stop.text];
-        let service = pitlane_config::serve(&self.path)
-            .map_err(|mistakes| mistakes.list().iter().map(ToString::to_string).collect::<Vec<_>>())?;
-        if let Some(what) = self.fixed.other_clusters(&FixedSettings::of(&service)) {
+    /// All mistakes in the configuration, one message each.
+    fn build_configuration(&self) -> Result<NewConfiguration, Vec<String>> {
+        let mistake = |stop: CliError| vec![stop.text];
+        let service = pitlane_config::load_service_config(&self.path)
+            .map_err(|mistakes| mistakes.as_slice().iter().map(ToString::to_string).collect::<Vec<_>>())?;
+        if let Some(what) = self.fixed.describe_cluster_set_change(&FixedSettings::from_service(&service)) {
             return Err(vec![format!("{}: {what}", self.path.display())]);
         }
-        let (mut units, mut hooks) = (Vec::new(), Vec::new());
-        for unit in self.units.iter() {
-            let name = unit.name.as_ref().map(ClusterName::as_str);
-            let config = service.cluster(name).map_err(|text| vec![text])?.clone();
-            let outside = service::outside(&config, &unit.context).map_err(mistake)?;
-            let channels = service::channels(&config, unit.name.as_ref()).map_err(mistake)?;
-            hooks.push(outside.hook());
-            let public = PublicSurface::of(&config, unit).map_err(mistake)?;
-            units.push(NewUnit { config, outside, channels, public });
+        let (mut cluster_setups, mut hooks) = (Vec::new(), Vec::new());
+        for cluster_service in self.cluster_services.iter() {
+            let name = cluster_service.name.as_ref().map(ClusterName::as_str);
+            let config = service.find_cluster(name).map_err(|text| vec![text])?.clone();
+            let adapters = service::build_adapters(&config, &cluster_service.context).map_err(mistake)?;
+            let channels = service::build_channels(&config, cluster_service.name.as_ref()).map_err(mistake)?;
+            hooks.push(adapters.ticket_webhook_router());
+            let public = PublicSetup::from_config(&config, cluster_service).map_err(mistake)?;
+            cluster_setups.push(NewClusterSetup { config, adapters, channels, public });
         }
-        let tls = service::tls(service.front()).map_err(mistake)?;
-        let surface =
-            service::surface(&service, &self.units, hooks, self.fleet_parts.as_ref()).map_err(mistake)?;
-        Ok(NewConfiguration { service, units, surface, tls })
+        let tls = service::build_server_tls(service.process_config()).map_err(mistake)?;
+        let router = service::build_service_router(&service, &self.cluster_services, hooks, self.fleet_parts.as_ref())
+            .map_err(mistake)?;
+        Ok(NewConfiguration { service, cluster_setups, router, tls })
     }
 
-    fn take(&self, built: NewConfiguration, now: Time) -> InForce {
-        let needs_restart = self.fixed.differs(&FixedSettings::of(&built.service));
-        for hint in pitlane_config::hints_of(&built.service) {
+    fn apply_configuration(&self, built: NewConfiguration, now: Time) -> ActiveConfig {
+        let needs_restart = self.fixed.changed_keys(&FixedSettings::from_service(&built.service));
+        for hint in pitlane_config::service_hints(&built.service) {
             tracing::warn!("{hint}");
         }
-        for ((unit, new), public) in self.units.iter().zip(built.units).zip(&self.public) {
+        for ((cluster_service, new), public) in self.cluster_services.iter().zip(built.cluster_setups).zip(&self.public)
+        {
             if let Some(public) = public {
-                public.show(new.public);
+                public.apply_setup(new.public);
             }
-            *unit.cluster() = Cluster::of(&new.config);
-            unit.leadership.replace(new.outside, new.config.rules, new.channels);
+            *cluster_service.lock_identity() = ClusterIdentity::from_config(&new.config);
+            cluster_service.leadership.replace_config(new.adapters, new.config.rules, new.channels);
         }
-        self.replace.with(built.surface);
+        self.replace.replace_router(built.router);
         if let Some((tls, clients)) = built.tls {
-            self.renewal.with(tls, clients);
+            self.renewal.replace_tls(tls, clients);
         }
         tracing::info!("the configuration was read again; it counts from the next turn on");
         for key in &needs_restart {
             tracing::warn!("{key} has changed; it counts only after a restart");
         }
-        InForce { since: now, needs_restart, tickets_lack: Vec::new(), refused: None }
+        ActiveConfig { since: now, needs_restart, tickets_lack: Vec::new(), refused: None }
     }
 }
 
-fn refused(before: InForce, at: Time, mistakes: Vec<String>) -> InForce {
+fn refuse_reload(before: ActiveConfig, at: Time, mistakes: Vec<String>) -> ActiveConfig {
     tracing::error!("the configuration was read again and is wrong; the one from before still counts");
     for mistake in &mistakes {
         tracing::error!("{mistake}");
     }
-    InForce { refused: Some(RefusedConfig { at, mistakes }), ..before }
+    ActiveConfig { refused: Some(RefusedConfig { at, mistakes }), ..before }
 }

@@ -1,4 +1,4 @@
-//! A service that runs: its clusters, and the one surface that they are reached through.
+//! A running service: its clusters, and the HTTP listener through which they are reached.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -8,183 +8,204 @@ use std::time::Duration;
 
 use axum::Router;
 use pitlane_adapters::store::{self, SqliteFleet};
-use pitlane_cli::{Exit, Stop};
-use pitlane_config::{Config, Service};
-use pitlane_ports::{Clock, Configuration};
-use pitlane_web::Listening;
+use pitlane_cli::{CliError, CliExit};
+use pitlane_config::{ClusterConfig, ServiceConfig};
+use pitlane_ports::{Clock, ConfigPort};
+use pitlane_web::BoundListener;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
+use super::cluster_service::{ClusterService, ProcessContext};
 use super::lease_watch::LeaseWatch;
-use super::stored::{self, Stored};
-use super::unit::{Common, Unit};
-use super::{SystemClock, failed, fleet, public, tls, unserved, usage, wakes};
-use crate::service::reload::{self, FixedSettings, Reload};
-use crate::service::telemetry::Metrics;
+use super::store_handles::{self, StoreHandles};
+use super::{SystemClock, build_server_tls, failure_error, fleet, status_page, unserved, usage_error, wakes};
+use crate::service::reload::{self, FixedSettings, Reloader};
+use crate::service::telemetry::ServiceMetrics;
 
-/// After the signal: the running turns are finished, then everything ends.
-const STOP_WITHIN: Duration = Duration::from_secs(20);
+/// How long shutdown waits for running turns to finish.
+const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub struct Running {
+pub struct RunningService {
     pub address: SocketAddr,
     stop: CancellationToken,
-    units: Arc<Vec<Unit>>,
+    cluster_services: Arc<Vec<ClusterService>>,
     tasks: Vec<JoinSet<()>>,
 }
 
-/// What a fleet has beside its clusters.
+/// The parts of a fleet that belong to no single cluster.
 #[derive(Clone)]
 pub struct FleetParts {
-    /// Where alerts that lead to no cluster are stored. In a file, its lock is the fleet's.
-    pub refused: Stored,
-    pub metrics: Arc<Metrics>,
-    /// Clusters that are not served, and why.
+    /// Stores the alerts that match no cluster. With SQLite, its file lock also locks the fleet.
+    pub refused: StoreHandles,
+    pub metrics: Arc<ServiceMetrics>,
+    /// The clusters that cannot be served, each with the reason.
     pub broken: Arc<BTreeMap<String, String>>,
 }
 
-impl Running {
-    /// `path`: the file that is read again when asked for.
+impl RunningService {
+    /// Starts the service. `path` is the configuration file to read on a reload.
     ///
     /// # Errors
-    /// The state is not ours to use, the port is taken, or a matter of configuration. One cluster of a fleet whose state cannot be
-    /// used does not stop the others: it is reported, and not served.
-    pub async fn start(service: Service, listen: SocketAddr, path: Option<PathBuf>) -> Result<Self, Stop> {
+    /// The state directory is unusable, the port is in use, or the configuration is invalid. In a fleet, a cluster with
+    /// unusable state is reported and skipped, and the others start.
+    pub async fn start_service(
+        service: ServiceConfig,
+        listen: SocketAddr,
+        path: Option<PathBuf>,
+    ) -> Result<Self, CliError> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-        let front = service.front();
+        let front = service.process_config();
         let metrics = match &service {
-            Service::One(_) => Metrics::new(),
-            Service::Fleet { .. } => Metrics::of_fleet(),
+            ServiceConfig::Single(_) => ServiceMetrics::new(),
+            ServiceConfig::Fleet { .. } => ServiceMetrics::for_fleet(),
         };
-        let metrics = Arc::new(metrics.map_err(|e| failed("metrics", e))?);
-        let (reload, polling) = reload::reload(clock.now(), metrics.clone());
-        let mut common = Common {
+        let metrics = Arc::new(metrics.map_err(|e| failure_error("metrics", e))?);
+        let (reload, polling) = reload::reload_channel(clock.now(), metrics.clone());
+        let mut process = ProcessContext {
             clock: clock.clone(),
-            pace: Arc::default(),
-            configuration: path.is_some().then(|| reload.clone() as Arc<dyn Configuration>),
+            rate_limiter: Arc::default(),
+            configuration: path.is_some().then(|| reload.clone() as Arc<dyn ConfigPort>),
             reload,
-            in_fleet: matches!(service, Service::Fleet { .. }),
-            places: None,
+            in_fleet: matches!(service, ServiceConfig::Fleet { .. }),
+            sqlite_budgets: None,
             database: None,
             directory: Default::default(),
             stop: CancellationToken::new(),
         };
-        common.database = stored::database(front).await?.map(|database| {
-            let leases = LeaseWatch::polling(database.clone(), common.stop.clone());
+        process.database = store_handles::connect_configured_database(front).await?.map(|database| {
+            let leases = LeaseWatch::spawn_polling(database.clone(), process.stop.clone());
             (database, leases)
         });
         let mut opened = Vec::new();
         let fleet_parts = match &service {
-            Service::One(config) => {
-                opened.push(Unit::open(config, metrics, &common)?);
+            ServiceConfig::Single(config) => {
+                opened.push(ClusterService::open(config, metrics, &process)?);
                 None
             }
-            Service::Fleet { clusters, .. } => {
-                let refused = match &common.database {
-                    Some((database, _)) => stored::of_no_cluster(database, &clock)?,
+            ServiceConfig::Fleet { clusters, .. } => {
+                let refused = match &process.database {
+                    Some((database, _)) => store_handles::unmatched_alert_store(database, &clock)?,
                     None => {
                         let refused = open_fleet_state(front, &clock)?;
-                        common.places = refused.fleet.clone();
+                        process.sqlite_budgets = refused.fleet.clone();
                         refused
                     }
                 };
-                let (units, mut broken) = open_all(clusters, &common)?;
-                broken.extend(unserved::left_behind(&front.state, clusters));
-                opened = units;
+                let (cluster_services, mut broken) = open_cluster_services(clusters, &process)?;
+                broken.extend(unserved::find_orphaned_states(&front.state, clusters));
+                opened = cluster_services;
                 Some(FleetParts { refused, metrics, broken: Arc::new(broken) })
             }
         };
-        let (units, hooks): (Vec<Unit>, Vec<Router>) = opened.into_iter().unzip();
-        let units = Arc::new(units);
-        let stop = common.stop.clone();
-        let speaks = tls(front)?;
-        let listening = Listening::bind(listen, speaks)
+        let (cluster_services, hooks): (Vec<ClusterService>, Vec<Router>) = opened.into_iter().unzip();
+        let cluster_services = Arc::new(cluster_services);
+        let stop = process.stop.clone();
+        let server_tls = build_server_tls(front)?;
+        let listening = BoundListener::bind(listen, server_tls)
             .await
-            .map_err(|e| failed(&format!("listening on {listen}"), e))?;
+            .map_err(|e| failure_error(&format!("listening on {listen}"), e))?;
         let address = listening.address;
-        let (replace, router) =
-            pitlane_web::replaceable(fleet::surface(&service, &units, hooks, fleet_parts.as_ref())?);
+        let (replace, router) = pitlane_web::replaceable_router(fleet::build_service_router(
+            &service,
+            &cluster_services,
+            hooks,
+            fleet_parts.as_ref(),
+        )?);
         if let Some(fleet_parts) = &fleet_parts {
-            unserved::wake(&service, fleet_parts, &stop)?;
-            if let Some(places) = &fleet_parts.refused.fleet {
-                unserved::gone(&service, fleet_parts, &**places, common.database.is_none()).await;
+            unserved::page_for_unserved_clusters(&service, fleet_parts, &stop)?;
+            if let Some(budgets) = &fleet_parts.refused.fleet {
+                unserved::release_orphaned_slots(&service, fleet_parts, &**budgets, process.database.is_none()).await;
             }
         }
-        // `drain --standalone` has no file to read again, and serves no public pages.
-        let public = if path.is_some() { public::listen(&service, &units, &stop).await? } else { Vec::new() };
-        let mut tasks: Vec<JoinSet<()>> = units.iter().map(|unit| unit.begin(&stop)).collect();
-        if let Some((database, _)) = common.database {
-            tokio::spawn(wakes::listen(database, units.clone(), stop.clone()));
+        // `drain --standalone` has no file to reload, and serves no public pages.
+        let public = if path.is_some() {
+            status_page::start_public_listeners(&service, &cluster_services, &stop).await?
+        } else {
+            Vec::new()
+        };
+        let mut tasks: Vec<JoinSet<()>> =
+            cluster_services.iter().map(|cluster_service| cluster_service.spawn_tasks(&stop)).collect();
+        if let Some((database, _)) = process.database {
+            tokio::spawn(wakes::poll_wake_counters(database, cluster_services.clone(), stop.clone()));
         }
         if let Some(path) = path {
-            let (fixed, renewal) = (FixedSettings::of(&service), listening.renewal());
-            let reload =
-                Reload { path, fixed, units: units.clone(), fleet_parts, clock, replace, renewal, public };
-            tokio::spawn(reload.run(polling, stop.clone()));
+            let (fixed, renewal) = (FixedSettings::from_service(&service), listening.tls_renewer());
+            let reload = Reloader {
+                path,
+                fixed,
+                cluster_services: cluster_services.clone(),
+                fleet_parts,
+                clock,
+                replace,
+                renewal,
+                public,
+            };
+            tokio::spawn(reload.run_reload_loop(polling, stop.clone()));
         }
         let mut serving = JoinSet::new();
-        serving.spawn(pitlane_web::serve(listening, router, stop.clone()));
+        serving.spawn(pitlane_web::serve_http(listening, router, stop.clone()));
         tasks.push(serving);
-        Ok(Self { address, stop, units, tasks })
+        Ok(Self { address, stop, cluster_services, tasks })
     }
 
-    /// Returns when every loop has begun to look for the first time.
-    pub async fn first_look(&self) {
-        for unit in self.units.iter() {
-            // The loop holds the other end as long as it runs; when it ends, its task reports that.
-            let _ = unit.begun.clone().wait_for(|begun| *begun).await;
+    /// Returns once every cluster's loop has begun its first turn.
+    pub async fn wait_for_first_turns(&self) {
+        for cluster_service in self.cluster_services.iter() {
+            // Ignore the error: it means that the loop has ended, which its task reports.
+            let _ = cluster_service.begun.clone().wait_for(|begun| *begun).await;
         }
     }
 
-    /// An effect that was asked for is not torn: the turns end first, if they end in time. If they do not, every step was
-    /// written down before it was taken, as for any other death.
-    pub async fn stop(self) -> Exit {
+    /// Lets running turns finish, so that no step is interrupted. A turn that exceeds the timeout is abandoned, which
+    /// is as safe as a crash because every step is saved before it is executed.
+    pub async fn shut_down(self) -> CliExit {
         self.stop.cancel();
-        let ended = futures::future::join_all(self.tasks.into_iter().map(well));
-        match tokio::time::timeout(STOP_WITHIN, ended).await {
-            Ok(ended) if ended.iter().all(|well| *well) => Exit::Done,
-            Ok(_) => Exit::Failed,
+        let ended = futures::future::join_all(self.tasks.into_iter().map(join_without_panics));
+        match tokio::time::timeout(STOP_TIMEOUT, ended).await {
+            Ok(ended) if ended.iter().all(|no_panic| *no_panic) => CliExit::Done,
+            Ok(_) => CliExit::Failed,
             Err(_) => {
-                tracing::warn!("a turn did not end within {} s and is left behind", STOP_WITHIN.as_secs());
-                Exit::Done
+                tracing::warn!("a turn did not end within {} s and is left behind", STOP_TIMEOUT.as_secs());
+                CliExit::Done
             }
         }
     }
 }
 
-/// All of them ended, and none by a panic.
-async fn well(mut tasks: JoinSet<()>) -> bool {
-    let mut well = true;
+/// Waits for all tasks, and returns whether none of them panicked.
+async fn join_without_panics(mut tasks: JoinSet<()>) -> bool {
+    let mut no_panic = true;
     while let Some(ended) = tasks.join_next().await {
-        well &= ended.is_ok();
+        no_panic &= ended.is_ok();
     }
-    well
+    no_panic
 }
 
-/// The contents of the fleet's own directory. Only the process that has locked it serves this fleet.
-fn open_fleet_state(front: &Config, clock: &Arc<dyn Clock>) -> Result<Stored, Stop> {
-    store::fit(&front.state).map_err(|e| failed("the fleet's state", e))?;
-    let refused =
-        store::open(&front.state, clock.clone()).map_err(|e| failed("the fleet's state", e.chain()))?;
-    let places = SqliteFleet::open(&front.state).map_err(|e| failed("the fleet's state", e.chain()))?;
-    Ok(Stored::file(&refused, Some(Arc::new(places))))
+/// Locks and opens the fleet's own state directory. Only the process with this lock serves the fleet.
+fn open_fleet_state(front: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<StoreHandles, CliError> {
+    store::check_state_dir(&front.state).map_err(|e| failure_error("the fleet's state", e))?;
+    let refused = store::open_store(&front.state, clock.clone())
+        .map_err(|e| failure_error("the fleet's state", e.full_message()))?;
+    let budgets = SqliteFleet::open(&front.state).map_err(|e| failure_error("the fleet's state", e.full_message()))?;
+    Ok(StoreHandles::from_sqlite(&refused, Some(Arc::new(budgets))))
 }
 
-type Opened = (Vec<(Unit, Router)>, BTreeMap<String, String>);
+type OpenedClusters = (Vec<(ClusterService, Router)>, BTreeMap<String, String>);
 
-/// Every cluster whose state can be used.
-fn open_all(clusters: &[Config], common: &Common) -> Result<Opened, Stop> {
-    let (mut units, mut broken) = (Vec::new(), BTreeMap::new());
+/// Opens every cluster whose state is usable, and returns the reasons for the others.
+fn open_cluster_services(clusters: &[ClusterConfig], process: &ProcessContext) -> Result<OpenedClusters, CliError> {
+    let (mut cluster_services, mut broken) = (Vec::new(), BTreeMap::new());
     for config in clusters {
         let name = config.cluster.clone().unwrap_or_default();
-        let metrics = Metrics::of(Some(&name)).map_err(|e| failed("metrics", e))?;
-        match Unit::open(config, Arc::new(metrics), common) {
-            Ok(unit) => units.push(unit),
-            Err(stop) if stop.exit == Exit::Usage => return Err(usage(format!("cluster {name}: {stop}"))),
+        let metrics = ServiceMetrics::for_cluster(Some(&name)).map_err(|e| failure_error("metrics", e))?;
+        match ClusterService::open(config, Arc::new(metrics), process) {
+            Ok(cluster_service) => cluster_services.push(cluster_service),
+            Err(stop) if stop.exit == CliExit::Usage => return Err(usage_error(format!("cluster {name}: {stop}"))),
             Err(stop) => {
                 tracing::error!("cluster {name} is not served: {stop}");
                 broken.insert(name, stop.text);
             }
         }
     }
-    Ok((units, broken))
+    Ok((cluster_services, broken))
 }

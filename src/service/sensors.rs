@@ -1,43 +1,46 @@
-//! Whether Prometheus has a sample of each node for each policy in force: asked by `config check --send`.
+//! For `config check --send`: checks that Prometheus has a sample of each node for each active policy.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use pitlane_config::{Config, exporters};
-use pitlane_model::coverage::Coverage;
+use pitlane_config::{ClusterConfig, exporters};
+use pitlane_model::coverage::SensorCoverage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
-use pitlane_model::seen::Trouble;
-use pitlane_ports::{Clock, Pve};
+use pitlane_model::seen::PortError;
+use pitlane_ports::{Clock, PvePort};
 
-/// `None`: no Prometheus is configured, or no cluster.
-pub async fn ask(config: &Config, clock: Arc<dyn Clock>) -> Option<Result<Coverage, Trouble>> {
-    let prometheus = match super::outside::prometheus(config, &clock) {
+/// Returns `None` if Prometheus or the cluster is not configured.
+pub async fn check_sensor_coverage(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Option<Result<SensorCoverage, PortError>> {
+    let prometheus = match super::wiring::build_prometheus_client(config, &clock) {
         Ok(prometheus) => prometheus?,
-        Err(stop) => return Some(Err(Trouble::NotConfigured(stop.to_string()))),
+        Err(stop) => return Some(Err(PortError::NotConfigured(stop.to_string()))),
     };
-    let nodes = nodes(config, clock).await;
+    let nodes = member_names(config, clock).await;
     if nodes.is_empty() {
         return None;
     }
     let by_bmc = |policy: &Policy, node: &NodeName| {
         policy.sensor.as_ref().is_some_and(|sensor| sensor.bmc)
             && config.bmc.nodes.contains_key(node)
-            && exporters::known_to_a_bmc(&policy.class)
+            && exporters::is_listed_by_bmc(&policy.class)
     };
-    Some(prometheus.coverage(&config.rules.policies, &nodes, by_bmc).await)
+    Some(prometheus.check_coverage(&config.rules.policies, &nodes, by_bmc).await)
 }
 
-/// The cluster's members; if it cannot be asked, those that the configuration names.
-async fn nodes(config: &Config, clock: Arc<dyn Clock>) -> BTreeSet<NodeName> {
+/// The cluster's members or, if it cannot be queried, the configured endpoints.
+async fn member_names(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<NodeName> {
     let Some(proxmox) = &config.proxmox else { return BTreeSet::new() };
-    if let Ok(settings) = super::outside::proxmox_settings(proxmox)
-        && let Ok(pve) = pitlane_adapters::pve::Proxmox::connect(settings, clock)
+    if let Ok(settings) = super::wiring::proxmox_settings(proxmox)
+        && let Ok(pve) = pitlane_adapters::pve::ProxmoxAdapter::with_https(settings, clock)
     {
         let nobody = Default::default();
-        let view = pve.look(&nobody, &Default::default(), &Default::default()).await;
-        if let Some(opinion) = view.first.any_age() {
-            return opinion.nodes.keys().cloned().collect();
+        let view = pve.observe_cluster(&nobody, &Default::default(), &Default::default()).await;
+        if let Some(snapshot) = view.first.last_value() {
+            return snapshot.nodes.keys().cloned().collect();
         }
     }
     proxmox.endpoints.iter().map(|endpoint| endpoint.node.clone()).collect()

@@ -1,60 +1,61 @@
-//! `check --standalone`: one look at the cluster and one judgement for each node, in this process. It needs no running service,
-//! only reads, and leaves nothing behind. Where a service's store can be read, its cases count as they do for the service.
+//! Implements `check --standalone`: observes the cluster once and computes a verdict for each node, in this process. It
+//! needs no running service and writes nothing. If a service's store is readable, its open cases are taken into
+//! account.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use pitlane_adapters::pve::{CephFound, Proxmox};
+use pitlane_adapters::pve::{DetectedCeph, ProxmoxAdapter};
 use pitlane_adapters::store::{self, MemoryStore};
-use pitlane_cli::{Exit, Stop};
-use pitlane_config::{Config, Whereabouts};
+use pitlane_cli::{CliError, CliExit};
+use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::Seen;
-use pitlane_model::shown::Judged;
-use pitlane_model::state::State;
-use pitlane_model::words::list;
-use pitlane_ports::{Clock, Store};
-use pitlane_reconcile::{Reconciler, World};
+use pitlane_model::state::StoredState;
+use pitlane_model::views::VerdictWithPlan;
+use pitlane_model::words::format_list;
+use pitlane_ports::{Clock, StorePort};
+use pitlane_reconcile::{Ports, Reconciler};
 
-use super::stored::{self, Stored};
-use super::telemetry::Metrics;
-use super::{ClusterContext, SystemClock, failed, outside, systemd};
+use super::store_handles::{self, StoreHandles};
+use super::telemetry::ServiceMetrics;
+use super::{ClusterContext, SystemClock, failure_error, systemd, wiring};
 
-/// Nodes that are judged at the same time: most of it is waiting, and members have other work.
-const AT_ONCE: usize = 4;
-/// This command is also for the day on which the database does not answer.
-const STORE_WITHIN: Duration = Duration::from_secs(3);
+/// How many nodes are checked concurrently: the work is mostly waiting, but the members should not be overloaded.
+const CONCURRENT_NODES: usize = 4;
+/// How long to wait for the store. The command must also work while the database is down.
+const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// `only`: this node; otherwise every member.
+/// Computes the verdict for the node `only`, or for every member.
 ///
 /// # Errors
-/// A matter of configuration, or a cluster that cannot be seen.
-pub async fn judge(
-    config: &Config,
-    state: Option<&Whereabouts>,
+/// The configuration is invalid, or the cluster cannot be observed.
+pub async fn compute_verdicts(
+    config: &ClusterConfig,
+    state: Option<&StoreLocation>,
     only: Option<&NodeName>,
-) -> Result<Vec<Judged>, Stop> {
+) -> Result<Vec<VerdictWithPlan>, CliError> {
     let mut config = config.clone();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     if config.ceph.client.is_none() && config.rules.ceph == CephSetup::Hyperconverged {
-        config.rules.ceph = ceph_there(&config, clock.clone()).await;
+        config.rules.ceph = detect_ceph_setup(&config, clock.clone()).await;
     }
-    let memory = Stored::memory(&MemoryStore::in_memory(clock));
-    let world = world(&config, memory.clone())?;
-    let pve = world.pve.clone();
-    let looker = Reconciler::new(world, config.rules.clone(), Arc::default());
-    let unseen = |why: &dyn std::fmt::Display| Stop::new(Exit::Unseen, why.to_string());
+    let memory = StoreHandles::from_memory_store(&MemoryStore::in_memory(clock));
+    let ports = build_standalone_ports(&config, memory.clone())?;
+    let pve = ports.pve.clone();
+    let looker = Reconciler::new(ports, config.rules.clone(), Arc::default());
+    let unseen = |why: &dyn std::fmt::Display| CliError::new(CliExit::Unseen, why.to_string());
     let nobody = Default::default();
-    let view = pve.look(&nobody, &Default::default(), &nobody).await;
-    let members = view.first.any_age().map(|seen| seen.nodes.keys().cloned().collect::<Vec<NodeName>>());
+    let view = pve.observe_cluster(&nobody, &Default::default(), &nobody).await;
+    let members = view.first.last_value().map(|seen| seen.nodes.keys().cloned().collect::<Vec<NodeName>>());
     let nodes = match (only, members) {
         (Some(node), Some(members)) if !members.contains(node) => {
-            let text = format!("there is no node {node} in this cluster; members are {}", list(members));
-            return Err(Stop::new(Exit::Usage, text));
+            let text = format!("there is no node {node} in this cluster; members are {}", format_list(members));
+            return Err(CliError::new(CliExit::Usage, text));
         }
-        // What cannot be seen is part of the verdict.
+        // Continue even if the cluster is unreachable: the verdict then reports what is unknown.
         (Some(node), _) => vec![node.clone()],
         (None, Some(members)) => members,
         (None, None) => {
@@ -65,74 +66,76 @@ pub async fn judge(
             return Err(unseen(&why));
         }
     };
-    let stored = tokio::time::timeout(STORE_WITHIN, read_store(state, &memory)).await;
+    let stored = tokio::time::timeout(STORE_TIMEOUT, load_service_state(state, &memory)).await;
     let state = &stored.ok().flatten().unwrap_or_default();
-    let (looker, is_seen) = (&looker, view.first.any_age().is_some());
-    let mut looks = Vec::new();
+    let (looker, is_seen) = (&looker, view.first.last_value().is_some());
+    let mut checks = Vec::new();
     for node in &nodes {
-        looks.push(async move {
+        checks.push(async move {
             if is_seen {
-                looker.survey_patiently(node).await;
+                looker.prefetch_survey(node).await;
             }
-            looker.judge_with(node, state).await
+            looker.assess_node_with_state(node, state).await
         });
     }
-    let judged: Vec<Judged> =
-        stream::iter(looks).buffered(AT_ONCE).try_collect().await.map_err(|why| unseen(&why))?;
-    // Alertmanager is not asked here, so an alarm's case cannot be judged.
-    Ok(judged.iter().map(|one| Judged { in_place: None, ..one.of_manual_drain().clone() }).collect())
+    let judged: Vec<VerdictWithPlan> =
+        stream::iter(checks).buffered(CONCURRENT_NODES).try_collect().await.map_err(|why| unseen(&why))?;
+    // Alertmanager is not queried here, so keep only the verdict for a manual drain.
+    Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
 }
 
-/// The service's state; its alerts are copied into `memory`. `None`: there is no store, or this user may not read it.
-async fn read_store(state: Option<&Whereabouts>, memory: &Stored) -> Option<State> {
-    let store: Box<dyn Store> = match state? {
-        Whereabouts::Dir(dir) => Box::new(store::open_to_read(dir, Arc::new(SystemClock), false).ok()?),
-        Whereabouts::Database { database, cluster, .. } => {
-            Box::new(stored::reader(database, cluster).await.ok()?)
+/// Loads the service's state, and copies its firing alerts into `memory`. Returns `None` if there is no store or this
+/// user cannot read it.
+async fn load_service_state(state: Option<&StoreLocation>, memory: &StoreHandles) -> Option<StoredState> {
+    let store: Box<dyn StorePort> = match state? {
+        StoreLocation::Dir(dir) => Box::new(store::open_store_read_only(dir, Arc::new(SystemClock), false).ok()?),
+        StoreLocation::Database { database, cluster, .. } => {
+            Box::new(store_handles::open_postgres_reader(database, cluster).await.ok()?)
         }
     };
-    let firing = store.episodes(SystemClock.now()).await.ok()?;
-    memory.inbox.ingest(firing.iter().cloned().collect()).await.ok()?;
-    store.load().await.ok()
+    let firing = store.load_episodes(SystemClock.now()).await.ok()?;
+    memory.inbox.ingest_alerts(firing.iter().cloned().collect()).await.ok()?;
+    store.load_state().await.ok()
 }
 
-/// What a single look in this process needs.
+/// Builds the ports for a single observation in this process.
 ///
 /// # Errors
-/// A matter of configuration.
-pub(super) fn world(config: &Config, stored: Stored) -> Result<World, Stop> {
+/// The configuration is invalid.
+pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandles) -> Result<Ports, CliError> {
     let mut config = config.clone();
-    // A verdict rests on Proxmox, Ceph and the helper alone.
+    // A verdict needs only Proxmox, Ceph and the helper.
     let file = &mut config.file;
     (file.alertmanager, file.prometheus, file.tickets) = (None, None, None);
     (file.bmc, file.notify) = Default::default();
-    let metrics = Arc::new(Metrics::new().map_err(|e| failed("metrics", e))?);
-    let (meter, _) = systemd::watched(metrics.clone());
+    let metrics = Arc::new(ServiceMetrics::new().map_err(|e| failure_error("metrics", e))?);
+    let (loop_metrics, _) = systemd::metrics_with_watchdog(metrics.clone());
     let context = ClusterContext {
         cluster: None,
         stored,
         directory: Default::default(),
         clock: Arc::new(SystemClock),
         metrics,
-        meter,
+        loop_metrics,
         wake: Arc::default(),
         alerts_missed: Arc::default(),
         status_page: Arc::default(),
-        pace: Arc::default(),
+        rate_limiter: Arc::default(),
         configuration: None,
     };
-    Ok(outside::outside(&config, &context)?.world(&context.stored))
+    Ok(wiring::build_adapters(&config, &context)?.ports_for(&context.stored))
 }
 
-/// A short configuration does not say whether there is Ceph, so Proxmox is asked. What it cannot tell stays unknown.
-async fn ceph_there(config: &Config, clock: Arc<dyn Clock>) -> CephSetup {
-    let settings = config.proxmox.as_ref().and_then(|proxmox| outside::proxmox_settings(proxmox).ok());
-    let Some(pve) = settings.and_then(|settings| Proxmox::connect(settings, clock).ok()) else {
+/// Asks Proxmox whether the cluster has Ceph, which a minimal configuration does not say. If that is unclear, assumes
+/// that it has.
+async fn detect_ceph_setup(config: &ClusterConfig, clock: Arc<dyn Clock>) -> CephSetup {
+    let settings = config.proxmox.as_ref().and_then(|proxmox| wiring::proxmox_settings(proxmox).ok());
+    let Some(pve) = settings.and_then(|settings| ProxmoxAdapter::with_https(settings, clock).ok()) else {
         return CephSetup::Hyperconverged;
     };
-    match pve.ceph_found().await {
-        CephFound::None => CephSetup::None,
-        CephFound::External { .. } => CephSetup::External,
-        CephFound::Hyperconverged { .. } | CephFound::Unclear { .. } => CephSetup::Hyperconverged,
+    match pve.detect_ceph().await {
+        DetectedCeph::None => CephSetup::None,
+        DetectedCeph::External { .. } => CephSetup::External,
+        DetectedCeph::Hyperconverged { .. } | DetectedCeph::Unclear { .. } => CephSetup::Hyperconverged,
     }
 }

@@ -1,89 +1,88 @@
-//! Messages to the service manager: ready, alive, reloading, stopping. Without one nothing is sent, and nothing
-//! is different.
+//! Notifications to systemd: ready, watchdog, reloading and stopping. Without systemd they do nothing.
 //!
-//! The watchdog is fed by the loop alone: when it has looked, when it has taken a step, and while it waits for its
-//! next turn. A loop that hangs is not fed, whatever else of the process still answers.
+//! Only the loop feeds the watchdog: after each read, after each step, and while it waits for its next turn. A hung
+//! loop therefore triggers the watchdog even if the rest of the process still responds.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::Shown;
-use pitlane_model::step::{Action, Outcome};
+use pitlane_model::seen::PortError;
+use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::views::TurnSnapshot;
 use pitlane_model::wait::Source;
-use pitlane_ports::Meter;
+use pitlane_ports::LoopMetrics;
 use sd_notify::NotifyState;
 use tokio::sync::watch;
 
-use crate::service::telemetry::Metrics;
+use crate::service::telemetry::ServiceMetrics;
 
-/// The numbers, and a sign of life beside each of them.
-pub struct Watched {
-    metrics: Arc<Metrics>,
+/// Records the loop's metrics, and feeds systemd's watchdog each time.
+pub struct WatchdogMetrics {
+    metrics: Arc<ServiceMetrics>,
     begun: watch::Sender<bool>,
 }
 
-/// The receiver says `true` when the first turn has begun.
-pub fn watched(metrics: Arc<Metrics>) -> (Arc<Watched>, watch::Receiver<bool>) {
+/// Wraps the metrics. The returned receiver becomes `true` when the first turn has begun.
+pub fn metrics_with_watchdog(metrics: Arc<ServiceMetrics>) -> (Arc<WatchdogMetrics>, watch::Receiver<bool>) {
     let (begun, receiver) = watch::channel(false);
-    (Arc::new(Watched { metrics, begun }), receiver)
+    (Arc::new(WatchdogMetrics { metrics, begun }), receiver)
 }
 
-impl Meter for Watched {
-    fn begins(&self) {
+impl LoopMetrics for WatchdogMetrics {
+    fn record_turn_start(&self) {
         self.begun.send_replace(true);
-        notify(&[NotifyState::Watchdog]);
+        notify_systemd(&[NotifyState::Watchdog]);
     }
 
-    fn waits(&self) {
-        notify(&[NotifyState::Watchdog]);
+    fn record_idle_tick(&self) {
+        notify_systemd(&[NotifyState::Watchdog]);
     }
 
-    fn turn(&self, took: Duration, shown: &Shown) {
-        self.metrics.turn(took, shown);
-        notify(&[NotifyState::Watchdog, NotifyState::Status(&status(shown))]);
+    fn record_turn(&self, took: Duration, snapshot: &TurnSnapshot) {
+        self.metrics.record_turn(took, snapshot);
+        notify_systemd(&[NotifyState::Watchdog, NotifyState::Status(&status_line(snapshot))]);
     }
 
-    fn look(&self, source: Source, outcome: Result<(), &Trouble>) {
-        self.metrics.look(source, outcome);
-        notify(&[NotifyState::Watchdog]);
+    fn record_read(&self, source: Source, outcome: Result<(), &PortError>) {
+        self.metrics.record_read(source, outcome);
+        notify_systemd(&[NotifyState::Watchdog]);
     }
 
-    fn step(&self, action: &Action, outcome: &Outcome) {
-        self.metrics.step(action, outcome);
-        notify(&[NotifyState::Watchdog]);
+    fn record_step(&self, action: &StepAction, outcome: &StepOutcome) {
+        self.metrics.record_step(action, outcome);
+        notify_systemd(&[NotifyState::Watchdog]);
     }
 }
 
-/// One line of `systemctl status`.
-fn status(shown: &Shown) -> String {
-    match (shown.blind(), shown.state.cases.len()) {
-        (Some(why), _) => format!("blind, the cluster cannot be seen: {}", why.kind()),
+/// The status line that `systemctl status` shows.
+fn status_line(snapshot: &TurnSnapshot) -> String {
+    match (snapshot.cluster_read_error(), snapshot.state.cases.len()) {
+        (Some(why), _) => format!("blind, the cluster cannot be seen: {}", why.metric_label()),
         (None, 1) => "1 open case".to_owned(),
         (None, n) => format!("{n} open cases"),
     }
 }
 
-/// The surface listens and the first look has begun.
-pub fn ready() {
-    notify(&[NotifyState::Ready]);
+/// Tells systemd that the listener is up and the first turn has begun, or that a reload has finished.
+pub fn notify_ready() {
+    notify_systemd(&[NotifyState::Ready]);
 }
 
-pub fn stopping() {
-    notify(&[NotifyState::Stopping]);
+pub fn notify_stopping() {
+    notify_systemd(&[NotifyState::Stopping]);
 }
 
-/// The configuration is being read again; [`ready`] ends it.
-pub fn reloading() {
+/// Tells systemd that a reload has begun; [`notify_ready`] ends it.
+pub fn notify_reloading() {
     match NotifyState::monotonic_usec_now() {
-        Ok(now) => notify(&[NotifyState::Reloading, now]),
-        // Without the moment systemd would take the message for a mistake.
+        Ok(now) => notify_systemd(&[NotifyState::Reloading, now]),
+        // Send nothing: systemd requires the timestamp in a reload notification.
         Err(error) => tracing::warn!(error = %error, "the clock for systemd cannot be read: {error}"),
     }
 }
 
-fn notify(what: &[NotifyState]) {
-    // The service manager may not listen; that is no reason to stop.
+fn notify_systemd(what: &[NotifyState]) {
+    // Only log a failure: the service works without systemd.
     if let Err(error) = sd_notify::notify(what) {
         tracing::debug!(error = %error, "the service manager was not told: {error}");
     }

@@ -1,10 +1,10 @@
-//! What pitlane says of itself: log lines to stderr, and numbers for Prometheus.
+//! pitlane's own telemetry: log lines on stderr, and metrics for Prometheus.
 //!
-//! Neither is parsed to make the other, and neither is the journal. Metric labels come from enums; the one free label
-//! is `node`, so that operators can inhibit their own alerts by `pitlane_node_maintenance`.
+//! The two are independent of each other and of the journal. Metric labels come from enums; the only free-form label is
+//! `node`, so that operators can inhibit their own alerts with `pitlane_node_maintenance`.
 
 mod backups;
-mod lines;
+mod logging;
 mod pins;
 mod recovery;
 #[cfg(test)]
@@ -13,37 +13,36 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use backups::Backups;
-pub use lines::{Lines, start};
+pub use backups::BackupMetrics;
+pub use logging::{LogLineFormat, init_logging};
 use pitlane_model::case::PhaseName;
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::{InForce, Shown};
-use pitlane_model::step::{Action, Outcome};
+use pitlane_model::seen::PortError;
+use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::views::{ActiveConfig, TurnSnapshot};
 use pitlane_model::wait::Source;
-use pitlane_ports::{Ingested, Meter};
+use pitlane_ports::{IngestCounts, LoopMetrics};
 use prometheus::{
-    Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
-    Registry,
+    Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
 
-/// How a delivery of alerts was answered.
+/// The outcome of an alert webhook delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
+pub enum AlertDeliveryOutcome {
     Stored,
-    /// Stored, and Alertmanager left alerts out.
+    /// Stored, but Alertmanager had truncated the list of alerts.
     Truncated,
-    /// Nothing of it could be read; kept for people.
+    /// The body could not be parsed; it is kept for operators to inspect.
     Unreadable,
     TooLarge,
-    /// The sender has to send it again: too much at once.
-    NotNow,
-    /// The sender has to send it again: our store failed.
+    /// Rejected because of overload; the sender must retry.
+    Overloaded,
+    /// The store failed; the sender must retry.
     NotStored,
 }
 
-/// The numbers. Made once; the loop fills them, `/metrics` shows them.
+/// The service's Prometheus metrics. The loop updates them and `/metrics` exports them.
 #[derive(Clone, Debug)]
-pub struct Metrics {
+pub struct ServiceMetrics {
     registry: Registry,
     turns: IntCounter,
     turn_seconds: Histogram,
@@ -69,24 +68,24 @@ pub struct Metrics {
     config_read: Gauge,
     config_restart: IntGauge,
     pins: pins::PinMetrics,
-    recovery: recovery::Recovery,
+    recovery: recovery::RecoveryMetrics,
 }
 
-/// Why a metric cannot be made: two of one name, which is a mistake in this file.
+/// Creating a metric fails only for a duplicate name, which is a bug.
 type MetricResult<T> = Result<T, prometheus::Error>;
 
-impl Metrics {
+impl ServiceMetrics {
     /// # Errors
-    /// Never in a program whose tests pass: names are fixed and differ.
+    /// Only because of a bug: the metric names are fixed and distinct.
     pub fn new() -> MetricResult<Self> {
-        Self::of(None)
+        Self::for_cluster(None)
     }
 
-    /// Of a fleet's process, beside those of its clusters: it has no loop of its own.
+    /// The metrics of a fleet's process itself, without the loop's gauges, which each cluster exports.
     ///
     /// # Errors
-    /// As [`Metrics::new`].
-    pub fn of_fleet() -> MetricResult<Self> {
+    /// As for [`ServiceMetrics::new`].
+    pub fn for_fleet() -> MetricResult<Self> {
         let metrics = Self::new()?;
         metrics.registry.unregister(Box::new(metrics.last_turn.clone()))?;
         metrics.registry.unregister(Box::new(metrics.leads.clone()))?;
@@ -94,11 +93,11 @@ impl Metrics {
         Ok(metrics)
     }
 
-    /// Of one cluster of a fleet: each number carries its name.
+    /// Creates the metrics. If `cluster` is given, every series carries it as a label.
     ///
     /// # Errors
-    /// As [`Metrics::new`].
-    pub fn of(cluster: Option<&str>) -> MetricResult<Self> {
+    /// As for [`ServiceMetrics::new`].
+    pub fn for_cluster(cluster: Option<&str>) -> MetricResult<Self> {
         let labels = cluster.map(|name| [("cluster".to_owned(), name.to_owned())].into());
         let registry = Registry::new_custom(None, labels)?;
         let counter = |name: &str, help: &str| -> MetricResult<IntCounter> {
@@ -122,25 +121,17 @@ impl Metrics {
             Ok(metric)
         };
         let readings = GaugeVec::new(
-            Opts::new(
-                "pitlane_last_reading_timestamp_seconds",
-                "When each source was read last, seconds since 1970.",
-            ),
+            Opts::new("pitlane_last_reading_timestamp_seconds", "When each source was read last, seconds since 1970."),
             &["source"],
         )?;
         registry.register(Box::new(readings.clone()))?;
         let turn_seconds = Histogram::with_opts(
-            HistogramOpts::new(
-                "pitlane_turn_seconds",
-                "How long a turn took, from the look to the last step.",
-            )
-            .buckets(vec![0.01, 0.05, 0.1, 0.5, 1.0, 2.5, 5.0, 10.0, 20.0, 60.0]),
+            HistogramOpts::new("pitlane_turn_seconds", "How long a turn took, from the look to the last step.")
+                .buckets(vec![0.01, 0.05, 0.1, 0.5, 1.0, 2.5, 5.0, 10.0, 20.0, 60.0]),
         )?;
         registry.register(Box::new(turn_seconds.clone()))?;
-        let last_turn = Gauge::new(
-            "pitlane_last_turn_timestamp_seconds",
-            "When the last turn ended, seconds since 1970.",
-        )?;
+        let last_turn =
+            Gauge::new("pitlane_last_turn_timestamp_seconds", "When the last turn ended, seconds since 1970.")?;
         registry.register(Box::new(last_turn.clone()))?;
         let config_read = Gauge::new(
             "pitlane_config_last_reload_success_timestamp_seconds",
@@ -151,17 +142,10 @@ impl Metrics {
             turns: counter("pitlane_turns_total", "Turns of the loop.")?,
             turn_seconds,
             last_turn,
-            leads: gauge(
-                "pitlane_leads",
-                "1 while this instance looks after the cluster, 0 while another one does.",
-            )?,
+            leads: gauge("pitlane_leads", "1 while this instance looks after the cluster, 0 while another one does.")?,
             blind: gauge("pitlane_blind", "1 while the cluster cannot be seen.")?,
             readings,
-            looks: counters(
-                "pitlane_looks_total",
-                "Looks at each source by outcome.",
-                &["source", "outcome"],
-            )?,
+            looks: counters("pitlane_looks_total", "Looks at each source by outcome.", &["source", "outcome"])?,
             steps: counters("pitlane_steps_total", "Steps taken by outcome.", &["action", "outcome"])?,
             cases: gauges("pitlane_cases", "Open cases in each phase.", &["phase"])?,
             waits: gauges("pitlane_waits", "Open cases that wait for this.", &["wait"])?,
@@ -173,17 +157,9 @@ impl Metrics {
             owed: gauges("pitlane_owed", "What is taken from the cluster and not given back.", &["what"])?,
             overdue: gauge("pitlane_owed_overdue", "Flags held for longer than was promised.")?,
             unplaced: gauges("pitlane_unplaced_alerts", "Alerts that lead to no fault.", &["why"])?,
-            deliveries: counters(
-                "pitlane_deliveries_total",
-                "Deliveries of alerts by outcome.",
-                &["outcome"],
-            )?,
+            deliveries: counters("pitlane_deliveries_total", "Deliveries of alerts by outcome.", &["outcome"])?,
             episodes: counters("pitlane_episodes_total", "Told episodes of alerts.", &["outcome"])?,
-            notices: counters(
-                "pitlane_notices_total",
-                "Tries to deliver a notice by outcome.",
-                &["outcome"],
-            )?,
+            notices: counters("pitlane_notices_total", "Tries to deliver a notice by outcome.", &["outcome"])?,
             silent: gauge("pitlane_channels_silent", "Channels that notices do not reach.")?,
             maintenance: gauges(
                 "pitlane_node_maintenance",
@@ -196,7 +172,7 @@ impl Metrics {
                 "0 while the configuration on disk is wrong and the one from before counts.",
             )?,
             pins: pins::PinMetrics::new(&registry)?,
-            recovery: recovery::Recovery::new(&registry)?,
+            recovery: recovery::RecoveryMetrics::new(&registry)?,
             config_read,
             config_restart: gauge(
                 "pitlane_config_needs_restart",
@@ -205,7 +181,7 @@ impl Metrics {
             registry,
         };
         if cluster.is_some() {
-            // The fleet's process reads the files of all its clusters, and counts how that went.
+            // The fleet's process reloads the configuration of all its clusters, so it exports these metrics.
             metrics.registry.unregister(Box::new(metrics.config_good.clone()))?;
             metrics.registry.unregister(Box::new(metrics.config_read.clone()))?;
             metrics.registry.unregister(Box::new(metrics.config_restart.clone()))?;
@@ -216,45 +192,45 @@ impl Metrics {
         Ok(metrics)
     }
 
-    /// All of it in Prometheus' text format.
-    pub fn text(&self) -> String {
+    /// All metrics in Prometheus's text format.
+    pub fn encode_text(&self) -> String {
         prometheus::TextEncoder::new().encode_to_string(&self.registry.gather()).unwrap_or_default()
     }
 
-    /// Whether this instance looks after the cluster. If not, it knows nothing of it: its last numbers would stay for ever, and
-    /// a node that was out would go on inhibiting alerts.
-    pub fn leads(&self, leads: bool) {
+    /// Records whether this instance leads the cluster. If not, resets the cluster's gauges: they would never be
+    /// updated, and a node in maintenance would inhibit alerts forever.
+    pub fn set_leading(&self, leads: bool) {
         self.leads.set(i64::from(leads));
         if !leads {
-            self.show(&Shown::nothing());
+            self.update_gauges(&TurnSnapshot::before_first_turn());
             self.readings.reset();
         }
     }
 
-    /// For those who only show the numbers.
+    /// The registry, for code that exports the metrics or adds its own.
     pub fn registry(&self) -> Registry {
         self.registry.clone()
     }
 
-    fn show(&self, shown: &Shown) {
+    fn update_gauges(&self, snapshot: &TurnSnapshot) {
         let mut phases: BTreeMap<PhaseName, i64> = BTreeMap::new();
         let mut waits: BTreeMap<String, i64> = BTreeMap::new();
         let mut owed = [("maintenance", 0), ("noout", 0), ("guest", 0), ("work_order", 0), ("silence", 0)];
         let mut overdue = 0;
         let (mut out, mut person_needed) = (BTreeSet::new(), BTreeSet::new());
-        for case in &shown.state.cases {
+        for case in &snapshot.state.cases {
             *phases.entry(case.phase.name()).or_default() += 1;
             if let Some(wait) = &case.wait {
                 *waits.entry(wait.name()).or_default() += 1;
             }
             owed[0].1 += i64::from(case.owed.maintenance.is_some());
             owed[1].1 += i64::from(case.owed.noout.is_some());
-            owed[2].1 += case.owed.away().count() as i64;
+            owed[2].1 += case.owed.guests_to_return().count() as i64;
             owed[3].1 += i64::from(case.owed.work_order.is_some());
             owed[4].1 += i64::from(case.owed.silence.as_ref().is_some_and(|silence| !silence.left));
             let debts = case.owed.maintenance.iter().chain(case.owed.noout.iter().map(|(_, debt)| debt));
-            overdue += debts.filter(|debt| debt.alarm_at <= shown.turn_at).count() as i64;
-            if case.holds_the_node() {
+            overdue += debts.filter(|debt| debt.alarm_at <= snapshot.turn_at).count() as i64;
+            if case.is_holding_node() {
                 out.insert(case.node.as_str());
             }
             if case.needs_a_person() {
@@ -265,108 +241,105 @@ impl Metrics {
             let count = phases.get(phase).copied().unwrap_or(0);
             self.cases.with_label_values(&[&phase.to_string()]).set(count);
         }
-        refill(&self.waits, waits.iter().map(|(wait, n)| (wait.as_str(), *n)));
-        refill(&self.owed, owed);
+        replace_series(&self.waits, waits.iter().map(|(wait, n)| (wait.as_str(), *n)));
+        replace_series(&self.owed, owed);
         self.overdue.set(overdue);
-        self.pins.show(shown);
-        self.recovery.show(&shown.state);
+        self.pins.update_from_snapshot(snapshot);
+        self.recovery.update_from_state(&snapshot.state);
         let mut unplaced = [("no_policy", 0), ("no_node", 0), ("conflict", 0), ("unseen", 0)];
         for (kind, count) in &mut unplaced {
-            let listed = shown.show.unplaced.iter().filter(|alert| alert.why.kind() == *kind).count();
-            let more = shown.show.unplaced_more.get(*kind).copied().unwrap_or_default();
+            let listed = snapshot.display.unplaced.iter().filter(|alert| alert.why.counter_label() == *kind).count();
+            let more = snapshot.display.unplaced_more.get(*kind).copied().unwrap_or_default();
             *count = i64::try_from(listed + more).unwrap_or(i64::MAX);
         }
-        refill(&self.unplaced, unplaced);
-        refill(&self.maintenance, out.into_iter().map(|node| (node, 1)));
-        refill(&self.person_needed, person_needed.into_iter().map(|node| (node, 1)));
-        self.blind.set(i64::from(shown.blind().is_some()));
-        let seen = &shown.observed;
+        replace_series(&self.unplaced, unplaced);
+        replace_series(&self.maintenance, out.into_iter().map(|node| (node, 1)));
+        replace_series(&self.person_needed, person_needed.into_iter().map(|node| (node, 1)));
+        self.blind.set(i64::from(snapshot.cluster_read_error().is_some()));
+        let seen = &snapshot.observed;
         for (source, at) in [
-            (Source::Cluster, seen.pve.first.at()),
-            (Source::Ha, seen.pve.ha.at()),
-            (Source::Ceph, seen.ceph.at()),
-            (Source::Helper, seen.helper.at()),
-            (Source::Alarms, seen.alarms.at()),
+            (Source::Cluster, seen.pve.first.observed_at()),
+            (Source::Ha, seen.pve.ha.observed_at()),
+            (Source::Ceph, seen.ceph.observed_at()),
+            (Source::Helper, seen.helper.observed_at()),
+            (Source::Alarms, seen.alarms.observed_at()),
         ] {
-            // What cannot be read now is as old as its last reading.
+            // A source that cannot be read keeps the time of its last successful reading.
             if let Some(at) = at {
-                self.readings.with_label_values(&[&word(&source)]).set(at.as_millisecond() as f64 / 1000.0);
+                self.readings.with_label_values(&[&source_label(&source)]).set(at.as_millisecond() as f64 / 1000.0);
             }
         }
-        self.silent.set(i64::try_from(shown.state.silent.len()).unwrap_or(i64::MAX));
-        self.paused.set(i64::from(shown.state.paused.is_some() || shown.observed.kill_file));
+        self.silent.set(i64::try_from(snapshot.state.silent.len()).unwrap_or(i64::MAX));
+        self.paused.set(i64::from(snapshot.state.paused.is_some() || snapshot.observed.kill_file));
     }
 
-    /// One try to deliver a notice.
-    pub fn notice(&self, sent: &Result<(), Trouble>) {
-        self.notices.with_label_values(&[sent.as_ref().err().map_or("done", Trouble::kind)]).inc();
+    /// Counts one attempt to deliver a notice.
+    pub fn count_notice_attempt(&self, sent: &Result<(), PortError>) {
+        self.notices.with_label_values(&[sent.as_ref().err().map_or("done", PortError::metric_label)]).inc();
     }
 
-    /// A delivery of alerts was answered.
-    pub fn delivery(&self, outcome: Delivery) {
+    pub fn count_alert_delivery(&self, outcome: AlertDeliveryOutcome) {
         let outcome = match outcome {
-            Delivery::Stored => "stored",
-            Delivery::Truncated => "truncated",
-            Delivery::Unreadable => "unreadable",
-            Delivery::TooLarge => "too_large",
-            Delivery::NotNow => "not_now",
-            Delivery::NotStored => "not_stored",
+            AlertDeliveryOutcome::Stored => "stored",
+            AlertDeliveryOutcome::Truncated => "truncated",
+            AlertDeliveryOutcome::Unreadable => "unreadable",
+            AlertDeliveryOutcome::TooLarge => "too_large",
+            AlertDeliveryOutcome::Overloaded => "not_now",
+            AlertDeliveryOutcome::NotStored => "not_stored",
         };
         self.deliveries.with_label_values(&[outcome]).inc();
     }
 
-    /// The configuration was read, at the start or again.
-    pub fn configuration(&self, config: &InForce) {
+    /// Records the result of loading the configuration, at startup or on a reload.
+    pub fn record_config_status(&self, config: &ActiveConfig) {
         self.config_good.set(i64::from(config.refused.is_none()));
         self.config_read.set(config.since.as_millisecond() as f64 / 1000.0);
         self.config_restart.set(config.needs_restart.len() as i64);
     }
 
-    /// What a stored delivery changed.
-    pub fn ingested(&self, ingested: &Ingested) {
-        for (outcome, n) in
-            [("new", ingested.new), ("resolved", ingested.resolved), ("known", ingested.known)]
-        {
+    /// Counts the new, resolved and already known alerts of a stored delivery.
+    pub fn count_ingested_alerts(&self, ingested: &IngestCounts) {
+        for (outcome, n) in [("new", ingested.new), ("resolved", ingested.resolved), ("known", ingested.known)] {
             self.episodes.with_label_values(&[outcome]).inc_by(n as u64);
         }
     }
 }
 
-impl Meter for Metrics {
-    /// Also sets every gauge from what the turn knew.
-    fn turn(&self, took: Duration, shown: &Shown) {
+impl LoopMetrics for ServiceMetrics {
+    /// Also updates every gauge from the turn's snapshot.
+    fn record_turn(&self, took: Duration, snapshot: &TurnSnapshot) {
         self.turns.inc();
         self.turn_seconds.observe(took.as_secs_f64());
-        self.last_turn.set(shown.turn_at.as_millisecond() as f64 / 1000.0);
-        self.show(shown);
+        self.last_turn.set(snapshot.turn_at.as_millisecond() as f64 / 1000.0);
+        self.update_gauges(snapshot);
     }
 
-    fn look(&self, source: Source, outcome: Result<(), &Trouble>) {
+    fn record_read(&self, source: Source, outcome: Result<(), &PortError>) {
         self.looks
-            .with_label_values(&[word(&source).as_str(), outcome.err().map_or("ok", Trouble::kind)])
+            .with_label_values(&[source_label(&source).as_str(), outcome.err().map_or("ok", PortError::metric_label)])
             .inc();
     }
 
-    fn step(&self, action: &Action, outcome: &Outcome) {
+    fn record_step(&self, action: &StepAction, outcome: &StepOutcome) {
         let outcome = match outcome {
-            Outcome::Owed => "owed",
-            Outcome::Done { .. } => "done",
-            Outcome::Failed { trouble } => trouble.kind(),
-            Outcome::Expired => "expired",
+            StepOutcome::Owed => "owed",
+            StepOutcome::Done { .. } => "done",
+            StepOutcome::Failed { trouble: error } => error.metric_label(),
+            StepOutcome::Expired => "expired",
         };
         self.steps.with_label_values(&[action.name(), outcome]).inc();
     }
 }
 
-/// Sets a gauge's series to exactly these.
-fn refill<'a>(gauge: &IntGaugeVec, values: impl IntoIterator<Item = (&'a str, i64)>) {
+/// Replaces all series of the gauge with these labels and values.
+fn replace_series<'a>(gauge: &IntGaugeVec, values: impl IntoIterator<Item = (&'a str, i64)>) {
     gauge.reset();
     for (label, value) in values {
         gauge.with_label_values(&[label]).set(value);
     }
 }
 
-/// A unit variant's own word.
-fn word(source: &Source) -> String {
+/// The source's serialised name, for use as a label value.
+fn source_label(source: &Source) -> String {
     serde_json::to_value(source).ok().and_then(|v| v.as_str().map(str::to_owned)).unwrap_or_default()
 }

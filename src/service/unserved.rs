@@ -1,5 +1,5 @@
-//! Clusters of a fleet that are not served, since their state cannot be used: every request is answered with the reason, the metrics
-//! are those of a loop that never turns, and people are paged. The other clusters go on.
+//! Clusters of a fleet that cannot be served because their state is unusable. Every request is answered with the
+//! reason, their metrics show a loop that never runs, and operators are paged. The other clusters keep running.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,73 +8,76 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use axum::{Json, Router};
 use pitlane_adapters::store;
-use pitlane_cli::Stop;
-use pitlane_config::{Config, Service, state_of};
+use pitlane_cli::CliError;
+use pitlane_config::{ClusterConfig, ServiceConfig, cluster_state_dir};
 use pitlane_model::ids::ClusterName;
-use pitlane_model::rules::Mode;
-use pitlane_model::shared::Place;
-use pitlane_model::shown::Shown;
-use pitlane_ports::Fleet;
-use pitlane_reconcile::delivery::Delivery;
-use pitlane_reconcile::last_word;
-use pitlane_web::Member;
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::shared_budget::BudgetSlot;
+use pitlane_model::views::TurnSnapshot;
+use pitlane_ports::SharedBudgetPort;
+use pitlane_reconcile::delivery::NoticeDelivery;
+use pitlane_reconcile::store_outage_alerts;
+use pitlane_web::FleetMember;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::running::FleetParts;
-use super::{SystemClock, failed, notify};
-use crate::service::telemetry::Metrics;
+use super::{SystemClock, failure_error, notify};
+use crate::service::telemetry::ServiceMetrics;
 
-/// What of it can be reached.
+/// A stand-in for the cluster in the fleet's router, which answers every request with 503 and the reason.
 ///
 /// # Errors
-/// Its numbers cannot be registered.
-pub fn member(name: &ClusterName, mode: Mode, why: &str) -> Result<Member, Stop> {
+/// Its metrics cannot be registered.
+pub fn placeholder_member(name: &ClusterName, mode: AutomationMode, why: &str) -> Result<FleetMember, CliError> {
     let body = serde_json::json!({ "error": format!("cluster {name} is not served: {why}") });
-    let surface =
-        Router::new().fallback(move || async move { (StatusCode::SERVICE_UNAVAILABLE, Json(body)) });
-    let shown = Shown { failing: Some(why.to_owned()), ..Shown::nothing() };
-    let (_, shown) = watch::channel(Arc::new(shown));
-    let metrics = Metrics::of(Some(name.as_str())).map_err(|e| failed("metrics", e))?;
-    Ok(Member { mode, surface, shown, registry: metrics.registry() })
+    let router = Router::new().fallback(move || async move { (StatusCode::SERVICE_UNAVAILABLE, Json(body)) });
+    let last_turn = TurnSnapshot { failing: Some(why.to_owned()), ..TurnSnapshot::before_first_turn() };
+    let (_, last_turn) = watch::channel(Arc::new(last_turn));
+    let metrics = ServiceMetrics::for_cluster(Some(name.as_str())).map_err(|e| failure_error("metrics", e))?;
+    Ok(FleetMember { mode, router, last_turn, registry: metrics.registry() })
 }
 
-/// Pages through the channels of the cluster's own file. A cluster without a file has none.
+/// Pages the operators of each unserved cluster through that cluster's own channels, if it has a configuration file.
 ///
 /// # Errors
-/// A matter of configuration.
-pub fn wake(service: &Service, fleet_parts: &FleetParts, stop: &CancellationToken) -> Result<(), Stop> {
+/// A channel's configuration is invalid.
+pub fn page_for_unserved_clusters(
+    service: &ServiceConfig,
+    fleet_parts: &FleetParts,
+    stop: &CancellationToken,
+) -> Result<(), CliError> {
     for (name, why) in fleet_parts.broken.iter() {
-        let Ok(config) = service.cluster(Some(name)) else { continue };
-        if config.rules.mode == Mode::Observe {
+        let Ok(config) = service.find_cluster(Some(name)) else { continue };
+        if config.rules.mode == AutomationMode::Observe {
             continue;
         }
         let name = ClusterName(name.clone());
-        let channels = notify::channels(config, Some(&name))?;
+        let channels = notify::build_channels(config, Some(&name))?;
         let metrics = fleet_parts.metrics.clone();
-        let count_result = Arc::new(move |_: &_, sent: &Result<_, _>| metrics.notice(sent));
+        let count_result = Arc::new(move |_: &_, sent: &Result<_, _>| metrics.count_notice_attempt(sent));
         let clock = Arc::new(SystemClock);
-        let delivery =
-            Delivery::new(fleet_parts.refused.outbox.clone(), channels, clock.clone(), count_result);
+        let delivery = NoticeDelivery::new(fleet_parts.refused.outbox.clone(), channels, clock.clone(), count_result);
         let (why, to, stop) = (why.clone(), config.rules.notify.page.clone(), stop.clone());
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}
-                () = last_word::not_served(&name, &why, to, &delivery, &*clock) => {}
+                () = store_outage_alerts::page_cluster_not_served(&name, &why, to, &delivery, &*clock) => {}
             }
         });
     }
     Ok(())
 }
 
-/// States of clusters that no file names, most likely because it was renamed: what they hold would be forgotten without a word.
-pub fn left_behind(state: &Path, clusters: &[Config]) -> BTreeMap<String, String> {
-    let Ok(dirs) = std::fs::read_dir(state_of(state, "")) else { return BTreeMap::new() };
+/// Finds state directories of clusters without a configuration file, most likely after a rename. Their debts would
+/// otherwise be ignored silently.
+pub fn find_orphaned_states(state: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
+    let Ok(dirs) = std::fs::read_dir(cluster_state_dir(state, "")) else { return BTreeMap::new() };
     let mut left = BTreeMap::new();
     for dir in dirs.filter_map(|dir| Some(dir.ok()?.path())) {
         let Some(name) = dir.file_name().and_then(|name| name.to_str()) else { continue };
         let named = clusters.iter().any(|config| config.cluster.as_deref() == Some(name));
-        if named || store::nothing_left(&dir).is_ok() {
+        if named || store::ensure_no_unmoved_store(&dir).is_ok() {
             continue;
         }
         let why = format!(
@@ -88,27 +91,32 @@ pub fn left_behind(state: &Path, clusters: &[Config]) -> BTreeMap<String, String
     left
 }
 
-/// A cluster that left holds places in shared budgets, if a node of it was out: no other process would ever give them back.
-/// Where the files of other instances may be newer than ours, and name it, this is only logged.
-pub async fn gone(service: &Service, fleet_parts: &FleetParts, places: &dyn Fleet, only_instance: bool) {
-    let here = |place: &Place| {
-        let name = place.cluster.as_str();
-        fleet_parts.broken.contains_key(name) || service.cluster(Some(name)).is_ok()
+/// Releases the budget slots of clusters that are not configured, which nothing else would release. Unless this is the
+/// only instance it just logs them, since another instance may have a newer configuration.
+pub async fn release_orphaned_slots(
+    service: &ServiceConfig,
+    fleet_parts: &FleetParts,
+    budgets: &dyn SharedBudgetPort,
+    only_instance: bool,
+) {
+    let here = |slot: &BudgetSlot| {
+        let name = slot.cluster.as_str();
+        fleet_parts.broken.contains_key(name) || service.find_cluster(Some(name)).is_ok()
     };
-    let abandoned = match places.places().await {
-        Ok(places) => places.into_iter().filter(|place| !here(place)),
-        Err(trouble) => return tracing::warn!("the places in shared budgets cannot be read: {trouble}"),
+    let abandoned = match budgets.list_slots().await {
+        Ok(budgets) => budgets.into_iter().filter(|slot| !here(slot)),
+        Err(error) => return tracing::warn!("the places in shared budgets cannot be read: {error}"),
     };
-    for place in abandoned {
-        let Place { budget, cluster, node, .. } = &place;
+    for slot in abandoned {
+        let BudgetSlot { budget, cluster, node, .. } = &slot;
         let holds = format!("cluster {cluster}, which no file names, holds a place in {budget} for {node}");
         if !only_instance {
             tracing::warn!("{holds}; if it is gone for good, docs/FLEET.md says how to free it");
             continue;
         }
-        match places.release(&place).await {
+        match budgets.release_slot(&slot).await {
             Ok(()) => tracing::info!("{holds}; it is given back"),
-            Err(trouble) => tracing::warn!("{holds}; it cannot be given back: {trouble}"),
+            Err(error) => tracing::warn!("{holds}; it cannot be given back: {error}"),
         }
     }
 }

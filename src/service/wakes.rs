@@ -1,5 +1,6 @@
-//! Wakes the loops of the clusters that this instance looks after when another instance heard something. What was heard here wakes
-//! them at once, and then once more by this: a quiet turn is cheap.
+//! Wakes the loops of the clusters that this instance leads when another instance has stored input for them. Input
+//! stored by this instance wakes its loop twice, at once and through this poll, which is harmless because an idle turn
+//! is cheap.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,50 +8,59 @@ use std::time::Duration;
 
 use pitlane_adapters::store::PostgresFleet;
 use pitlane_model::ids::ClusterName;
-use pitlane_ports::Wakes as _;
+use pitlane_ports::WakeSignals as _;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::unit::Unit;
+use super::cluster_service::ClusterService;
 
-/// Between two questions who was woken.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Listens until stopped.
-pub async fn listen(database: PostgresFleet, units: Arc<Vec<Unit>>, stop: CancellationToken) {
-    let mut last_counts = LastCounts::default();
+/// Polls the wake counters and wakes the affected loops, until `stop` is cancelled.
+pub async fn poll_wake_counters(
+    database: PostgresFleet,
+    cluster_services: Arc<Vec<ClusterService>>,
+    stop: CancellationToken,
+) {
+    let mut last_counts = LastWakeCounts::default();
     loop {
         tokio::select! {
             () = stop.cancelled() => return,
-            () = sleep(EVERY) => {}
+            () = sleep(POLL_INTERVAL) => {}
         }
-        let led: BTreeMap<ClusterName, (&Unit, u64)> = units
+        let led: BTreeMap<ClusterName, (&ClusterService, u64)> = cluster_services
             .iter()
-            .filter_map(|unit| Some((unit.shared()?.cluster.clone(), (unit, unit.leadership.leads()?))))
+            .filter_map(|cluster_service| {
+                Some((
+                    cluster_service.shared_store()?.cluster.clone(),
+                    (cluster_service, cluster_service.leadership.wakes_at_term_start()?),
+                ))
+            })
             .collect();
         last_counts.0.retain(|cluster, _| led.contains_key(cluster));
         if led.is_empty() {
             continue;
         }
         let names: Vec<ClusterName> = led.keys().cloned().collect();
-        // Without an answer the loops look by their timers; the lease watch reports that the database is away.
-        for (cluster, wakes) in database.wakes(&names).await.unwrap_or_default() {
-            if let Some((unit, began)) = led.get(&cluster)
-                && last_counts.news(cluster, *began, wakes)
+        // Ignore errors: the loops still run on their timers, and the lease watch reports an unreachable database.
+        for (cluster, wakes) in database.wake_counts(&names).await.unwrap_or_default() {
+            if let Some((cluster_service, began)) = led.get(&cluster)
+                && last_counts.update_and_check_changed(cluster, *began, wakes)
             {
-                unit.context.wake.notify_one();
+                cluster_service.context.wake.notify_one();
             }
         }
     }
 }
 
-/// How often each cluster had been woken when it was last asked.
+/// Each cluster's wake counter at the previous poll.
 #[derive(Default)]
-struct LastCounts(BTreeMap<ClusterName, u64>);
+struct LastWakeCounts(BTreeMap<ClusterName, u64>);
 
-impl LastCounts {
-    /// Was it woken since the last question? The first time `began` counts: how often it had been woken when this instance took it.
-    fn news(&mut self, cluster: ClusterName, began: u64, wakes: u64) -> bool {
+impl LastWakeCounts {
+    /// Stores `wakes`, and returns whether it differs from the previous poll. The first poll compares with `began`, the
+    /// counter when this instance took the lease.
+    fn update_and_check_changed(&mut self, cluster: ClusterName, began: u64, wakes: u64) -> bool {
         self.0.insert(cluster, wakes).unwrap_or(began) != wakes
     }
 }
@@ -60,9 +70,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_ring_since_the_cluster_was_taken_is_heard_once() {
-        let mut last_counts = LastCounts::default();
-        let mut news = |cluster: &str, began, wakes| last_counts.news(cluster.into(), began, wakes);
+    fn every_wake_since_taking_the_lease_is_noticed_once() {
+        let mut last_counts = LastWakeCounts::default();
+        let mut news = |cluster: &str, began, wakes| last_counts.update_and_check_changed(cluster.into(), began, wakes);
         assert!(news("new", 0, 1), "woken for the first time ever, before it was ever asked");
         assert!(!news("new", 0, 1));
         assert!(news("new", 0, 2));

@@ -1,15 +1,15 @@
-//! A Proxmox cluster with Ceph in memory: one [`World`], and the ways into it.
+//! A simulated Proxmox cluster with Ceph, [`SimCluster`], and the interfaces to it.
 //!
-//! The world is plain data and one function, [`World::advance`]: no clock, no threads, no network. It behaves as the
-//! real thing was measured to behave, with its delays, gaps and lies, and it panics when something unsafe is done to
-//! it. It must never help: what a real cluster would not tell, the world does not tell either.
+//! The simulation is plain data and one function, [`SimCluster::advance_to`]: no clock, threads or network. It behaves
+//! as a real cluster was measured to behave, including delays, gaps and misleading answers, and it panics when
+//! something unsafe is done to it. It must never reveal more than a real cluster would.
 //!
-//! Stories use it in memory, the real adapters over HTTP. There is one world for both, because two fakes would drift
-//! apart.
+//! Stories use it in memory, and the real adapters reach it over HTTP. Both share one simulation, because two fakes
+//! would drift apart.
 
 pub mod http;
 pub mod ports;
 pub mod world;
 
 pub use ports::SimulatedPorts;
-pub use world::World;
+pub use world::SimCluster;

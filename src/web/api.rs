@@ -1,4 +1,4 @@
-//! What can be read: the last turn, the archive, and one fresh judgement at a time.
+//! The read-only API endpoints: the last turn, the archive, and fresh verdicts.
 
 use std::time::Duration;
 
@@ -11,266 +11,283 @@ use pitlane_model::fault::Fault;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::labels::Labels;
 use pitlane_model::note::Note;
-use pitlane_model::plan::Effect;
-use pitlane_model::recovery::Colour;
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::{
-    CaseLine, CaseView, InForce, Judged, NodeLine, OwedView, PartHistory, Progress, Recorded, RefusedConfig,
-    Shown, Status, StoryLine, Unreadable, moves,
-};
+use pitlane_model::plan::PlanEffect;
+use pitlane_model::recovery::CardColour;
+use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
+use pitlane_model::views::{
+    ActiveConfig, CaseListEntry, CaseView, JournalLine, MoveProgress, NodeSummary, OwedView, PartHistory, RecordedTurn,
+    RefusedConfig, ServiceStatus, TurnSnapshot, UnreadableDeliveries, VerdictWithPlan, collect_guest_moves,
+};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 use serde::Deserialize;
 
-use super::Shared;
-use super::auth::Who;
-use super::error::Refusal;
+use super::WebState;
+use super::auth::Caller;
+use super::error::HttpRefusal;
 use super::extract::{Path, Query};
 
-/// A look has its own deadlines below this one.
-const JUDGE_WITHIN: Duration = Duration::from_secs(15);
+/// The overall deadline for a fresh verdict; the individual reads have shorter ones.
+const VERDICT_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Cases and journal lines in one answer.
+/// The most cases or journal entries in one response.
 pub const LIST_MAX: usize = 1_000;
 
 #[derive(Deserialize)]
-pub struct Page {
+pub struct PageQuery {
     #[serde(default)]
     after: u64,
     limit: Option<usize>,
 }
 
-impl Page {
-    fn limit(&self) -> usize {
+impl PageQuery {
+    fn capped_limit(&self) -> usize {
         self.limit.unwrap_or(LIST_MAX).min(LIST_MAX)
     }
 }
 
-/// The journal of one case is read in pages; a story of more lines than these hold is told in part.
-const STORY_PAGES_MAX: usize = 20;
+/// The most pages read of one case's journal; a longer journal is truncated.
+const JOURNAL_PAGES_MAX: usize = 20;
 
-/// Characters of a label in the status.
+/// The most characters of an alert label in the status response.
 const LABEL_MAX: usize = 1_000;
 
-/// Each of them is shown with up to 4 KiB of its body.
+/// The most unreadable deliveries in one response; each includes up to 4 KiB of its body.
 const UNREADABLE_MAX: usize = 100;
 
-type Answer<T> = Result<Json<T>, Refusal>;
+type JsonResult<T> = Result<Json<T>, HttpRefusal>;
 
-pub async fn status(State(shared): State<Shared>, who: Who) -> Json<Status> {
-    Json(status_of(&shared, &who).await)
+pub async fn get_status(State(shared): State<WebState>, who: Caller) -> Json<ServiceStatus> {
+    Json(build_status(&shared, &who).await)
 }
 
-pub async fn status_of(shared: &Shared, who: &Who) -> Status {
-    let shown = shared.shown.borrow().clone();
+pub async fn build_status(shared: &WebState, who: &Caller) -> ServiceStatus {
+    let snapshot = shared.last_turn.borrow().clone();
     let now = shared.clock.now();
-    let turns = shown.ready(now);
-    Status {
+    let turns = snapshot.is_loop_alive(now);
+    ServiceStatus {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         now,
         mode: shared.rules.mode,
-        ready: turns && shown.failing.is_none() && shown.blind().is_none(),
+        ready: turns && snapshot.failing.is_none() && snapshot.cluster_read_error().is_none(),
         turns,
-        blind: shown.blind().map(|why| why.to_string()),
-        failing: shown.failing.clone(),
-        led_by: shown.led_by.clone(),
-        members: shown.members(),
-        not_asked: shown.not_asked.clone(),
-        pin_warnings: shown.pin_warnings(),
-        token: shown.token_rights(shared.needed_rights),
-        // A store that does not answer must not hide what the last turn knew.
-        unreadable: shared.archive.unreadable(0).await.ok().map(|all| all.count),
-        config: shared.configuration.as_ref().map(|configuration| for_person(configuration.in_force(), who)),
-        turn_at: (shown.turn_at != Time::MIN).then_some(shown.turn_at),
-        pace: shown.pace,
-        paused: shown.state.paused.clone(),
-        kill_file: shown.observed.kill_file,
-        round: super::rounds::current(shared).map(|round| round.line),
-        outages: shown.state.shown_outages(),
-        red_cards: shown.state.card_counts.of(Colour::Red),
-        cases: shown.state.cases.iter().map(|case| CaseLine::of(case, now).boxed(&shown.show)).collect(),
-        faults: shown.show.faults.iter().map(readable).collect(),
-        unplaced: shown.show.unplaced.clone(),
-        unplaced_more: shown.show.unplaced_more.values().sum(),
-        alerts_unseen: shown.show.alerts_unseen.clone(),
+        blind: snapshot.cluster_read_error().map(|why| why.to_string()),
+        failing: snapshot.failing.clone(),
+        led_by: snapshot.led_by.clone(),
+        members: snapshot.member_names(),
+        not_asked: snapshot.skipped_members.clone(),
+        pin_warnings: snapshot.pin_warnings(),
+        token: snapshot.token_rights(shared.needed_rights),
+        // Ignore a store error, so that the status still shows what the last turn knew.
+        unreadable: shared.archive.list_unreadable(0).await.ok().map(|all| all.count),
+        config: shared
+            .configuration
+            .as_ref()
+            .map(|configuration| redact_config_for(configuration.active_config(), who)),
+        turn_at: (snapshot.turn_at != Time::MIN).then_some(snapshot.turn_at),
+        pace: snapshot.turn_interval,
+        paused: snapshot.state.paused.clone(),
+        kill_file: snapshot.observed.kill_file,
+        round: super::rounds::current_round_view(shared).map(|round| round.line),
+        outages: snapshot.state.outage_headlines(),
+        red_cards: snapshot.state.card_counts.count_of(CardColour::Red),
+        cases: snapshot
+            .state
+            .cases
+            .iter()
+            .map(|case| CaseListEntry::from_case(case, now).with_time_box(&snapshot.display))
+            .collect(),
+        faults: snapshot.display.faults.iter().map(truncate_long_labels).collect(),
+        unplaced: snapshot.display.unplaced.clone(),
+        unplaced_more: snapshot.display.unplaced_more.values().sum(),
+        alerts_unseen: snapshot.display.alerts_unseen.clone(),
     }
 }
 
-/// The configuration is one for the whole fleet: its mistakes and keys are not for those who may see some clusters only.
-fn for_person(config: InForce, who: &Who) -> InForce {
+/// The configuration covers the whole fleet, so its mistakes and keys are hidden from callers who may see only some
+/// clusters.
+fn redact_config_for(config: ActiveConfig, who: &Caller) -> ActiveConfig {
     if who.clusters.is_none() {
         return config;
     }
     let hidden = || vec!["they are shown to people who may see every cluster".to_owned()];
     let refused = config.refused.map(|refused| RefusedConfig { mistakes: hidden(), ..refused });
-    InForce { needs_restart: Vec::new(), tickets_lack: Vec::new(), refused, ..config }
+    ActiveConfig { needs_restart: Vec::new(), tickets_lack: Vec::new(), refused, ..config }
 }
 
-/// An alert may be as large as a delivery, and people ask for the status often.
-fn readable(fault: &Fault) -> Fault {
+/// An alert can be as large as a whole delivery, and the status is requested often.
+fn truncate_long_labels(fault: &Fault) -> Fault {
     let mut fault = fault.clone();
     for episode in &mut fault.episodes {
         if episode.labels.values().any(|value| value.len() > LABEL_MAX) {
             let cut = |text: &str| text.chars().take(LABEL_MAX).collect::<String>();
             episode.labels =
-                Labels::of(episode.labels.iter().map(|(name, value)| (cut(name), cut(value))).collect());
+                Labels::from_pairs(episode.labels.iter().map(|(name, value)| (cut(name), cut(value))).collect());
         }
     }
     fault
 }
 
-/// How every member stands, as the last turn saw it.
-pub async fn nodes(State(shared): State<Shared>) -> Json<Vec<NodeLine>> {
-    let shown = shared.shown.borrow().clone();
-    Json(shown.nodes(|node| shared.judgements.of(node)))
+/// The state of every member as of the last turn.
+pub async fn get_nodes(State(shared): State<WebState>) -> Json<Vec<NodeSummary>> {
+    let snapshot = shared.last_turn.borrow().clone();
+    Json(snapshot.node_summaries(|node| shared.recent_verdicts.last_verdict(node)))
 }
 
-/// Each part that failed lately, and when.
-pub async fn faults(State(shared): State<Shared>) -> Json<Vec<PartHistory>> {
-    Json(shared.shown.borrow().clone().parts())
+/// The parts that failed recently, with the times of their failures.
+pub async fn get_faults(State(shared): State<WebState>) -> Json<Vec<PartHistory>> {
+    Json(shared.last_turn.borrow().clone().part_histories())
 }
 
-pub async fn verdict(State(shared): State<Shared>, Path(node): Path<String>) -> Answer<Judged> {
-    judge(&shared, &node).await.map(Json)
+pub async fn get_verdict(State(shared): State<WebState>, Path(node): Path<String>) -> JsonResult<VerdictWithPlan> {
+    fresh_verdict(&shared, &node).await.map(Json)
 }
 
-/// A fresh look and judgement, within 15 s.
-pub async fn judge(shared: &Shared, node: &str) -> Result<Judged, Refusal> {
-    let node = node_name(node)?;
-    let _turn = shared.pace.look()?;
-    match tokio::time::timeout(JUDGE_WITHIN, shared.looker.judge(&node)).await {
+/// Reads the cluster and computes a verdict for `node`, within 15 s.
+pub async fn fresh_verdict(shared: &WebState, node: &str) -> Result<VerdictWithPlan, HttpRefusal> {
+    let node = parse_node_name(node)?;
+    let _turn = shared.rate_limiter.acquire_query_permit()?;
+    match tokio::time::timeout(VERDICT_TIMEOUT, shared.live_queries.assess_node(&node)).await {
         Ok(judged) => {
-            let mut judged = member(judged?, shared)?;
-            let shown = shared.shown.borrow().clone();
-            let cluster = shown.observed.pve.first.any_age();
-            judged.effect = judged.plan.as_ref().map(|plan| Effect::of(plan, cluster));
-            shared.judgements.keep(&judged.verdict);
+            let mut judged = require_member(judged?, shared)?;
+            let snapshot = shared.last_turn.borrow().clone();
+            let cluster = snapshot.observed.pve.first.last_value();
+            judged.effect = judged.plan.as_ref().map(|plan| PlanEffect::from_plan(plan, cluster));
+            shared.recent_verdicts.store_verdict(&judged.verdict);
             Ok(judged)
         }
-        Err(_) => Err(Trouble::TooSlow("the look did not end within 15 s; unknown means no".into()).into()),
+        Err(_) => Err(PortError::TooSlow("the look did not end within 15 s; unknown means no".into()).into()),
     }
 }
 
-/// A table of checks about a node that does not exist would only mislead.
-fn member(judged: Judged, shared: &Shared) -> Result<Judged, Refusal> {
+/// Refuses a verdict about a node that does not exist, because its checks would only mislead.
+fn require_member(judged: VerdictWithPlan, shared: &WebState) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = &judged.verdict.node;
-    if !judged.verdict.reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
+    if !judged.verdict.blocking_reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
         return Ok(judged);
     }
-    let members = match shared.shown.borrow().members() {
+    let members = match shared.last_turn.borrow().member_names() {
         none if none.is_empty() => String::new(),
-        members => format!("; members are {}", list(members)),
+        members => format!("; members are {}", format_list(members)),
     };
-    Err(Refusal::Malformed(format!("{node} is not a member of this cluster{members}")))
+    Err(HttpRefusal::Malformed(format!("{node} is not a member of this cluster{members}")))
 }
 
-pub async fn unreadable(State(shared): State<Shared>, Query(page): Query<Page>) -> Answer<Unreadable> {
-    Ok(Json(shared.archive.unreadable(page.limit().min(UNREADABLE_MAX)).await?))
+pub async fn get_unreadable_deliveries(
+    State(shared): State<WebState>,
+    Query(page): Query<PageQuery>,
+) -> JsonResult<UnreadableDeliveries> {
+    Ok(Json(shared.archive.list_unreadable(page.capped_limit().min(UNREADABLE_MAX)).await?))
 }
 
-pub fn node_name(text: &str) -> Result<NodeName, Refusal> {
+pub fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
     let fine = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(NodeName::from(text));
     }
-    Err(Refusal::Malformed("that is no node's name; write it as Proxmox shows it, such as pve1".into()))
+    Err(HttpRefusal::Malformed("that is no node's name; write it as Proxmox shows it, such as pve1".into()))
 }
 
-pub async fn cases(State(shared): State<Shared>, Query(page): Query<Page>) -> Answer<Vec<CaseLine>> {
-    let cases = shared.archive.cases(page.limit()).await?;
+pub async fn get_cases(
+    State(shared): State<WebState>,
+    Query(page): Query<PageQuery>,
+) -> JsonResult<Vec<CaseListEntry>> {
+    let cases = shared.archive.list_cases(page.capped_limit()).await?;
     let now = shared.clock.now();
-    let shown = shared.shown.borrow().clone();
-    Ok(Json(cases.iter().map(|case| CaseLine::of(case, now).boxed(&shown.show)).collect()))
+    let snapshot = shared.last_turn.borrow().clone();
+    Ok(Json(cases.iter().map(|case| CaseListEntry::from_case(case, now).with_time_box(&snapshot.display)).collect()))
 }
 
-pub async fn case(
-    State(shared): State<Shared>,
+pub async fn get_case(
+    State(shared): State<WebState>,
     Path(id): Path<u64>,
-    Query(page): Query<Page>,
-) -> Answer<CaseView> {
-    let story = shared.archive.journal(Some(CaseId(id)), page.after, page.limit()).await?;
-    with_story(&shared, CaseId(id), story).await.map(Json)
+    Query(page): Query<PageQuery>,
+) -> JsonResult<CaseView> {
+    let journal = shared.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
+    build_case_view(&shared, CaseId(id), journal).await.map(Json)
 }
 
-/// One case with its whole story.
-pub async fn view(shared: &Shared, id: CaseId) -> Result<CaseView, Refusal> {
-    let story = whole_story(shared, id).await?;
-    with_story(shared, id, story).await
+/// Loads one case with its whole journal.
+pub async fn load_case_view(shared: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
+    let journal = load_case_journal(shared, id).await?;
+    build_case_view(shared, id, journal).await
 }
 
-pub async fn whole_story(shared: &Shared, id: CaseId) -> Result<Vec<(u64, Note)>, Refusal> {
-    let mut story = Vec::new();
-    for _ in 0..STORY_PAGES_MAX {
-        let after = story.last().map_or(0, |(seq, _)| *seq);
-        let page = shared.archive.journal(Some(id), after, LIST_MAX).await?;
+pub async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64, Note)>, HttpRefusal> {
+    let mut journal = Vec::new();
+    for _ in 0..JOURNAL_PAGES_MAX {
+        let after = journal.last().map_or(0, |(seq, _)| *seq);
+        let page = shared.archive.read_journal(Some(id), after, LIST_MAX).await?;
         let whole = page.len() < LIST_MAX;
-        story.extend(page);
+        journal.extend(page);
         if whole {
             break;
         }
     }
-    Ok(story)
+    Ok(journal)
 }
 
-async fn with_story(shared: &Shared, id: CaseId, story: Vec<(u64, Note)>) -> Result<CaseView, Refusal> {
-    let case = shared.archive.case(id).await?.ok_or_else(|| Refusal::Missing(format!("case {id}")))?;
+async fn build_case_view(shared: &WebState, id: CaseId, journal: Vec<(u64, Note)>) -> Result<CaseView, HttpRefusal> {
+    let case = shared.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
     let now = shared.clock.now();
-    let story: Vec<StoryLine> = story.into_iter().map(StoryLine::from).collect();
-    let here = story.iter().filter(|line| line.at >= case.phase.since());
+    let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();
+    let here = journal.iter().filter(|line| line.at >= case.phase.since());
     let moves = match case.phase {
-        Phase::Draining { .. } | Phase::GivingBack { .. } => moves(&case, here, true),
+        Phase::Draining { .. } | Phase::GivingBack { .. } => collect_guest_moves(&case, here, true),
         _ => Vec::new(),
     };
-    // One copy, and no guard: a second `borrow()` beside a first waits for ever if a turn publishes between them.
-    let (shown, latest) = (shared.shown.borrow().clone(), shared.clock.latest_possible_now());
+    // Clone the snapshot instead of holding the guard: a second `borrow()` deadlocks if a turn publishes while the
+    // first is held.
+    let (snapshot, latest) = (shared.last_turn.borrow().clone(), shared.clock.latest_possible_now());
     Ok(CaseView {
         now,
-        progress: Progress::of(&case),
-        time_box: shown.show.time_boxes.get(&id).copied().filter(|_| case.open()),
-        proof: shown.show.proofs.get(&id).cloned().filter(|_| case.open()).unwrap_or_default(),
-        safe_to_power_off: safe(&shown, &case, latest),
-        safe_to_pull: shown.safe_to_pull(id, latest).filter(|_| case.open()),
+        progress: MoveProgress::from_case(&case),
+        time_box: snapshot.display.time_boxes.get(&id).copied().filter(|_| case.is_open()),
+        proof: snapshot.display.proofs.get(&id).cloned().filter(|_| case.is_open()).unwrap_or_default(),
+        safe_to_power_off: power_off_clearance(&snapshot, &case, latest),
+        safe_to_pull: snapshot.check_safe_to_pull(id, latest).filter(|_| case.is_open()),
         moves,
-        story,
+        story: journal,
         case,
     })
 }
 
-/// A closed case's machine is in service: nothing was judged, whatever the last turn knew.
-fn safe(shown: &Shown, case: &Case, now: Time) -> Result<Time, String> {
-    if case.open() { shown.safe_to_power_off(case.id, now) } else { Err("the case is closed".to_owned()) }
+/// A closed case is never safe to power off, whatever the last turn decided: its machine is back in service.
+fn power_off_clearance(snapshot: &TurnSnapshot, case: &Case, now: Time) -> Result<Time, String> {
+    if case.is_open() { snapshot.check_safe_to_power_off(case.id, now) } else { Err("the case is closed".to_owned()) }
 }
 
-/// What programs need to know of all this.
-pub async fn description() -> impl IntoResponse {
+/// Serves the OpenAPI description.
+pub async fn get_openapi_spec() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/yaml")], include_str!("../../docs/openapi.yaml"))
 }
 
-pub async fn journal(State(shared): State<Shared>, Query(page): Query<Page>) -> Answer<Vec<StoryLine>> {
-    let lines = shared.archive.journal(None, page.after, page.limit()).await?;
-    Ok(Json(lines.into_iter().map(StoryLine::from).collect()))
+pub async fn get_journal(
+    State(shared): State<WebState>,
+    Query(page): Query<PageQuery>,
+) -> JsonResult<Vec<JournalLine>> {
+    let lines = shared.archive.read_journal(None, page.after, page.capped_limit()).await?;
+    Ok(Json(lines.into_iter().map(JournalLine::from).collect()))
 }
 
-/// From the archive, not from the last turn: what is held must be told even when the loop is stuck.
-pub async fn owed(State(shared): State<Shared>) -> Answer<Vec<OwedView>> {
-    let cases = shared.archive.cases(LIST_MAX).await?;
-    Ok(Json(cases.iter().filter_map(OwedView::of).collect()))
+/// Reads the archive instead of the last turn, so that debts are reported even if the loop is stuck.
+pub async fn get_owed(State(shared): State<WebState>) -> JsonResult<Vec<OwedView>> {
+    let cases = shared.archive.list_cases(LIST_MAX).await?;
+    Ok(Json(cases.iter().filter_map(OwedView::from_case).collect()))
 }
 
-pub async fn observed(State(shared): State<Shared>) -> Answer<Recorded> {
-    let shown = shared.shown.borrow().clone();
-    if let Some(holder) = &shown.led_by {
-        return Err(Refusal::Missing(format!(
-            "look here: instance {holder} looks after the cluster; ask it"
-        )));
+pub async fn get_observed(State(shared): State<WebState>) -> JsonResult<RecordedTurn> {
+    let snapshot = shared.last_turn.borrow().clone();
+    if let Some(holder) = &snapshot.led_by {
+        return Err(HttpRefusal::Missing(format!("look here: instance {holder} looks after the cluster; ask it")));
     }
-    if shown.turn_at == Time::MIN {
-        return Err(Refusal::Missing("turn yet; try again in a few seconds".into()));
+    if snapshot.turn_at == Time::MIN {
+        return Err(HttpRefusal::Missing("turn yet; try again in a few seconds".into()));
     }
-    Ok(Json(Recorded {
-        state: (*shown.state).clone(),
-        observed: shown.observed.clone(),
+    Ok(Json(RecordedTurn {
+        state: (*snapshot.state).clone(),
+        observed: snapshot.observed.clone(),
         rules: (*shared.rules).clone(),
     }))
 }

@@ -1,52 +1,53 @@
-//! Who asks. Bearer tokens for programs, the same token in a cookie for the console.
+//! Authentication: programs send a bearer token, and the console sends the same token in a cookie.
 //!
-//! Only hashes are known, and each one is compared in full whatever the others said, so that time tells nothing.
+//! Only hashes are stored. Every hash is compared in constant time and without an early exit, so that timing reveals
+//! nothing.
 
 use std::collections::BTreeSet;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
-use pitlane_model::access::{KnownClient, KnownToken, Right, Role};
+use pitlane_model::access::{AccessRight, KnownClient, KnownToken, Role};
 use pitlane_model::ids::{ClusterName, Person};
 use sha2::{Digest, Sha256};
 use subtle::{ConditionallySelectable, ConstantTimeEq};
 
-use super::error::Refusal;
+use super::error::HttpRefusal;
 
 pub const COOKIE: &str = "pitlane";
 
-/// No token is longer; hashing megabytes for a stranger is not our work.
+/// Longer tokens are rejected unhashed, so that a client cannot make the service hash megabytes.
 const TOKEN_MAX: usize = 512;
 
-/// The known tokens.
+/// The tokens that the service accepts.
 #[derive(Clone, Debug, Default)]
-pub struct Access {
+pub struct AcceptedTokens {
     tokens: Vec<KnownToken>,
-    /// The surface speaks TLS, so cookies may insist on it.
+    /// The listener uses TLS, so cookies can have the `Secure` flag.
     pub secure: bool,
 }
 
-/// Who asks.
+/// The authenticated sender of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Who {
+pub struct Caller {
     pub name: Person,
     pub role: Role,
-    /// The only clusters of a fleet that are open to them; `None`: all.
+    /// The clusters of a fleet that the caller may access; `None` means all.
     pub clusters: Option<BTreeSet<ClusterName>>,
 }
 
-impl Access {
+impl AcceptedTokens {
     pub fn new(tokens: Vec<KnownToken>, secure: bool) -> Self {
         Self { tokens, secure }
     }
 
     /// # Errors
-    /// [`Refusal::WrongToken`].
-    pub fn who(&self, token: &str) -> Result<Who, Refusal> {
-        // An empty token is nobody, also if somebody's hash is that of nothing.
+    /// [`HttpRefusal::WrongToken`] if the token is unknown.
+    pub fn identify_caller(&self, token: &str) -> Result<Caller, HttpRefusal> {
+        // Reject an empty token even if a configured hash matches it.
         if token.trim().is_empty() || token.len() > TOKEN_MAX {
-            return Err(Refusal::WrongToken);
+            return Err(HttpRefusal::WrongToken);
         }
         let hash: [u8; 32] = Sha256::digest(token.as_bytes()).into();
         let mut found = u32::MAX;
@@ -54,53 +55,50 @@ impl Access {
             let i = u32::try_from(i).unwrap_or(u32::MAX);
             found.conditional_assign(&i, hash.ct_eq(&known.sha256));
         }
-        let known =
-            usize::try_from(found).ok().and_then(|i| self.tokens.get(i)).ok_or(Refusal::WrongToken)?;
-        Ok(Who { name: Person(known.name.clone()), role: known.role, clusters: known.clusters.clone() })
+        let known = usize::try_from(found).ok().and_then(|i| self.tokens.get(i)).ok_or(HttpRefusal::WrongToken)?;
+        Ok(Caller { name: Person(known.name.clone()), role: known.role, clusters: known.clusters.clone() })
     }
 }
 
-impl Who {
-    /// Whoever a known certificate stands for.
-    pub(crate) fn shown(client: &KnownClient) -> Self {
+impl Caller {
+    pub(crate) fn from_client_certificate(client: &KnownClient) -> Self {
         Self { name: Person(client.name.clone()), role: client.role, clusters: None }
     }
 
-    /// May they come to this cluster?
-    pub(crate) fn enters(&self, cluster: &ClusterName) -> bool {
+    pub(crate) fn may_access_cluster(&self, cluster: &ClusterName) -> bool {
         self.clusters.as_ref().is_none_or(|open| open.contains(cluster))
     }
 
     /// # Errors
-    /// [`Refusal::NotAllowed`].
-    pub(crate) fn needs(&self, right: Right) -> Result<(), Refusal> {
-        if self.role.may(right) {
+    /// [`HttpRefusal::NotAllowed`] if the caller's role lacks `right`.
+    pub(crate) fn require_right(&self, right: AccessRight) -> Result<(), HttpRefusal> {
+        if self.role.has_right(right) {
             return Ok(());
         }
-        Err(Refusal::NotAllowed { role: self.role.name(), needs: right.role().name() })
+        Err(HttpRefusal::NotAllowed { role: self.role.name(), needs: right.lowest_role().name() })
     }
 }
 
-/// The token that a program sends; an empty one is none.
-pub fn bearer(headers: &HeaderMap) -> Option<&str> {
+/// The token in the `Authorization` header; an empty one counts as absent.
+pub fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
     let (scheme, token) = value.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim()).filter(|token| !token.is_empty())
 }
 
-/// The token that the console's cookie carries; an empty one is none.
-pub fn cookie(headers: &HeaderMap) -> Option<&str> {
+/// The token in the console's cookie; an empty one counts as absent.
+pub fn cookie_token(headers: &HeaderMap) -> Option<&str> {
     let all = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
     all.flat_map(|value| value.split(';'))
         .filter_map(|pair| pair.trim().split_once('='))
         .find_map(|(name, token)| (name == COOKIE && !token.trim().is_empty()).then_some(token))
 }
 
-impl<S: Sync> FromRequestParts<S> for Who {
-    type Rejection = Refusal;
+impl<S: Sync> FromRequestParts<S> for Caller {
+    type Rejection = HttpRefusal;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Refusal> {
-        parts.extensions.get::<Self>().cloned().ok_or(Refusal::NoToken)
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, HttpRefusal> {
+        parts.extensions.get::<Self>().cloned().ok_or(HttpRefusal::NoToken)
     }
 }
 
@@ -109,20 +107,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_empty_token_is_nobody_whatever_the_file_says() {
+    fn an_empty_token_is_refused_even_if_its_hash_is_configured() {
         let all = ["", " "].map(|text| KnownToken {
             name: "alice".into(),
             role: Role::Operate,
             sha256: Sha256::digest(text).into(),
             clusters: None,
         });
-        let access = Access::new(all.to_vec(), false);
+        let access = AcceptedTokens::new(all.to_vec(), false);
         for token in ["", " ", "\t"] {
-            assert_eq!(access.who(token), Err(Refusal::WrongToken), "{token:?}");
+            assert_eq!(access.identify_caller(token), Err(HttpRefusal::WrongToken), "{token:?}");
         }
         let mut headers = HeaderMap::new();
         headers.insert(header::AUTHORIZATION, header::HeaderValue::from_static("Bearer  "));
         headers.insert(header::COOKIE, header::HeaderValue::from_static("a=1; pitlane="));
-        assert_eq!((bearer(&headers), cookie(&headers)), (None, None));
+        assert_eq!((bearer_token(&headers), cookie_token(&headers)), (None, None));
     }
 }

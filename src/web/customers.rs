@@ -1,6 +1,7 @@
-//! Customers in the API: the ledger of a case, previews, answers that an operator writes down, export and deletion.
+//! The customer API: the ledger of a case, letter previews, answers recorded by an operator, export and deletion.
 //!
-//! These are no stored requests, because a request would keep the customer's id after they are forgotten.
+//! These calls are not stored as requests, because a stored request would keep the customer's ID after their data is
+//! deleted.
 
 use std::sync::Arc;
 
@@ -9,116 +10,126 @@ use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use pitlane_model::customers::{
-    AnswerLink, Answers, CustomerAnswer, CustomerData, CustomerId, CustomerLedger, Letter, LinkOpened,
-    Message, Occasion, Preview, RecordedAnswer, Route, RouteOutcome, Thread, worse,
+    AnswerHistory, AnswerLink, Correspondence, CustomerAnswer, CustomerData, CustomerId, CustomerLedger,
+    CustomerLetter, CustomerRoute, LetterMessage, LetterOccasion, LetterPreview, LinkOpened, RecordedAnswer,
+    RouteOutcome, has_worse_harm,
 };
 use pitlane_model::ids::CaseId;
-use pitlane_model::record::{Record, Select};
-use pitlane_model::rules::Mode;
-use pitlane_model::seen::Trouble;
-use pitlane_ports::{Mailing, random_hex};
+use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::seen::PortError;
+use pitlane_ports::{LetterPorts, random_hex};
 
-use super::auth::Who;
-use super::error::Refusal;
+use super::auth::Caller;
+use super::error::HttpRefusal;
 use super::extract::Path;
-use super::{App, Shared};
+use super::{WebContext, WebState};
 
-/// In place of the token: an operator must not be able to answer as the customer.
-const NO_TOKEN: &str = "preview";
+/// Replaces the customer's token in a preview, so that an operator cannot answer as the customer.
+const PREVIEW_TOKEN: &str = "preview";
 
-pub type OfCustomer = Path<(u64, CustomerId)>;
+pub type CaseCustomerPath = Path<(u64, CustomerId)>;
 
-pub fn routes() -> Router<Shared> {
+pub fn customer_api_routes() -> Router<WebState> {
     Router::new()
-        .route("/api/v1/cases/{case}/customers", get(ledger))
-        .route("/api/v1/cases/{case}/customers/{customer}/preview", get(preview))
-        .route("/api/v1/cases/{case}/customers/{customer}/test", post(test))
-        .route("/api/v1/cases/{case}/customers/{customer}/answer", post(answer))
-        .route("/api/v1/customers/{customer}", get(export))
-        .route("/api/v1/customers/{customer}/forget", post(forget))
+        .route("/api/v1/cases/{case}/customers", get(get_customer_ledger))
+        .route("/api/v1/cases/{case}/customers/{customer}/preview", get(get_letter_preview))
+        .route("/api/v1/cases/{case}/customers/{customer}/test", post(send_test_letter))
+        .route("/api/v1/cases/{case}/customers/{customer}/answer", post(post_customer_answer))
+        .route("/api/v1/customers/{customer}", get(export_customer_data))
+        .route("/api/v1/customers/{customer}/forget", post(delete_customer_data))
 }
 
-impl App {
-    pub(super) fn mailing(&self) -> Result<Arc<Mailing>, Refusal> {
+impl WebContext {
+    pub(super) fn require_mailing(&self) -> Result<Arc<LetterPorts>, HttpRefusal> {
         self.mailing
             .borrow()
             .clone()
-            .ok_or_else(|| Refusal::Missing("section customers in the configuration".into()))
+            .ok_or_else(|| HttpRefusal::Missing("section customers in the configuration".into()))
     }
 
-    /// Durable when it returns.
-    pub(super) async fn add_answer(&self, to: &Letter, answer: CustomerAnswer) -> Result<(), Trouble> {
-        let none = Answers { customer: to.customer.clone(), case: to.case, all: Vec::new() };
-        let before: Answers = self.records.get(none.key()).await?.unwrap_or(none);
+    /// The answer is durably stored when this returns.
+    pub(super) async fn store_customer_answer(
+        &self,
+        to: &CustomerLetter,
+        answer: CustomerAnswer,
+    ) -> Result<(), PortError> {
+        let none = AnswerHistory { customer: to.customer.clone(), case: to.case, all: Vec::new() };
+        let before: AnswerHistory = self.records.find_record(none.key()).await?.unwrap_or(none);
         let mut answers = before.clone();
-        answers.add(answer);
+        answers.add_answer(answer);
         if answers != before {
-            self.records.write(vec![answers.put()]).await?;
+            self.records.write_records(vec![answers.to_write()]).await?;
         }
         Ok(())
     }
 }
 
-pub async fn ledger(
-    State(shared): State<Shared>,
+pub async fn get_customer_ledger(
+    State(shared): State<WebState>,
     Path(case): Path<u64>,
-) -> Result<Json<CustomerLedger>, Refusal> {
-    let (case, list) = (CaseId(case), shared.mailing()?.customers.list().await);
-    shared.archive.case(case).await?.ok_or_else(|| Refusal::Missing(format!("case {case}")))?;
-    let letters: Vec<Letter> = shared.records.read(Select::OfCase(case)).await?;
-    let answers: Vec<Answers> = shared.records.read(Select::OfCase(case)).await?;
-    let opened: Vec<LinkOpened> = shared.records.read(Select::OfCase(case)).await?;
-    let outlook = shared.shown.borrow().show.outlooks.get(&case).cloned().unwrap_or_default();
-    let threads = Thread::all(case, &letters, &answers).into_values();
-    Ok(Json(CustomerLedger::of(
+) -> Result<Json<CustomerLedger>, HttpRefusal> {
+    let (case, list) = (CaseId(case), shared.require_mailing()?.customers.load_customers().await);
+    shared.archive.find_case(case).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {case}")))?;
+    let letters: Vec<CustomerLetter> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
+    let answers: Vec<AnswerHistory> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
+    let opened: Vec<LinkOpened> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
+    let outlook = shared.last_turn.borrow().display.outlooks.get(&case).cloned().unwrap_or_default();
+    let correspondences = Correspondence::group_by_customer(case, &letters, &answers).into_values();
+    Ok(Json(CustomerLedger::from_correspondence(
         case,
-        threads,
+        correspondences,
         &opened,
         &outlook,
-        list.as_deref().map_err(Trouble::to_string),
+        list.as_deref().map_err(PortError::to_string),
     )))
 }
 
-pub async fn preview(
-    State(shared): State<Shared>,
-    Path((case, id)): OfCustomer,
-) -> Result<Json<Preview>, Refusal> {
-    let (to, Message { subject, body, .. }) = newest(&shared, CaseId(case), &id).await?;
-    Ok(Json(Preview { to, subject, body }))
+pub async fn get_letter_preview(
+    State(shared): State<WebState>,
+    Path((case, id)): CaseCustomerPath,
+) -> Result<Json<LetterPreview>, HttpRefusal> {
+    let (to, LetterMessage { subject, body, .. }) = build_preview_message(&shared, CaseId(case), &id).await?;
+    Ok(Json(LetterPreview { to, subject, body }))
 }
 
 /// Sends the preview to the test recipient.
-pub async fn test(
-    State(shared): State<Shared>,
-    Path((case, id)): OfCustomer,
-) -> Result<Json<Route>, Refusal> {
-    if shared.rules.mode == Mode::Observe {
-        return Err(Refusal::Malformed("mode observe sends nothing; the preview shows the letter".into()));
+pub async fn send_test_letter(
+    State(shared): State<WebState>,
+    Path((case, id)): CaseCustomerPath,
+) -> Result<Json<CustomerRoute>, HttpRefusal> {
+    if shared.rules.mode == AutomationMode::Observe {
+        return Err(HttpRefusal::Malformed("mode observe sends nothing; the preview shows the letter".into()));
     }
-    let mailing = shared.mailing()?;
+    let mailing = shared.require_mailing()?;
     let to = mailing
         .test_to
         .clone()
-        .ok_or_else(|| Refusal::Missing("test recipient; write customers.test_to".into()))?;
-    let (_, message) = newest(&shared, CaseId(case), &id).await?;
-    // A new id, so that no mailbox takes it for the last test.
+        .ok_or_else(|| HttpRefusal::Missing("test recipient; write customers.test_to".into()))?;
+    let (_, message) = build_preview_message(&shared, CaseId(case), &id).await?;
+    // Use a new ID, so that no mailbox drops it as a duplicate of the last test.
     let id = random_hex::<16>();
-    let message = Message { thread: id.clone(), id, subject: format!("TEST {}", message.subject), ..message };
-    match mailing.send(&to, &message).await {
+    let message = LetterMessage { thread: id.clone(), id, subject: format!("TEST {}", message.subject), ..message };
+    match mailing.send_letter(&to, &message).await {
         RouteOutcome::Accepted => Ok(Json(to)),
-        RouteOutcome::Bounced(why) | RouteOutcome::Failed(why) => Err(Trouble::Refused(why).into()),
+        RouteOutcome::Bounced(why) | RouteOutcome::Failed(why) => Err(PortError::Refused(why).into()),
     }
 }
 
-/// The letter that an approval would send, or else the newest one.
-async fn newest(shared: &Shared, case: CaseId, id: &CustomerId) -> Result<(Vec<Route>, Message), Refusal> {
-    let mailing = shared.mailing()?;
-    let written: Option<Letter> = shared.records.read(Select::Prefix(Letter::prefix(id, case))).await?.pop();
+/// The recipients and message of the letter that an approval would send, or else of the newest letter.
+async fn build_preview_message(
+    shared: &WebState,
+    case: CaseId,
+    id: &CustomerId,
+) -> Result<(Vec<CustomerRoute>, LetterMessage), HttpRefusal> {
+    let mailing = shared.require_mailing()?;
+    let written: Option<CustomerLetter> =
+        shared.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?.pop();
     let draft = || {
         shared
-            .shown
+            .last_turn
             .borrow()
-            .show
+            .display
             .outlooks
             .get(&case)?
             .drafts
@@ -127,106 +138,105 @@ async fn newest(shared: &Shared, case: CaseId, id: &CustomerId) -> Result<(Vec<R
             .cloned()
     };
     let letter = match (written, draft()) {
-        (Some(written), Some(draft)) if worse(&draft.guests, &written.guests) => {
-            Letter { occasion: Occasion::Changed, ..draft }
+        (Some(written), Some(draft)) if has_worse_harm(&draft.guests, &written.guests) => {
+            CustomerLetter { occasion: LetterOccasion::Changed, ..draft }
         }
-        (written, draft) => written.or(draft).ok_or_else(|| no_letter(case, id))?,
+        (written, draft) => written.or(draft).ok_or_else(|| no_letter_error(case, id))?,
     };
-    let list = mailing.customers.list().await?;
-    let customer =
-        list.customers.get(id).ok_or_else(|| Refusal::Missing(format!("customer {id} in the list")))?;
-    Ok((customer.routes.clone(), mailing.letterhead.message(&letter, customer, NO_TOKEN)))
+    let list = mailing.customers.load_customers().await?;
+    let customer = list.customers.get(id).ok_or_else(|| HttpRefusal::Missing(format!("customer {id} in the list")))?;
+    Ok((customer.routes.clone(), mailing.letterhead.render_message(&letter, customer, PREVIEW_TOKEN)))
 }
 
-async fn answer(
-    State(shared): State<Shared>,
-    who: Who,
-    Path((case, id)): OfCustomer,
+async fn post_customer_answer(
+    State(shared): State<WebState>,
+    who: Caller,
+    Path((case, id)): CaseCustomerPath,
     body: Bytes,
-) -> Result<Json<CustomerLedger>, Refusal> {
-    let wrong = |why| {
-        Refusal::Malformed(format!("this is no answer ({why}); write for example {{\"answer\": \"read\"}}"))
-    };
-    write_down(&shared, &who, CaseId(case), &id, &serde_json::from_slice(&body).map_err(wrong)?).await?;
-    ledger(State(shared), Path(case)).await
+) -> Result<Json<CustomerLedger>, HttpRefusal> {
+    let wrong =
+        |why| HttpRefusal::Malformed(format!("this is no answer ({why}); write for example {{\"answer\": \"read\"}}"));
+    record_answer_by_operator(&shared, &who, CaseId(case), &id, &serde_json::from_slice(&body).map_err(wrong)?).await?;
+    get_customer_ledger(State(shared), Path(case)).await
 }
 
-pub async fn write_down(
-    shared: &Shared,
-    who: &Who,
+pub async fn record_answer_by_operator(
+    shared: &WebState,
+    who: &Caller,
     case: CaseId,
     id: &CustomerId,
     said: &RecordedAnswer,
-) -> Result<(), Refusal> {
+) -> Result<(), HttpRefusal> {
     if said.text.chars().count() > CustomerAnswer::TEXT_MAX {
-        return Err(Refusal::Malformed(format!(
+        return Err(HttpRefusal::Malformed(format!(
             "the text is longer than {} characters; write less",
             CustomerAnswer::TEXT_MAX
         )));
     }
-    let mut letters: Vec<Letter> = shared.records.read(Select::Prefix(Letter::prefix(id, case))).await?;
-    let newest = letters.last().ok_or_else(|| no_letter(case, id))?.clone();
-    if let Some(choice) = said.answer.choice() {
-        let answer = CustomerAnswer::to(&newest, choice, &said.text, shared.clock.now());
-        shared.add_answer(&newest, CustomerAnswer { by: Some(who.name.clone()), ..answer }).await?;
+    let mut letters: Vec<CustomerLetter> =
+        shared.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?;
+    let newest = letters.last().ok_or_else(|| no_letter_error(case, id))?.clone();
+    if let Some(choice) = said.answer.answer_choice() {
+        let answer = CustomerAnswer::for_letter(&newest, choice, &said.text, shared.clock.now());
+        shared.store_customer_answer(&newest, CustomerAnswer { by: Some(who.name.clone()), ..answer }).await?;
     } else {
         let accepted = letters
             .iter()
             .flat_map(|letter| &letter.delivery.tries)
             .rfind(|last| last.outcome == RouteOutcome::Accepted);
         let address = accepted
-            .ok_or_else(|| Refusal::Missing(format!("letter to {id} that a relay has accepted")))?
+            .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id} that a relay has accepted")))?
             .route
             .address
             .clone();
-        let why = format!("reported by {}{}", who.name, pitlane_model::words::because(&said.text));
-        letters.iter_mut().for_each(|letter| letter.delivery.came_back(&address, &why));
-        shared.records.write(letters.iter().map(Record::put).collect()).await?;
+        let why = format!("reported by {}{}", who.name, pitlane_model::words::reason_suffix(&said.text));
+        letters.iter_mut().for_each(|letter| letter.delivery.record_late_bounce(&address, &why));
+        shared.records.write_records(letters.iter().map(Record::to_write).collect()).await?;
     }
     shared.wake.notify_one();
     Ok(())
 }
 
-pub async fn export(
-    State(shared): State<Shared>,
+pub async fn export_customer_data(
+    State(shared): State<WebState>,
     Path(id): Path<CustomerId>,
-) -> Result<Json<CustomerData>, Refusal> {
-    let customer = match shared.mailing() {
-        Ok(mailing) => mailing.customers.list().await?.customers.get(&id).cloned(),
+) -> Result<Json<CustomerData>, HttpRefusal> {
+    let customer = match shared.require_mailing() {
+        Ok(mailing) => mailing.customers.load_customers().await?.customers.get(&id).cloned(),
         Err(_) => None,
     };
-    let own = || Select::Prefix(id.prefix());
-    let letters: Vec<Letter> = shared.records.read(own()).await?;
+    let own = || RecordFilter::Prefix(id.key_prefix());
+    let letters: Vec<CustomerLetter> = shared.records.read_records(own()).await?;
     if customer.is_none() && letters.is_empty() {
-        return Err(Refusal::Missing(format!("customer {id}, neither in the list nor in the store")));
+        return Err(HttpRefusal::Missing(format!("customer {id}, neither in the list nor in the store")));
     }
-    let (answers, opened) = (shared.records.read(own()).await?, shared.records.read(own()).await?);
+    let (answers, opened) = (shared.records.read_records(own()).await?, shared.records.read_records(own()).await?);
     Ok(Json(CustomerData { customer, letters, answers, opened }))
 }
 
-/// Removes everything that is stored of a customer. The answer is the number of their letters.
-pub async fn forget(
-    State(shared): State<Shared>,
+/// Deletes everything stored about a customer, and returns the number of deleted letters.
+pub async fn delete_customer_data(
+    State(shared): State<WebState>,
     Path(id): Path<CustomerId>,
-) -> Result<Json<usize>, Refusal> {
+) -> Result<Json<usize>, HttpRefusal> {
     let Json(CustomerData { customer, letters, answers, opened }) =
-        export(State(shared.clone()), Path(id.clone())).await?;
-    let state = shared.store.load().await?;
+        export_customer_data(State(shared.clone()), Path(id.clone())).await?;
+    let state = shared.store.load_state().await?;
     if let Some(letter) = state.letters.iter().find(|letter| letter.customer == id && customer.is_some()) {
         let case = letter.case;
-        return Err(Refusal::Malformed(format!(
+        return Err(HttpRefusal::Malformed(format!(
             "open case {case} would write to {id} again; take them off the list of customers first"
         )));
     }
-    let links: Vec<AnswerLink> = shared.records.read(Select::All).await?;
-    let mut writes: Vec<_> = links.iter().filter(|link| link.customer == id).map(Record::remove).collect();
-    writes.extend(letters.iter().map(Record::remove));
-    writes.extend(answers.iter().map(Record::remove));
-    writes.extend(opened.iter().map(Record::remove));
-    shared.records.write(writes).await?;
+    let links: Vec<AnswerLink> = shared.records.read_records(RecordFilter::All).await?;
+    let mut writes: Vec<_> = links.iter().filter(|link| link.customer == id).map(Record::to_removal).collect();
+    writes.extend(letters.iter().map(Record::to_removal));
+    writes.extend(answers.iter().map(Record::to_removal));
+    writes.extend(opened.iter().map(Record::to_removal));
+    shared.records.write_records(writes).await?;
     Ok(Json(letters.len()))
 }
 
-fn no_letter(case: CaseId, id: &CustomerId) -> Refusal {
-    Refusal::Missing(format!("letter to {id} about case {case}; pitlane customers ledger {case} lists them"))
+fn no_letter_error(case: CaseId, id: &CustomerId) -> HttpRefusal {
+    HttpRefusal::Missing(format!("letter to {id} about case {case}; pitlane customers ledger {case} lists them"))
 }

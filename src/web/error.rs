@@ -1,4 +1,4 @@
-//! Answers that say no: one JSON shape, with what to do instead.
+//! Error responses. All have the same JSON shape and say what to do instead.
 
 use std::any::Any;
 
@@ -7,12 +7,12 @@ use axum::extract::rejection::BytesRejection;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use pitlane_model::ids::ClusterName;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 use serde_json::json;
 
-/// Why a request gets no answer. What it shows is for whoever asked; insides stay inside.
+/// Why a request is refused. The message is meant for the caller and reveals no internals.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum HttpRefusal {
     #[error("no token: send `Authorization: Bearer TOKEN`")]
     NoToken,
     #[error("this token is not known here; look into the tokens file")]
@@ -34,36 +34,34 @@ pub enum Refusal {
     #[error("this came from another site; open the console itself")]
     OtherSite,
     #[error("too many fresh looks at once; try again in a few seconds")]
-    Busy,
+    TooManyQueries,
     #[error("{0}")]
-    Trouble(Trouble),
+    Port(PortError),
 }
 
-impl Refusal {
-    pub fn status(&self) -> StatusCode {
+impl HttpRefusal {
+    pub fn status_code(&self) -> StatusCode {
         match self {
             Self::NoToken | Self::WrongToken => StatusCode::UNAUTHORIZED,
-            Self::NotAllowed { .. } | Self::OtherCluster(_) | Self::OtherSite | Self::Closed => {
-                StatusCode::FORBIDDEN
-            }
+            Self::NotAllowed { .. } | Self::OtherCluster(_) | Self::OtherSite | Self::Closed => StatusCode::FORBIDDEN,
             Self::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             Self::Malformed(_) => StatusCode::BAD_REQUEST,
             Self::Missing(_) => StatusCode::NOT_FOUND,
             Self::TooOften { .. } => StatusCode::TOO_MANY_REQUESTS,
-            Self::Busy => StatusCode::SERVICE_UNAVAILABLE,
-            Self::Trouble(Trouble::TooSlow(_)) => StatusCode::GATEWAY_TIMEOUT,
-            Self::Trouble(_) => StatusCode::SERVICE_UNAVAILABLE,
+            Self::TooManyQueries => StatusCode::SERVICE_UNAVAILABLE,
+            Self::Port(PortError::TooSlow(_)) => StatusCode::GATEWAY_TIMEOUT,
+            Self::Port(_) => StatusCode::SERVICE_UNAVAILABLE,
         }
     }
 }
 
-impl From<Trouble> for Refusal {
-    fn from(trouble: Trouble) -> Self {
-        Self::Trouble(trouble)
+impl From<PortError> for HttpRefusal {
+    fn from(error: PortError) -> Self {
+        Self::Port(error)
     }
 }
 
-impl From<BytesRejection> for Refusal {
+impl From<BytesRejection> for HttpRefusal {
     fn from(rejection: BytesRejection) -> Self {
         match rejection.status() {
             StatusCode::PAYLOAD_TOO_LARGE => Self::TooLarge(super::BODY_MAX >> 10),
@@ -72,9 +70,9 @@ impl From<BytesRejection> for Refusal {
     }
 }
 
-impl IntoResponse for Refusal {
+impl IntoResponse for HttpRefusal {
     fn into_response(self) -> Response {
-        let mut response = (self.status(), Json(json!({"error": self.to_string()}))).into_response();
+        let mut response = (self.status_code(), Json(json!({"error": self.to_string()}))).into_response();
         if response.status() == StatusCode::UNAUTHORIZED {
             let value = header::HeaderValue::from_static("Bearer realm=\"pitlane\"");
             response.headers_mut().insert(header::WWW_AUTHENTICATE, value);
@@ -82,23 +80,23 @@ impl IntoResponse for Refusal {
         if let Self::TooOften { secs } = self {
             response.headers_mut().insert(header::RETRY_AFTER, secs.into());
         }
-        // A browser gets a page made of it.
+        // Attach the refusal, so that a middleware can render it as a page for browsers.
         response.extensions_mut().insert(self);
         response
     }
 }
 
-pub async fn nothing_here(uri: Uri) -> Refusal {
-    Refusal::Missing(format!("page {:?}", uri.path()))
+pub async fn route_not_found(uri: Uri) -> HttpRefusal {
+    HttpRefusal::Missing(format!("page {:?}", uri.path()))
 }
 
-pub async fn not_this_way() -> Response {
+pub async fn method_not_allowed() -> Response {
     let body = Json(json!({"error": "this address does not take that method"}));
     (StatusCode::METHOD_NOT_ALLOWED, body).into_response()
 }
 
-/// A handler panicked. The service goes on; the log has the place.
-pub fn broken(_: Box<dyn Any + Send>) -> Response {
+/// The response after a handler panicked. The service keeps running, and the log has the location.
+pub fn panic_response(_: Box<dyn Any + Send>) -> Response {
     let body = Json(json!({"error": "pitlane made a mistake answering this; its log says where"}));
     (StatusCode::INTERNAL_SERVER_ERROR, body).into_response()
 }

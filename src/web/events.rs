@@ -1,4 +1,4 @@
-//! The journal as it is written, for programs that follow it: server-sent events.
+//! Streams new journal entries to programs as server-sent events.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -11,77 +11,78 @@ use axum::response::Sse;
 use axum::response::sse::{Event, KeepAlive};
 use futures::Stream;
 use futures::stream::unfold;
-use pitlane_model::shown::{Shown, StoryLine};
-use pitlane_ports::Archive;
+use pitlane_model::views::{JournalLine, TurnSnapshot};
+use pitlane_ports::ArchivePort;
 use serde::Deserialize;
 use tokio::sync::watch;
 
-use super::Shared;
-use super::error::Refusal;
+use super::WebState;
+use super::error::HttpRefusal;
 use super::extract::Query;
-use super::judgements::Judgements;
+use super::recent_verdicts::RecentVerdicts;
 
-/// Entries that are read at once.
-const PAGE: usize = 100;
-/// Proxies close what is silent for a minute.
-const SIGN_OF_LIFE: Duration = Duration::from_secs(15);
+/// How many journal entries are read at once.
+const PAGE_SIZE: usize = 100;
+/// Proxies close connections that are idle for a minute.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 
 #[derive(Deserialize)]
-pub struct From {
-    /// Begins after this entry; without it with the next one that is written.
+pub struct EventsQuery {
+    /// The stream starts after this entry; by default, with the next entry that is written.
     after: Option<u64>,
 }
 
-struct Follower {
-    archive: Arc<dyn Archive>,
-    shown: watch::Receiver<Arc<Shown>>,
-    /// Gone when the configuration was read again: whoever follows has to come in anew, with a token that still counts.
-    surface: Weak<Judgements>,
+struct JournalFollower {
+    archive: Arc<dyn ArchivePort>,
+    last_turn: watch::Receiver<Arc<TurnSnapshot>>,
+    /// Dropped when the configuration is reloaded. That ends the stream, so the client must reconnect with a token that
+    /// is still valid.
+    router_alive: Weak<RecentVerdicts>,
     after: u64,
-    read: VecDeque<StoryLine>,
+    buffered: VecDeque<JournalLine>,
 }
 
-pub async fn events(
-    State(shared): State<Shared>,
-    Query(from): Query<From>,
+pub async fn stream_journal_events(
+    State(shared): State<WebState>,
+    Query(from): Query<EventsQuery>,
     headers: HeaderMap,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Refusal> {
-    // What a browser sends by itself when it comes again.
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, HttpRefusal> {
+    // A browser sends this header by itself when it reconnects.
     let last = headers.get("last-event-id").and_then(|value| value.to_str().ok()?.parse().ok());
     let after = match last.or(from.after) {
         Some(after) => after,
-        None => shared.archive.newest_entry().await?,
+        None => shared.archive.last_journal_sequence().await?,
     };
-    let follower = Follower {
+    let follower = JournalFollower {
         archive: shared.archive.clone(),
-        shown: shared.shown.clone(),
-        surface: Arc::downgrade(&shared.judgements),
+        last_turn: shared.last_turn.clone(),
+        router_alive: Arc::downgrade(&shared.recent_verdicts),
         after,
-        read: VecDeque::new(),
+        buffered: VecDeque::new(),
     };
     let events = unfold(follower, async |mut follower| {
-        let line = follower.next().await?;
+        let line = follower.next_entry().await?;
         let event = Event::default().id(line.seq.to_string()).event("journal").json_data(&line).ok()?;
         Some((Ok(event), follower))
     });
-    Ok(Sse::new(events).keep_alive(KeepAlive::new().interval(SIGN_OF_LIFE)))
+    Ok(Sse::new(events).keep_alive(KeepAlive::new().interval(KEEP_ALIVE_INTERVAL)))
 }
 
-impl Follower {
-    /// `None` ends the answer; whoever follows comes again, and misses nothing.
-    async fn next(&mut self) -> Option<StoryLine> {
+impl JournalFollower {
+    /// `None` ends the stream; the client can reconnect without missing an entry.
+    async fn next_entry(&mut self) -> Option<JournalLine> {
         loop {
-            if let Some(line) = self.read.pop_front() {
+            if let Some(line) = self.buffered.pop_front() {
                 self.after = line.seq;
                 return Some(line);
             }
-            // Before the journal is read, so that no turn falls between the two.
-            self.shown.mark_unchanged();
-            let page = self.archive.journal(None, self.after, PAGE).await.ok()?;
-            self.read.extend(page.into_iter().map(StoryLine::from));
-            if self.read.is_empty() {
-                self.shown.changed().await.ok()?;
-                self.surface.upgrade()?;
+            // Mark the turn as seen before reading the journal, so that a turn in between is not missed.
+            self.last_turn.mark_unchanged();
+            let page = self.archive.read_journal(None, self.after, PAGE_SIZE).await.ok()?;
+            self.buffered.extend(page.into_iter().map(JournalLine::from));
+            if self.buffered.is_empty() {
+                self.last_turn.changed().await.ok()?;
+                self.router_alive.upgrade()?;
             }
         }
     }

@@ -1,7 +1,8 @@
-//! The surface of a fleet: which clusters there are and how each stands, and below `/clusters/NAME` the whole surface of each,
-//! as it would be by itself.
+//! The HTTP interface of a fleet: the list of clusters with their status, and each cluster's own complete interface
+//! under `/clusters/NAME`.
 //!
-//! It shows what each cluster's last turn knew, and asks none of them: a cluster that hangs holds up its own addresses alone.
+//! The fleet's pages use only each cluster's last turn and never query a cluster, so a cluster that hangs delays only
+//! its own routes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,128 +15,133 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use maud::{Markup, html};
-use pitlane_model::access::Right::{Deliver, Operate, See};
+use pitlane_model::access::AccessRight::{DeliverAlerts, Operate, View};
 use pitlane_model::ids::ClusterName;
-use pitlane_model::rules::Mode;
-use pitlane_model::shown::{ClusterLine, InForce, Shown, Unreadable};
-use pitlane_ports::{Archive, Clock, Configuration};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::views::{ActiveConfig, ClusterSummary, TurnSnapshot, UnreadableDeliveries};
+use pitlane_ports::{ArchivePort, Clock, ConfigPort};
 use prometheus::proto::MetricFamily;
 use tokio::sync::watch;
 use tower::ServiceExt;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::TimeoutLayer;
 
-use super::auth::{Access, Who};
-use super::console::{self, Mark, Visitor};
-use super::entries::{self, Entry, Gate};
-use super::error::{self, Refusal};
-use super::requests::read_again;
-use super::{ANSWER_WITHIN, BODY_MAX, Pace, harden, health};
+use super::access_table::{self, AccessGate, RouteAccess};
+use super::auth::{AcceptedTokens, Caller};
+use super::console::{self, ConsoleUser, StatusMark};
+use super::error::{self, HttpRefusal};
+use super::requests::reload_configuration;
+use super::{BODY_MAX, RESPONSE_TIMEOUT, RateLimiter, add_security_headers, health};
 
-/// What a fleet's own addresses need. Those below `/clusters/NAME` are each cluster's own.
-pub const FLEET_ENTRIES: [(&str, &str, Entry); 13] = [
-    ("GET", "/livez", Entry::Open),
-    ("GET", "/readyz", Entry::Open),
-    ("POST", "/alerts/alertmanager", Entry::Api(Deliver)),
-    ("GET", "/metrics", Entry::Api(See)),
-    ("GET", "/api/v1/clusters", Entry::Api(See)),
-    ("GET", "/api/v1/alerts/unreadable", Entry::Api(See)),
-    ("POST", "/api/v1/reload", Entry::Api(Operate)),
-    ("GET", "/", Entry::Page(See)),
-    ("GET", "/style.css", Entry::Open),
-    ("GET", "/live.js", Entry::Open),
-    ("GET", "/login", Entry::Open),
-    ("POST", "/login", Entry::Open),
-    ("POST", "/logout", Entry::Open),
+/// The access table of the fleet's own routes. Each cluster guards its routes under `/clusters/NAME` itself.
+pub const FLEET_ROUTE_ACCESS: [(&str, &str, RouteAccess); 13] = [
+    ("GET", "/livez", RouteAccess::Open),
+    ("GET", "/readyz", RouteAccess::Open),
+    ("POST", "/alerts/alertmanager", RouteAccess::Api(DeliverAlerts)),
+    ("GET", "/metrics", RouteAccess::Api(View)),
+    ("GET", "/api/v1/clusters", RouteAccess::Api(View)),
+    ("GET", "/api/v1/alerts/unreadable", RouteAccess::Api(View)),
+    ("POST", "/api/v1/reload", RouteAccess::Api(Operate)),
+    ("GET", "/", RouteAccess::Page(View)),
+    ("GET", "/style.css", RouteAccess::Open),
+    ("GET", "/live.js", RouteAccess::Open),
+    ("GET", "/login", RouteAccess::Open),
+    ("POST", "/login", RouteAccess::Open),
+    ("POST", "/logout", RouteAccess::Open),
 ];
 
-/// What was asked of one cluster, and here are several.
-const WHICH: &str =
+/// The error for a cluster's API route that was requested without a cluster name.
+const CLUSTER_MISSING: &str =
     "such address of the fleet; name a cluster: pitlane --cluster NAME, or /clusters/NAME before the address";
 
-/// Deliveries that nobody could read, in one answer.
+/// The most unreadable deliveries in one response.
 const UNREADABLE_MAX: usize = 100;
 
-/// One cluster of it.
+/// The router and state of one cluster in the fleet.
 #[derive(Clone)]
-pub struct Member {
-    pub mode: Mode,
-    pub surface: Router,
-    pub shown: watch::Receiver<Arc<Shown>>,
+pub struct FleetMember {
+    pub mode: AutomationMode,
+    pub router: Router,
+    pub last_turn: watch::Receiver<Arc<TurnSnapshot>>,
     pub registry: prometheus::Registry,
 }
 
-/// What the fleet's pages and answers are made of.
+/// Everything that the fleet's pages and API responses are built from.
 #[derive(Clone)]
-pub struct Front {
-    pub members: Arc<BTreeMap<ClusterName, Member>>,
-    /// Where alerts that lead to no cluster are kept.
-    pub archive: Arc<dyn Archive>,
+pub struct FleetWebContext {
+    pub members: Arc<BTreeMap<ClusterName, FleetMember>>,
+    /// Holds the alerts that belong to no cluster.
+    pub archive: Arc<dyn ArchivePort>,
     pub clock: Arc<dyn Clock>,
-    pub access: Arc<Access>,
-    pub pace: Arc<Pace>,
-    pub configuration: Option<Arc<dyn Configuration>>,
-    /// The numbers of the process itself.
+    pub access: Arc<AcceptedTokens>,
+    pub rate_limiter: Arc<RateLimiter>,
+    pub configuration: Option<Arc<dyn ConfigPort>>,
+    /// The metrics of the process itself.
     pub registry: prometheus::Registry,
 }
 
-impl FromRef<Front> for Gate {
-    fn from_ref(front: &Front) -> Self {
-        let Front { access, pace, .. } = front;
-        Gate { access: access.clone(), pace: pace.clone(), cluster: None, table: &FLEET_ENTRIES }
+impl FromRef<FleetWebContext> for AccessGate {
+    fn from_ref(front: &FleetWebContext) -> Self {
+        let FleetWebContext { access, rate_limiter, .. } = front;
+        AccessGate {
+            access: access.clone(),
+            rate_limiter: rate_limiter.clone(),
+            cluster: None,
+            table: &FLEET_ROUTE_ACCESS,
+        }
     }
 }
 
-/// Everything under one roof. `alerts`: the receiver of the fleet's alerts.
-pub fn front(front: Front, alerts: Router) -> Router {
-    let guard = || from_fn_with_state(Gate::from_ref(&front), entries::guard);
+/// Builds the fleet's router. `alerts` receives the alerts for all clusters.
+pub fn fleet_router(front: FleetWebContext, alerts: Router) -> Router {
+    let guard = || from_fn_with_state(AccessGate::from_ref(&front), access_table::enforce_access);
     let own = Router::new()
-        .route("/livez", get(health::livez))
-        .route("/readyz", get(readyz))
-        .route("/metrics", get(metrics))
-        .route("/api/v1/clusters", get(clusters))
-        .route("/api/v1/alerts/unreadable", get(unreadable))
-        .route("/api/v1/reload", post(reload))
-        .route("/", get(page))
-        .route("/style.css", get(console::style))
-        .route("/live.js", get(console::script))
-        .route("/login", get(console::login_page).post(console::enter))
-        .route("/logout", post(console::leave))
-        .method_not_allowed_fallback(error::not_this_way)
+        .route("/livez", get(health::get_liveness))
+        .route("/readyz", get(get_fleet_readiness))
+        .route("/metrics", get(get_fleet_metrics))
+        .route("/api/v1/clusters", get(get_clusters))
+        .route("/api/v1/alerts/unreadable", get(get_unrouted_deliveries))
+        .route("/api/v1/reload", post(post_fleet_reload))
+        .route("/", get(show_fleet_page))
+        .route("/style.css", get(console::serve_stylesheet))
+        .route("/live.js", get(console::serve_live_script))
+        .route("/login", get(console::show_login_page).post(console::log_in))
+        .route("/logout", post(console::log_out))
+        .method_not_allowed_fallback(error::method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, ANSWER_WITHIN))
+        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, RESPONSE_TIMEOUT))
         .layer(guard())
         .with_state(front.clone())
         .merge(alerts.layer(guard()))
-        .layer(CatchPanicLayer::custom(error::broken))
-        .layer(map_response(harden));
-    // Each cluster's surface guards and hardens itself.
+        .layer(CatchPanicLayer::custom(error::panic_response))
+        .layer(map_response(add_security_headers));
+    // Each cluster's router does its own access checks and adds its own security headers.
     let members = front.members.clone();
-    own.fallback(move |request: Request| below(members.clone(), request))
+    own.fallback(move |request: Request| forward_to_cluster(members.clone(), request))
 }
 
-/// Hands a request to the cluster that its address names.
-async fn below(members: Arc<BTreeMap<ClusterName, Member>>, mut request: Request) -> Response {
-    let meant = split(request.uri()).and_then(|(name, rest)| Some((members.get(&name)?, rest)));
-    let Some((member, rest)) = meant else {
+/// Forwards a request to the cluster named in its path.
+async fn forward_to_cluster(members: Arc<BTreeMap<ClusterName, FleetMember>>, mut request: Request) -> Response {
+    let target = split_cluster_uri(request.uri()).and_then(|(name, rest)| Some((members.get(&name)?, rest)));
+    let Some((member, rest)) = target else {
         let refused = match request.uri().path().starts_with("/api/v1/") {
-            true => Refusal::Missing(WHICH.to_owned()),
+            true => HttpRefusal::Missing(CLUSTER_MISSING.to_owned()),
             false if request.uri().path().starts_with("/clusters/") => {
-                Refusal::Missing("such cluster here; pitlane clusters lists those that there are".to_owned())
+                HttpRefusal::Missing("such cluster here; pitlane clusters lists those that there are".to_owned())
             }
-            false => error::nothing_here(request.uri().clone()).await,
+            false => error::route_not_found(request.uri().clone()).await,
         };
-        return harden(refused.into_response()).await;
+        return add_security_headers(refused.into_response()).await;
     };
     *request.uri_mut() = rest;
-    match member.surface.clone().oneshot(request).await {
+    match member.router.clone().oneshot(request).await {
         Ok(response) => response,
         Err(never) => match never {},
     }
 }
 
-/// `/clusters/NAME/what/ever?a=b` is NAME and `/what/ever?a=b`.
-fn split(uri: &Uri) -> Option<(ClusterName, Uri)> {
+/// Splits `/clusters/NAME/cases?a=b` into `NAME_AFFIXES` and `/cases?a=b`.
+fn split_cluster_uri(uri: &Uri) -> Option<(ClusterName, Uri)> {
     let below = uri.path().strip_prefix("/clusters/")?;
     let (name, rest) = below.split_once('/').unwrap_or((below, ""));
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
@@ -143,33 +149,33 @@ fn split(uri: &Uri) -> Option<(ClusterName, Uri)> {
     Some((ClusterName::from(name), Uri::from(rest)))
 }
 
-/// One line for each cluster that this person may see.
-fn lines(front: &Front, who: &Who) -> Vec<ClusterLine> {
+/// One status line for each cluster that the caller may see.
+fn visible_cluster_lines(front: &FleetWebContext, who: &Caller) -> Vec<ClusterSummary> {
     let now = front.clock.now();
-    let open = front.members.iter().filter(|(name, _)| who.enters(name));
-    open.map(|(name, member)| ClusterLine::of(name.clone(), member.mode, &member.shown.borrow(), now))
+    let open = front.members.iter().filter(|(name, _)| who.may_access_cluster(name));
+    open.map(|(name, member)| ClusterSummary::from_snapshot(name.clone(), member.mode, &member.last_turn.borrow(), now))
         .collect()
 }
 
-async fn clusters(State(front): State<Front>, who: Who) -> Json<Vec<ClusterLine>> {
-    Json(lines(&front, &who))
+async fn get_clusters(State(front): State<FleetWebContext>, who: Caller) -> Json<Vec<ClusterSummary>> {
+    Json(visible_cluster_lines(&front, &who))
 }
 
-/// Ready as long as one cluster is looked after: the others are told by `/api/v1/clusters` and by their own `/readyz`. A
-/// process that was taken out of service for one cluster's outage would be every cluster's.
-async fn readyz(State(front): State<Front>) -> (StatusCode, String) {
+/// Reports ready while at least one cluster is healthy; otherwise one cluster's outage would take the process out of
+/// service for all. `/api/v1/clusters` and each cluster's own `/readyz` give the details.
+async fn get_fleet_readiness(State(front): State<FleetWebContext>) -> (StatusCode, String) {
     let now = front.clock.now();
     let all = front.members.len();
-    let ready = front.members.values().filter(|member| member.shown.borrow().well(now)).count();
+    let ready = front.members.values().filter(|member| member.last_turn.borrow().is_healthy(now)).count();
     let status = if ready > 0 { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, format!("{ready} of {all} clusters are looked after\n"))
 }
 
-/// The numbers of all clusters, each with its cluster's name.
-async fn metrics(State(front): State<Front>, who: Who) -> impl IntoResponse {
+/// Merges the metrics of the process and of the clusters that the caller may see, each labelled with its cluster.
+async fn get_fleet_metrics(State(front): State<FleetWebContext>, who: Caller) -> impl IntoResponse {
     let mut families: BTreeMap<String, MetricFamily> = BTreeMap::new();
     let members =
-        front.members.iter().filter(|(name, _)| who.enters(name)).map(|(_, member)| &member.registry);
+        front.members.iter().filter(|(name, _)| who.may_access_cluster(name)).map(|(_, member)| &member.registry);
     for registry in members.chain([&front.registry]) {
         for mut family in registry.gather() {
             match families.get_mut(family.name()) {
@@ -182,44 +188,51 @@ async fn metrics(State(front): State<Front>, who: Who) -> impl IntoResponse {
             }
         }
     }
-    health::exposition(&families.into_values().collect::<Vec<_>>())
+    health::encode_metrics(&families.into_values().collect::<Vec<_>>())
 }
 
-/// What led to no cluster. Not for those who may see some clusters only: nobody can say whose it is.
-async fn unreadable(State(front): State<Front>, who: Who) -> Result<Json<Unreadable>, Refusal> {
+/// Lists deliveries that belong to no cluster. Callers limited to some clusters are refused, because the deliveries
+/// could concern any.
+async fn get_unrouted_deliveries(
+    State(front): State<FleetWebContext>,
+    who: Caller,
+) -> Result<Json<UnreadableDeliveries>, HttpRefusal> {
     if who.clusters.is_some() {
-        return Err(Refusal::Closed);
+        return Err(HttpRefusal::Closed);
     }
-    Ok(Json(front.archive.unreadable(UNREADABLE_MAX).await?))
+    Ok(Json(front.archive.list_unreadable(UNREADABLE_MAX).await?))
 }
 
-/// Not for those who may see some clusters only: it counts for all, and tells the mistakes of all files.
-async fn reload(State(front): State<Front>, who: Who) -> Result<Json<InForce>, Refusal> {
+/// Callers limited to some clusters are refused, because a reload affects all and reports the mistakes of all files.
+async fn post_fleet_reload(
+    State(front): State<FleetWebContext>,
+    who: Caller,
+) -> Result<Json<ActiveConfig>, HttpRefusal> {
     if who.clusters.is_some() {
-        return Err(Refusal::Closed);
+        return Err(HttpRefusal::Closed);
     }
-    read_again(front.configuration.as_ref(), &who).await
+    reload_configuration(front.configuration.as_ref(), &who).await
 }
 
-async fn page(State(front): State<Front>, Visitor(who): Visitor) -> Markup {
-    let lines = lines(&front, &who);
+async fn show_fleet_page(State(front): State<FleetWebContext>, ConsoleUser(who): ConsoleUser) -> Markup {
+    let lines = visible_cluster_lines(&front, &who);
     let unreadable = match who.clusters {
-        None => front.archive.unreadable(0).await.map(|all| all.count).unwrap_or(0),
+        None => front.archive.list_unreadable(0).await.map(|all| all.count).unwrap_or(0),
         Some(_) => 0,
     };
-    let ill = lines.iter().filter(|line| !line.well || !line.person_needed.is_empty()).count();
-    let (mark, title) = match ill {
-        0 => (Mark::Good, format!("All {} clusters are looked after", lines.len())),
-        _ => (Mark::Person, format!("{} of {} clusters need you", ill, lines.len())),
+    let unhealthy = lines.iter().filter(|line| !line.well || !line.person_needed.is_empty()).count();
+    let (mark, title) = match unhealthy {
+        0 => (StatusMark::Good, format!("All {} clusters are looked after", lines.len())),
+        _ => (StatusMark::ActionNeeded, format!("{} of {} clusters need you", unhealthy, lines.len())),
     };
     let main = html! {
-        section class={ "call " (mark.class()) @if ill == 0 { " calm" } } data-live="call" { (mark.icon()) div { h1 { (title) } } }
+        section class={ "call " (mark.css_class()) @if unhealthy == 0 { " calm" } } data-live="call" { (mark.render_icon()) div { h1 { (title) } } }
         section.card data-live="clusters" { table.stack {
             thead { tr { th scope="col" { "Cluster" } th scope="col" { "State" } th scope="col" { "Open cases" } th scope="col" { "Mode" } } }
             tbody { @for line in &lines {
-                @let mark = if line.well { Mark::Good } else { Mark::Person };
-                tr { th scope="row" { a href={ "/clusters/" (line.name) "/" } { (line.name) } } td { (mark.say(&line.text)) }
-                    td { (line.cases) @for node in &line.person_needed { " " (Mark::Person.tag(&format!("{node} needs you"))) } }
+                @let mark = if line.well { StatusMark::Good } else { StatusMark::ActionNeeded };
+                tr { th scope="row" { a href={ "/clusters/" (line.name) "/" } { (line.name) } } td { (mark.render_inline(&line.text)) }
+                    td { (line.cases) @for node in &line.person_needed { " " (StatusMark::ActionNeeded.render_tag(&format!("{node} needs you"))) } }
                     td { (line.mode) } }
             } }
         } }
@@ -228,7 +241,7 @@ async fn page(State(front): State<Front>, Visitor(who): Visitor) -> Markup {
                 code { "pitlane alerts --unreadable" } "." }
         }
     };
-    console::of_the_fleet("Clusters", &who, "clusters", main)
+    console::render_fleet_layout("Clusters", &who, "clusters", main)
 }
 
 #[cfg(test)]
@@ -236,9 +249,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_names_its_cluster_and_what_is_asked_of_it() {
+    fn a_uri_is_split_into_cluster_and_rest() {
         let of = |text: &'static str| {
-            split(&Uri::from_static(text)).map(|(name, rest)| (name.to_string(), rest.to_string()))
+            split_cluster_uri(&Uri::from_static(text)).map(|(name, rest)| (name.to_string(), rest.to_string()))
         };
         let told = |name: &str, rest: &str| Some((name.to_owned(), rest.to_owned()));
         assert_eq!(of("/clusters/berlin/cases/3?request=x"), told("berlin", "/cases/3?request=x"));

@@ -1,175 +1,180 @@
-//! The operators' surface over HTTP: an API, a small console, metrics, health.
+//! The HTTP interface for operators: an API, a small console, metrics and health checks.
 //!
-//! It writes requests and shows; it never acts, never decides, never calls Proxmox. What it shows is a copy of the
-//! last turn and of the archive, with its age. The one fresh thing, a verdict, is asked of the loop.
+//! It stores requests and displays state; it never acts, decides or calls Proxmox. It shows a copy of the last turn and
+//! of the archive, with their age. Only a verdict is computed on demand, and it is requested from the loop.
 
+mod access_table;
 mod api;
 mod auth;
-mod clients;
+mod client_certificates;
 mod console;
 mod customers;
-mod entries;
 mod error;
 mod events;
 mod extract;
 mod fleet;
 mod health;
-mod judgements;
 mod news;
-mod pace;
-mod patient;
 mod photos;
 pub mod public;
+mod rate_limit;
+mod recent_verdicts;
 mod recovery;
+mod replaceable_router;
 mod reports;
 mod requests;
 mod rounds;
 mod serve;
-mod swap;
+mod write_timeout;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use auth::{Access, Who};
+use access_table::AccessGate;
+pub use access_table::{ROUTE_ACCESS, RouteAccess};
+pub use auth::{AcceptedTokens, Caller};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, FromRef};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::Response;
 use axum::routing::{get, post};
-pub use clients::Clients;
-use entries::Gate;
-pub use entries::{ENTRIES, Entry};
-pub use fleet::{FLEET_ENTRIES, Front, Member, front};
-pub use pace::Pace;
+pub use client_certificates::CertificateClients;
+pub use fleet::{FLEET_ROUTE_ACCESS, FleetMember, FleetWebContext, fleet_router};
 use pitlane_model::ids::ClusterName;
-use pitlane_model::jobs::Jobs;
+use pitlane_model::jobs::JobSheetSettings;
 use pitlane_model::rules::Rules;
-use pitlane_model::shown::Shown;
-use pitlane_ports::{Archive, Clock, Configuration, Looker, Mailing, Records, Store};
-pub use serve::{Bounds, Listening, Renewal, serve, serve_within, tls_config};
-pub use swap::{Replace, replaceable};
+use pitlane_model::views::TurnSnapshot;
+use pitlane_ports::{ArchivePort, Clock, ConfigPort, LetterPorts, LiveQueries, RecordPort, StorePort};
+pub use rate_limit::RateLimiter;
+pub use replaceable_router::{RouterReplacer, replaceable_router};
+pub use serve::{BoundListener, ConnectionLimits, TlsRenewer, load_tls_config, serve_http, serve_with_limits};
 use tokio::sync::{Notify, watch};
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::TimeoutLayer;
 
-/// Bodies of our own API are a few lines of JSON.
+/// The size limit for request bodies, which are only a few lines of JSON.
 const BODY_MAX: usize = 64 << 10;
 
-/// Above the 15 s that a fresh verdict may take.
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+/// Longer than the 15 s that a fresh verdict may take.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What the pages and answers are made of.
+/// Everything that the pages and API responses of one cluster are built from.
 #[derive(Clone)]
-pub struct App {
-    /// Which cluster of a fleet it is; `None`: there is but one.
+pub struct WebContext {
+    /// The cluster's name within a fleet; `None` if the service has only one cluster.
     pub cluster: Option<ClusterName>,
-    pub store: Arc<dyn Store>,
-    pub archive: Arc<dyn Archive>,
-    pub records: Arc<dyn Records>,
-    /// `None`: no customers are configured.
-    pub mailing: watch::Receiver<Option<Arc<Mailing>>>,
-    pub shown: watch::Receiver<Arc<Shown>>,
-    pub looker: Arc<dyn Looker>,
+    pub store: Arc<dyn StorePort>,
+    pub archive: Arc<dyn ArchivePort>,
+    pub records: Arc<dyn RecordPort>,
+    /// Holds `None` if no customers are configured.
+    pub mailing: watch::Receiver<Option<Arc<LetterPorts>>>,
+    pub last_turn: watch::Receiver<Arc<TurnSnapshot>>,
+    pub live_queries: Arc<dyn LiveQueries>,
     pub clock: Arc<dyn Clock>,
     pub rules: Arc<Rules>,
-    /// Rung when a request was stored. It carries no orders: the loop looks at everything.
+    /// Notified when a request was stored. It only wakes the loop, which then reads everything itself.
     pub wake: Arc<Notify>,
     pub registry: prometheus::Registry,
-    pub access: Arc<Access>,
-    /// Stays the same when the configuration is read again: wrong tokens stay dear, and fresh looks few.
-    pub pace: Arc<Pace>,
-    /// `None` where there is no configuration file to be read again.
-    pub configuration: Option<Arc<dyn Configuration>>,
-    /// The technicians' sheets.
-    pub jobs: Arc<Jobs>,
-    pub status_page: Arc<public::StatusPage>,
-    /// Privilege and path of what the checks of the verdict need at Proxmox.
+    pub access: Arc<AcceptedTokens>,
+    /// Survives a configuration reload, so that a reload does not reset the limits on wrong tokens and live queries.
+    pub rate_limiter: Arc<RateLimiter>,
+    /// `None` if there is no configuration file to reload.
+    pub configuration: Option<Arc<dyn ConfigPort>>,
+    /// The settings for the technicians' job sheets.
+    pub jobs: Arc<JobSheetSettings>,
+    pub status_page: Arc<public::StatusPageState>,
+    /// The Proxmox privileges, each with its path, that the checks of the verdict need.
     pub needed_rights: &'static [(&'static str, &'static str)],
 }
 
-/// What handlers share.
+/// The axum state that all handlers share.
 #[derive(Clone)]
-pub(crate) struct Shared {
-    app: App,
-    judgements: Arc<judgements::Judgements>,
+pub(crate) struct WebState {
+    app: WebContext,
+    recent_verdicts: Arc<recent_verdicts::RecentVerdicts>,
 }
 
-impl FromRef<Shared> for Gate {
-    fn from_ref(shared: &Shared) -> Self {
-        shared.gate()
+impl FromRef<WebState> for AccessGate {
+    fn from_ref(shared: &WebState) -> Self {
+        shared.access_gate()
     }
 }
 
-impl Shared {
-    fn gate(&self) -> Gate {
-        let App { access, pace, cluster, .. } = &self.app;
-        Gate { access: access.clone(), pace: pace.clone(), cluster: cluster.clone(), table: &ENTRIES }
+impl WebState {
+    fn access_gate(&self) -> AccessGate {
+        let WebContext { access, rate_limiter, cluster, .. } = &self.app;
+        AccessGate {
+            access: access.clone(),
+            rate_limiter: rate_limiter.clone(),
+            cluster: cluster.clone(),
+            table: &ROUTE_ACCESS,
+        }
     }
 
-    /// What the links of our pages begin with.
-    pub(crate) fn base(&self) -> String {
-        self.gate().base()
+    /// The path prefix of all links on this cluster's pages.
+    pub(crate) fn base_path(&self) -> String {
+        self.access_gate().base_path()
     }
 }
 
-impl std::ops::Deref for Shared {
-    type Target = App;
+impl std::ops::Deref for WebState {
+    type Target = WebContext;
 
-    fn deref(&self) -> &App {
+    fn deref(&self) -> &WebContext {
         &self.app
     }
 }
 
-/// Everything under one roof. `brought`: routers that bring their own body limits and read their own bodies, the receiver
-/// of alerts and the ticket system's callback. Who may come in where stands in one table, for them as for everybody.
-pub fn router(app: App, brought: Router) -> Router {
-    let shared = Shared { app, judgements: Arc::default() };
-    let guard = || from_fn_with_state(shared.gate(), entries::guard);
+/// Builds the router of one cluster. `extra_routes` (the alert receiver and the ticket system's callback) read their
+/// own bodies with their own limits. One access table governs all routes, including these.
+pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
+    let shared = WebState { app, recent_verdicts: Arc::default() };
+    let guard = || from_fn_with_state(shared.access_gate(), access_table::enforce_access);
     let own = Router::new()
-        .route("/api/v1/status", get(api::status))
-        .route("/api/v1/nodes", get(api::nodes))
-        .route("/api/v1/nodes/{node}/verdict", get(api::verdict))
-        .route("/api/v1/faults", get(api::faults))
-        .route("/api/v1/cases", get(api::cases))
-        .route("/api/v1/cases/{case}", get(api::case))
-        .route("/api/v1/cases/{case}/report", get(reports::report))
-        .route("/api/v1/recovery", get(recovery::show))
-        .route("/api/v1/reports", get(reports::reports))
-        .route("/api/v1/journal", get(api::journal))
-        .route("/api/v1/events", get(events::events))
-        .route("/api/v1/openapi.yaml", get(api::description))
-        .route("/api/v1/owed", get(api::owed))
-        .route("/api/v1/observed", get(api::observed))
-        .route("/api/v1/alerts/unreadable", get(api::unreadable))
-        .route("/api/v1/news", get(news::news))
-        .route("/api/v1/news/posts", post(news::post))
-        .route("/api/v1/news/shifts", post(news::shift))
-        .route("/api/v1/news/merge", post(news::merge))
-        .route("/api/v1/reload", post(requests::reload))
-        .route("/api/v1/requests", post(requests::ask))
-        .route("/api/v1/requests/{request}", get(requests::answered))
-        .route("/metrics", get(health::metrics))
-        .route("/livez", get(health::livez))
-        .route("/readyz", get(health::readyz))
-        .merge(customers::routes())
-        .merge(console::routes());
-    own.fallback(error::nothing_here)
-        .method_not_allowed_fallback(error::not_this_way)
+        .route("/api/v1/status", get(api::get_status))
+        .route("/api/v1/nodes", get(api::get_nodes))
+        .route("/api/v1/nodes/{node}/verdict", get(api::get_verdict))
+        .route("/api/v1/faults", get(api::get_faults))
+        .route("/api/v1/cases", get(api::get_cases))
+        .route("/api/v1/cases/{case}", get(api::get_case))
+        .route("/api/v1/cases/{case}/report", get(reports::get_case_report))
+        .route("/api/v1/recovery", get(recovery::get_recovery))
+        .route("/api/v1/reports", get(reports::get_reports))
+        .route("/api/v1/journal", get(api::get_journal))
+        .route("/api/v1/events", get(events::stream_journal_events))
+        .route("/api/v1/openapi.yaml", get(api::get_openapi_spec))
+        .route("/api/v1/owed", get(api::get_owed))
+        .route("/api/v1/observed", get(api::get_observed))
+        .route("/api/v1/alerts/unreadable", get(api::get_unreadable_deliveries))
+        .route("/api/v1/news", get(news::get_status_page))
+        .route("/api/v1/news/posts", post(news::post_status_update))
+        .route("/api/v1/news/shifts", post(news::post_shift))
+        .route("/api/v1/news/merge", post(news::post_merged_posts))
+        .route("/api/v1/reload", post(requests::post_reload))
+        .route("/api/v1/requests", post(requests::post_request))
+        .route("/api/v1/requests/{request}", get(requests::get_request_reply))
+        .route("/metrics", get(health::get_metrics))
+        .route("/livez", get(health::get_liveness))
+        .route("/readyz", get(health::get_readiness))
+        .merge(customers::customer_api_routes())
+        .merge(console::console_routes());
+    own.fallback(error::route_not_found)
+        .method_not_allowed_fallback(error::method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, ANSWER_WITHIN))
-        .merge(console::uploads())
-        .merge(rounds::routes())
+        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, RESPONSE_TIMEOUT))
+        .merge(console::upload_routes())
+        .merge(rounds::round_api_routes())
         .layer(guard())
         .with_state(shared.clone())
-        .merge(brought.layer(guard()))
-        .layer(from_fn_with_state(shared.gate(), console::as_page))
-        .layer(CatchPanicLayer::custom(error::broken))
-        .layer(map_response(harden))
+        .merge(extra_routes.layer(guard()))
+        .layer(from_fn_with_state(shared.access_gate(), console::refusals_to_html))
+        .layer(CatchPanicLayer::custom(error::panic_response))
+        .layer(map_response(add_security_headers))
 }
 
-/// Headers that every answer carries: nothing is cached, framed, sniffed or fetched from elsewhere.
-async fn harden(mut response: Response) -> Response {
+/// Adds the headers that forbid caching, framing, content sniffing and loading from other origins.
+async fn add_security_headers(mut response: Response) -> Response {
     const HEADERS: [(header::HeaderName, &str); 5] = [
         (
             header::CONTENT_SECURITY_POLICY,
@@ -189,10 +194,10 @@ async fn harden(mut response: Response) -> Response {
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
-mod tests_entries;
+mod tests_access;
 #[cfg(test)]
 mod tests_job;
 #[cfg(test)]
 mod tests_news;
 #[cfg(test)]
-mod tests_words;
+mod tests_pages;

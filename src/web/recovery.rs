@@ -1,34 +1,38 @@
-//! Cards and plans for programs. What people say about a recovery is a request like any other.
+//! The API for recovery cards and plans. Changes to a recovery go through the ordinary request endpoint.
 
 use axum::Json;
 use axum::extract::State;
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 
-use super::Shared;
-use super::auth::Who;
-use super::error::Refusal;
+use super::WebState;
+use super::auth::Caller;
+use super::error::HttpRefusal;
 use super::extract::Query;
 
-pub async fn show(
-    State(shared): State<Shared>,
-    who: Who,
+pub async fn get_recovery(
+    State(shared): State<WebState>,
+    who: Caller,
     Query(query): Query<RecoveryQuery>,
-) -> Result<Json<RecoveryView>, Refusal> {
-    view(&shared, &who, &query).await.map(Json)
+) -> Result<Json<RecoveryView>, HttpRefusal> {
+    load_recovery_view(&shared, &who, &query).await.map(Json)
 }
 
-pub async fn view(shared: &Shared, who: &Who, query: &RecoveryQuery) -> Result<RecoveryView, Refusal> {
+pub async fn load_recovery_view(
+    shared: &WebState,
+    who: &Caller,
+    query: &RecoveryQuery,
+) -> Result<RecoveryView, HttpRefusal> {
     if !shared.rules.recovery.enabled {
-        return Err(Refusal::Missing("recovery plan, because recovery.enabled is false".to_owned()));
+        return Err(HttpRefusal::Missing("recovery plan, because recovery.enabled is false".to_owned()));
     }
-    query.node.iter().try_for_each(|node| super::api::node_name(node.as_str()).map(drop))?;
-    let mut view = shared.looker.recovery(query).await?;
-    if !who.role.may(Right::Approve) {
+    query.node.iter().try_for_each(|node| super::api::parse_node_name(node.as_str()).map(drop))?;
+    let mut view = shared.live_queries.query_recovery(query).await?;
+    if !who.role.has_right(AccessRight::Approve) {
         view.hide_owners();
     }
     match (&query.node, &view.plan) {
-        (Some(node), None) => Err(Refusal::Missing(format!("node {node}"))),
+        (Some(node), None) => Err(HttpRefusal::Missing(format!("node {node}"))),
         _ => Ok(view),
     }
 }

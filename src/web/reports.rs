@@ -1,77 +1,80 @@
-//! Reports: one case in full, or all of a span of time in a line each. Made from the journal when they are asked for.
+//! The report API: one case in full, or a summary of each case in a period. Reports are built from the journal on
+//! request.
 
 use axum::Json;
 use axum::extract::State;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::note::Note;
-use pitlane_model::report::{Report, Reports, Summary};
-use pitlane_model::time::{Period, age};
+use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary};
+use pitlane_model::time::{Period, age_at};
 use serde::Deserialize;
 
-use super::Shared;
-use super::api::{LIST_MAX, whole_story};
-use super::error::Refusal;
+use super::WebState;
+use super::api::{LIST_MAX, load_case_journal};
+use super::error::HttpRefusal;
 use super::extract::{Path, Query};
 
-/// Where nobody names a span.
+/// The period that is used if the request gives none.
 const SPAN_DEFAULT: &str = "30d";
-/// Reports in one answer: each reads a story.
+/// The most reports in one response; each one reads a case's journal.
 const REPORTS_MAX: usize = 200;
 
 #[derive(Deserialize)]
-pub struct Span {
+pub struct ReportPeriodQuery {
     since: Option<String>,
 }
 
-impl Span {
-    /// As it was asked for, or the usual one.
-    pub fn text(&self) -> &str {
+impl ReportPeriodQuery {
+    pub fn since_or_default(&self) -> &str {
         self.since.as_deref().unwrap_or(SPAN_DEFAULT)
     }
 }
 
-pub async fn report(State(shared): State<Shared>, Path(id): Path<u64>) -> Result<Json<Report>, Refusal> {
-    of_id(&shared, CaseId(id)).await.map(Json)
+pub async fn get_case_report(
+    State(shared): State<WebState>,
+    Path(id): Path<u64>,
+) -> Result<Json<CaseReport>, HttpRefusal> {
+    load_case_report(&shared, CaseId(id)).await.map(Json)
 }
 
-pub async fn of_id(shared: &Shared, id: CaseId) -> Result<Report, Refusal> {
-    let case = shared.archive.case(id).await?.ok_or_else(|| Refusal::Missing(format!("case {id}")))?;
-    of_case(shared, &case).await
+pub async fn load_case_report(shared: &WebState, id: CaseId) -> Result<CaseReport, HttpRefusal> {
+    let case = shared.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
+    build_case_report(shared, &case).await
 }
 
-pub async fn reports(
-    State(shared): State<Shared>,
-    Query(span): Query<Span>,
-) -> Result<Json<Reports>, Refusal> {
-    of_span(&shared, &span).await.map(Json)
+pub async fn get_reports(
+    State(shared): State<WebState>,
+    Query(span): Query<ReportPeriodQuery>,
+) -> Result<Json<CaseReportList>, HttpRefusal> {
+    load_period_reports(&shared, &span).await.map(Json)
 }
 
-/// Of every case that was open at some moment of the span that ends now.
-pub async fn of_span(shared: &Shared, span: &Span) -> Result<Reports, Refusal> {
+/// Summarizes every case that was open at any time in the period, which ends now.
+pub async fn load_period_reports(shared: &WebState, span: &ReportPeriodQuery) -> Result<CaseReportList, HttpRefusal> {
     let since: Period = span
-        .text()
+        .since_or_default()
         .parse()
-        .map_err(|why| Refusal::Malformed(format!("since: {why}; write a span of time such as 30d")))?;
+        .map_err(|why| HttpRefusal::Malformed(format!("since: {why}; write a span of time such as 30d")))?;
     let now = shared.clock.now();
     let within = |case: &Case| match &case.phase {
-        Phase::Closed { at, .. } => age(now, *at) <= since.0,
+        Phase::Closed { at, .. } => age_at(now, *at) <= since.0,
         _ => true,
     };
-    let all = shared.archive.cases(LIST_MAX).await?;
+    let all = shared.archive.list_cases(LIST_MAX).await?;
     let wanted: Vec<&Case> = all.iter().filter(|case| within(case)).collect();
     let mut cases = Vec::new();
     for case in wanted.iter().take(REPORTS_MAX) {
-        cases.push(Summary::of(&of_case(shared, case).await?, now));
+        cases.push(CaseSummary::from_report(&build_case_report(shared, case).await?, now));
     }
     let cut = wanted.len() > REPORTS_MAX || wanted.len() == LIST_MAX;
     let span = jiff::SignedDuration::try_from(since.0).unwrap_or(jiff::SignedDuration::MAX);
     let since = now.saturating_sub(span).unwrap_or(pitlane_model::time::Time::MIN);
-    Ok(Reports { since, until: now, cases, cut })
+    Ok(CaseReportList { since, until: now, cases, cut })
 }
 
-async fn of_case(shared: &Shared, case: &Case) -> Result<Report, Refusal> {
-    let story = whole_story(shared, case.id).await?;
-    let notes: Vec<Note> = story.into_iter().map(|(_, note)| note).collect();
-    Ok(Report::of(case.id, case.node.clone(), &notes, shared.clock.now()))
+async fn build_case_report(shared: &WebState, case: &Case) -> Result<CaseReport, HttpRefusal> {
+    let journal = load_case_journal(shared, case.id).await?;
+    let entries: Vec<Note> = journal.into_iter().map(|(_, entry)| entry).collect();
+    Ok(CaseReport::from_journal(case.id, case.node.clone(), &entries, shared.clock.now()))
 }

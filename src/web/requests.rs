@@ -1,4 +1,4 @@
-//! What people ask: stored durably, answered by the next turn. Nothing is done here.
+//! Accepts users' requests. Each is stored durably and answered by the next turn; nothing is executed here.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,167 +8,175 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::{HeaderMap, StatusCode};
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use pitlane_model::hex;
 use pitlane_model::ids::{PlanHash, RequestId};
-use pitlane_model::request::{Ask, Reply, Request};
-use pitlane_model::round::{RoundAsk, check_name};
-use pitlane_model::shown::{Answered, InForce, Receipt};
-use pitlane_ports::{Configuration, random_hex};
+use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane_model::round::{RoundRequest, check_round_name};
+use pitlane_model::views::{ActiveConfig, RequestReceipt, RequestStatus};
+use pitlane_ports::{ConfigPort, random_hex};
 use sha2::{Digest, Sha256};
 
-use super::Shared;
-use super::auth::Who;
-use super::error::Refusal;
+use super::WebState;
+use super::auth::Caller;
+use super::error::HttpRefusal;
 use super::extract::Path;
 
-/// Characters of reasons, notes and the like. Forms allow as many, and browsers send two for the end of a line.
+/// The most characters of a reason, a note or similar text, as in the forms. Carriage returns, which browsers add to
+/// line breaks, are not counted.
 const TEXT_MAX: usize = 4_000;
 const KEY_MAX: usize = 200;
 
-/// As long as somebody who sent a form waits for the next page without wondering.
+/// How long a form waits for its reply; short enough that the user does not wonder about the delay.
 const REPLY_WITHIN: Duration = Duration::from_secs(5);
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-pub async fn ask(
-    State(shared): State<Shared>,
-    who: Who,
+pub async fn post_request(
+    State(shared): State<WebState>,
+    who: Caller,
     headers: HeaderMap,
     body: Result<Bytes, BytesRejection>,
-) -> Result<(StatusCode, Json<Receipt>), Refusal> {
+) -> Result<(StatusCode, Json<RequestReceipt>), HttpRefusal> {
     let body = body?;
-    let ask: Ask = serde_json::from_slice(&body).map_err(|error| {
-        Refusal::Malformed(format!(
+    let kind: RequestKind = serde_json::from_slice(&body).map_err(|error| {
+        HttpRefusal::Malformed(format!(
             "this is no request ({error}); write for example {{\"ask\": \"drain\", \"node\": \"pve1\", \"reason\": \
              \"fan\", \"yes\": false}}"
         ))
     })?;
-    let key = idempotency_key(&headers)?;
-    let receipt = submit(&shared, &who, ask, key).await?;
+    let key = parse_idempotency_key(&headers)?;
+    let receipt = submit_request(&shared, &who, kind, key).await?;
     Ok((StatusCode::ACCEPTED, Json(receipt)))
 }
 
-pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, Refusal> {
+pub fn parse_idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, HttpRefusal> {
     match headers.get("idempotency-key").map(|key| key.to_str()) {
         None => Ok(None),
         Some(Ok(key)) if (1..=KEY_MAX).contains(&key.len()) => Ok(Some(key)),
-        Some(_) => Err(Refusal::Malformed("Idempotency-Key: write 1 to 200 plain characters".into())),
+        Some(_) => Err(HttpRefusal::Malformed("Idempotency-Key: write 1 to 200 plain characters".into())),
     }
 }
 
-/// In a fleet not for those who may see some clusters only: it counts for all, and tells the mistakes of all files.
-pub async fn reload(State(shared): State<Shared>, who: Who) -> Result<Json<InForce>, Refusal> {
+/// In a fleet, callers limited to some clusters are refused, because a reload affects all and reports the mistakes of
+/// all files.
+pub async fn post_reload(State(shared): State<WebState>, who: Caller) -> Result<Json<ActiveConfig>, HttpRefusal> {
     if who.clusters.is_some() {
-        return Err(Refusal::Closed);
+        return Err(HttpRefusal::Closed);
     }
-    read_again(shared.configuration.as_ref(), &who).await
+    reload_configuration(shared.configuration.as_ref(), &who).await
 }
 
-/// Reads the configuration again. What is wrong in it is in the answer, and changes nothing.
-pub async fn read_again(
-    configuration: Option<&Arc<dyn Configuration>>,
-    who: &Who,
-) -> Result<Json<InForce>, Refusal> {
+/// Reloads the configuration. If it has mistakes, they are returned and the active configuration stays in force.
+pub async fn reload_configuration(
+    configuration: Option<&Arc<dyn ConfigPort>>,
+    who: &Caller,
+) -> Result<Json<ActiveConfig>, HttpRefusal> {
     let configuration =
-        configuration.ok_or_else(|| Refusal::Missing("configuration file to be read again".into()))?;
+        configuration.ok_or_else(|| HttpRefusal::Missing("configuration file to be read again".into()))?;
     tracing::info!(person = %who.name, "{} asks for the configuration to be read again", who.name);
-    Ok(Json(configuration.reload().await))
+    Ok(Json(configuration.reload_config().await))
 }
 
-/// Stores a request and wakes the loop. The same person asking the same thing with the same key asks once.
-pub async fn submit(shared: &Shared, who: &Who, ask: Ask, key: Option<&str>) -> Result<Receipt, Refusal> {
-    who.needs(Right::for_asking(&ask))?;
-    sane(&ask)?;
+/// Stores a request and wakes the loop. A repeat with the same caller, content and key is stored only once.
+pub async fn submit_request(
+    shared: &WebState,
+    who: &Caller,
+    kind: RequestKind,
+    key: Option<&str>,
+) -> Result<RequestReceipt, HttpRefusal> {
+    who.require_right(AccessRight::required_for(&kind))?;
+    validate_request(&kind)?;
     let id = RequestId(match key {
         Some(key) => {
-            let what = serde_json::to_vec(&(&who.name, key, &ask)).unwrap_or_default();
+            let what = serde_json::to_vec(&(&who.name, key, &kind)).unwrap_or_default();
             hex::encode(&Sha256::digest(what)[..16])
         }
         None => random_hex::<16>(),
     });
-    let request = Request { id: id.clone(), by: who.name.clone(), at: shared.clock.now(), ask };
-    shared.store.request(&request).await?;
+    let request = OperatorRequest { id: id.clone(), by: who.name.clone(), at: shared.clock.now(), ask: kind };
+    shared.store.submit_request(&request).await?;
     shared.wake.notify_one();
     tracing::info!(request.id = %id, person = %who.name, "{} asks; request {id} is stored", who.name);
-    Ok(Receipt { request: id })
+    Ok(RequestReceipt { request: id })
 }
 
-/// The reply, where the next turn gives it soon: what a page shows after a form is then true already. It is stored either way.
-pub async fn settled(shared: &Shared, receipt: &Receipt) -> Option<Reply> {
-    let mut turns = shared.shown.clone();
+/// Waits briefly for the reply, so that the page after a form already shows the result. The request stays stored if no
+/// reply arrives in time.
+pub async fn wait_for_reply(shared: &WebState, receipt: &RequestReceipt) -> Option<RequestReply> {
+    let mut turns = shared.last_turn.clone();
     turns.mark_unchanged();
     let asked = async {
         loop {
-            if let Ok(Some(reply)) = shared.store.reply(&receipt.request).await {
+            if let Ok(Some(reply)) = shared.store.find_reply(&receipt.request).await {
                 return reply;
             }
-            if let Ok(Err(_)) = tokio::time::timeout(LOOK_AGAIN, turns.changed()).await {
-                tokio::time::sleep(LOOK_AGAIN).await; // nobody turns any more
+            if let Ok(Err(_)) = tokio::time::timeout(REPLY_POLL_INTERVAL, turns.changed()).await {
+                tokio::time::sleep(REPLY_POLL_INTERVAL).await; // The loop has stopped.
             }
         }
     };
     tokio::time::timeout(REPLY_WITHIN, asked).await.ok()
 }
 
-fn sane(ask: &Ask) -> Result<(), Refusal> {
-    let text: &str = match ask {
-        Ask::Round(ask) => text_of(ask)?,
-        Ask::Recovery(ask) => &ask.texts().join(" "),
-        Ask::Vendor { entry, .. } => &entry.to_string(),
-        Ask::Drain { node, reason, .. } | Ask::Schedule { node, reason, .. } => {
-            super::api::node_name(node.as_str())?;
+fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
+    let text: &str = match kind {
+        RequestKind::Round(kind) => validate_round_request(kind)?,
+        RequestKind::Recovery(kind) => &kind.user_texts().join(" "),
+        RequestKind::Vendor { entry, .. } => &entry.to_string(),
+        RequestKind::Drain { node, reason, .. } | RequestKind::Schedule { node, reason, .. } => {
+            super::api::parse_node_name(node.as_str())?;
             reason
         }
-        Ask::Accept { part, reason, .. } => {
+        RequestKind::Accept { part, reason, .. } => {
             if part.len() > TEXT_MAX {
-                return Err(Refusal::Malformed("the part's name is too long".to_owned()));
+                return Err(HttpRefusal::Malformed("the part's name is too long".to_owned()));
             }
             reason
         }
-        Ask::Abort { reason, .. }
-        | Ask::Retire { reason, .. }
-        | Ask::Proceed { reason, .. }
-        | Ask::Pause { reason } => reason,
-        Ask::Done { note: text, .. } | Ask::Note { text, .. } => text,
-        Ask::Approve { hash, .. } => {
-            PlanHash::long_enough(&hash.0).map_err(Refusal::Malformed)?;
+        RequestKind::Abort { reason, .. }
+        | RequestKind::Retire { reason, .. }
+        | RequestKind::Proceed { reason, .. }
+        | RequestKind::Pause { reason } => reason,
+        RequestKind::Done { note: text, .. } | RequestKind::Note { text, .. } => text,
+        RequestKind::Approve { hash, .. } => {
+            PlanHash::check_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
             &hash.0
         }
-        Ask::Heal { .. } | Ask::Retry { .. } | Ask::Resume => return Ok(()),
+        RequestKind::Heal { .. } | RequestKind::Retry { .. } | RequestKind::Resume => return Ok(()),
     };
     if text.chars().filter(|c| *c != '\r').count() > TEXT_MAX {
-        return Err(Refusal::Malformed(format!("the text is longer than {TEXT_MAX} characters; write less")));
+        return Err(HttpRefusal::Malformed(format!("the text is longer than {TEXT_MAX} characters; write less")));
     }
     Ok(())
 }
 
-/// Its free text, if its names are names. The turn checks a round's file.
-fn text_of(ask: &RoundAsk) -> Result<&str, Refusal> {
-    let (round, nodes, text): (_, Vec<_>, &str) = match ask {
-        RoundAsk::Start { file, .. } => {
-            let nodes = file.listed().iter().chain(&file.except).chain(&file.order);
+/// Validates the names in a round request, and returns its free text. The turn validates the round's file.
+fn validate_round_request(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
+    let (round, nodes, text): (_, Vec<_>, &str) = match kind {
+        RoundRequest::Start { file, .. } => {
+            let nodes = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
             (&file.round, nodes.collect(), file.when.as_ref().map_or("", |name| name.as_str()))
         }
-        RoundAsk::Approve { round, hash } => {
-            PlanHash::long_enough(&hash.0).map_err(Refusal::Malformed)?;
+        RoundRequest::Approve { round, hash } => {
+            PlanHash::check_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
             (round, Vec::new(), &hash.0)
         }
-        RoundAsk::Pause { round, reason }
-        | RoundAsk::Resume { round, reason }
-        | RoundAsk::Stop { round, reason } => (round, Vec::new(), reason),
-        RoundAsk::Skip { round, node, reason } => (round, vec![node], reason),
-        RoundAsk::Again { round, node } => (round, vec![node], ""),
+        RoundRequest::Pause { round, reason }
+        | RoundRequest::Resume { round, reason }
+        | RoundRequest::Stop { round, reason } => (round, Vec::new(), reason),
+        RoundRequest::Skip { round, node, reason } => (round, vec![node], reason),
+        RoundRequest::Again { round, node } => (round, vec![node], ""),
     };
-    check_name(round).map_err(Refusal::Malformed)?;
-    nodes.into_iter().try_for_each(|node| super::api::node_name(node.as_str()).map(drop))?;
+    check_round_name(round).map_err(HttpRefusal::Malformed)?;
+    nodes.into_iter().try_for_each(|node| super::api::parse_node_name(node.as_str()).map(drop))?;
     Ok(text)
 }
 
-pub async fn answered(
-    State(shared): State<Shared>,
+pub async fn get_request_reply(
+    State(shared): State<WebState>,
     Path(request): Path<String>,
-) -> Result<Json<Answered>, Refusal> {
+) -> Result<Json<RequestStatus>, HttpRefusal> {
     let request = RequestId(request);
-    let reply = shared.store.reply(&request).await?;
-    Ok(Json(Answered { request, reply }))
+    let reply = shared.store.find_reply(&request).await?;
+    Ok(Json(RequestStatus { request, reply }))
 }

@@ -1,4 +1,4 @@
-//! Rounds for programs. What changes a round is a request like any other.
+//! The API for reading and planning rounds. Changes to a round go through the ordinary request endpoint.
 
 use std::time::Duration;
 
@@ -8,86 +8,86 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::StatusCode;
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use pitlane_model::record::Select;
-use pitlane_model::report::Report;
+use pitlane_model::record::RecordFilter;
+use pitlane_model::report::CaseReport;
 use pitlane_model::round::{Round, RoundFile, RoundReport, RoundView};
 use tower_http::timeout::TimeoutLayer;
 
-use super::api::whole_story;
-use super::error::Refusal;
+use super::api::load_case_journal;
+use super::error::HttpRefusal;
 use super::extract::Path;
-use super::{BODY_MAX, Shared};
+use super::{BODY_MAX, WebState};
 
-/// A plan looks at every guest of every node.
-const ANSWER_WITHIN: Duration = Duration::from_secs(300);
+/// Planning a round can be slow, because it examines every guest of every node.
+const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
 const LISTED_MAX: usize = 50;
 
-pub fn routes() -> Router<Shared> {
+pub fn round_api_routes() -> Router<WebState> {
     Router::new()
-        .route("/api/v1/rounds", get(async |State(shared): State<Shared>| list(&shared).await.map(Json)))
-        .route("/api/v1/round-plan", post(plan))
-        .route("/api/v1/rounds/{round}", get(show))
-        .route("/api/v1/rounds/{round}/report", get(report))
+        .route("/api/v1/rounds", get(async |State(shared): State<WebState>| list_round_views(&shared).await.map(Json)))
+        .route("/api/v1/round-plan", post(post_round_plan))
+        .route("/api/v1/rounds/{round}", get(get_round))
+        .route("/api/v1/rounds/{round}/report", get(get_round_report))
         .layer(DefaultBodyLimit::max(BODY_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, ANSWER_WITHIN))
+        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, PLANNING_TIMEOUT))
 }
 
-/// Newest first.
-pub async fn list(shared: &Shared) -> Result<Vec<RoundView>, Refusal> {
-    Ok(all(shared).await?.iter().take(LISTED_MAX).map(|round| view(shared, round)).collect())
+/// Returns the rounds newest first.
+pub async fn list_round_views(shared: &WebState) -> Result<Vec<RoundView>, HttpRefusal> {
+    Ok(load_all_rounds(shared).await?.iter().take(LISTED_MAX).map(|round| build_round_view(shared, round)).collect())
 }
 
-/// The one that is not over, as the last turn left it.
-pub fn current(shared: &Shared) -> Option<RoundView> {
-    let shown = shared.shown.borrow().clone();
-    shown.state.round.as_ref().map(|round| view(shared, round))
+/// The round in progress, as of the last turn.
+pub fn current_round_view(shared: &WebState) -> Option<RoundView> {
+    let snapshot = shared.last_turn.borrow().clone();
+    snapshot.state.round.as_ref().map(|round| build_round_view(shared, round))
 }
 
-async fn plan(
-    State(shared): State<Shared>,
+async fn post_round_plan(
+    State(shared): State<WebState>,
     body: Result<Bytes, BytesRejection>,
-) -> Result<Json<RoundView>, Refusal> {
-    let file: RoundFile = super::news::read(body, r#"{"round": "december", "work": "upgrade"}"#)?;
-    let _turn = shared.pace.look()?;
-    let round = shared.looker.plan_round(&file).await?.map_err(Refusal::Malformed)?;
-    Ok(Json(view(&shared, &round)))
+) -> Result<Json<RoundView>, HttpRefusal> {
+    let file: RoundFile = super::news::parse_json_body(body, r#"{"round": "december", "work": "upgrade"}"#)?;
+    let _turn = shared.rate_limiter.acquire_query_permit()?;
+    let round = shared.live_queries.plan_round(&file).await?.map_err(HttpRefusal::Malformed)?;
+    Ok(Json(build_round_view(&shared, &round)))
 }
 
-async fn show(State(shared): State<Shared>, Path(name): Path<String>) -> Result<Json<RoundView>, Refusal> {
-    Ok(Json(view(&shared, &named(&shared, &name).await?)))
+async fn get_round(State(shared): State<WebState>, Path(name): Path<String>) -> Result<Json<RoundView>, HttpRefusal> {
+    Ok(Json(build_round_view(&shared, &find_round_by_name(&shared, &name).await?)))
 }
 
-async fn report(
-    State(shared): State<Shared>,
+async fn get_round_report(
+    State(shared): State<WebState>,
     Path(name): Path<String>,
-) -> Result<Json<RoundReport>, Refusal> {
-    report_of(&shared, &named(&shared, &name).await?).await.map(Json)
+) -> Result<Json<RoundReport>, HttpRefusal> {
+    build_round_report(&shared, &find_round_by_name(&shared, &name).await?).await.map(Json)
 }
 
-pub async fn report_of(shared: &Shared, round: &Round) -> Result<RoundReport, Refusal> {
+pub async fn build_round_report(shared: &WebState, round: &Round) -> Result<RoundReport, HttpRefusal> {
     let mut cases = Vec::new();
     for entry in &round.nodes {
         for id in &entry.cases {
-            let notes: Vec<_> = whole_story(shared, *id).await?.into_iter().map(|(_, note)| note).collect();
-            cases.push(Report::of(*id, entry.node.clone(), &notes, shared.clock.now()));
+            let entries: Vec<_> = load_case_journal(shared, *id).await?.into_iter().map(|(_, note)| note).collect();
+            cases.push(CaseReport::from_journal(*id, entry.node.clone(), &entries, shared.clock.now()));
         }
     }
-    Ok(RoundReport::of(round, view(shared, round), &cases))
+    Ok(RoundReport::from_round(round, build_round_view(shared, round), &cases))
 }
 
-/// The newest of this name.
-pub async fn named(shared: &Shared, name: &str) -> Result<Round, Refusal> {
-    let found: Vec<Round> = shared.records.read(Select::Prefix(name.replace('\0', ""))).await?;
-    let newest = found.into_iter().rfind(|round| round.is_called(name));
-    newest.ok_or_else(|| Refusal::Missing(format!("round {name:?}")))
+/// Finds the newest round with this name.
+pub async fn find_round_by_name(shared: &WebState, name: &str) -> Result<Round, HttpRefusal> {
+    let found: Vec<Round> = shared.records.read_records(RecordFilter::Prefix(name.replace('\0', ""))).await?;
+    let newest = found.into_iter().rfind(|round| round.has_name_or_key(name));
+    newest.ok_or_else(|| HttpRefusal::Missing(format!("round {name:?}")))
 }
 
-pub fn view(shared: &Shared, round: &Round) -> RoundView {
-    RoundView::of(round, &shared.shown.borrow().state.cases, &shared.rules.rounds, shared.clock.now())
+pub fn build_round_view(shared: &WebState, round: &Round) -> RoundView {
+    RoundView::from_round(round, &shared.last_turn.borrow().state.cases, &shared.rules.rounds, shared.clock.now())
 }
 
-async fn all(shared: &Shared) -> Result<Vec<Round>, Refusal> {
-    let mut all: Vec<Round> = shared.records.read(Select::All).await?;
+async fn load_all_rounds(shared: &WebState) -> Result<Vec<Round>, HttpRefusal> {
+    let mut all: Vec<Round> = shared.records.read_records(RecordFilter::All).await?;
     all.sort_by_key(|round| std::cmp::Reverse(round.started_at));
     Ok(all)
 }

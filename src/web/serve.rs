@@ -1,4 +1,4 @@
-//! The listener: TLS where configured, hard limits everywhere, and an orderly end.
+//! The HTTP listener, with optional TLS, hard limits on connections, and graceful shutdown.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use axum::Router;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use pitlane_model::encoding::unmarked;
+use pitlane_model::encoding::strip_byte_order_mark;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -20,66 +20,66 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::clients::Clients;
-use super::pace::Peer;
-use super::patient::Patient;
+use super::client_certificates::CertificateClients;
+use super::rate_limit::PeerAddress;
+use super::write_timeout::WriteTimeout;
 
-/// What a surface bears.
 #[derive(Clone, Copy, Debug)]
-pub struct Bounds {
-    /// Connections at once; the rest waits in the kernel's queue.
+pub struct ConnectionLimits {
+    /// The most concurrent connections; further ones wait in the kernel's queue.
     pub connections_max: usize,
-    /// Of them those of one address; one more is closed as it comes, so that one machine cannot shut out all others.
+    /// The most connections from one address. Further ones are closed at once, so that one machine cannot lock out all
+    /// others.
     pub per_address_max: usize,
-    /// Whoever has not shaken hands or sent its headers by then is no client; also the rest between two requests.
+    /// The timeout for the TLS handshake, for the request headers, and for idle time between two requests.
     pub headers_within: Duration,
-    /// Whoever takes not a byte of its answer for so long is cut off.
-    pub stuck_for: Duration,
+    /// A connection is closed if the client reads nothing of its response for this long.
+    pub write_timeout: Duration,
 }
 
-impl Default for Bounds {
+impl Default for ConnectionLimits {
     fn default() -> Self {
         Self {
             connections_max: 512,
             per_address_max: 256,
             headers_within: Duration::from_secs(10),
-            stuck_for: Duration::from_secs(30),
+            write_timeout: Duration::from_secs(30),
         }
     }
 }
 
-/// All headers of a request together; cookies and tokens fit many times.
+/// The size limit for all headers of a request; far more than cookies and tokens need.
 const HEADERS_MAX_BYTES: usize = 32 << 10;
 const HEADERS_MAX: usize = 64;
-/// Running answers at the end have so long.
+/// How long responses in progress may take to finish at shutdown.
 const STOP_WITHIN: Duration = Duration::from_secs(5);
-/// After a failed accept (out of descriptors), so that the loop does not spin.
+/// The pause after a failed accept (such as when out of file descriptors), so that the loop does not spin.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// A bound listener, so that the address is known before the first client comes.
-pub struct Listening {
+/// A listener that is bound but not serving yet, so that its address is known before the first client connects.
+pub struct BoundListener {
     listener: TcpListener,
-    speaks: watch::Sender<Option<Speaks>>,
+    tls_state: watch::Sender<Option<TlsState>>,
     pub address: SocketAddr,
 }
 
-/// How a listener with TLS speaks, and whom it knows by certificate.
+/// A listener's TLS configuration, and the clients that it recognizes by certificate.
 #[derive(Clone)]
-struct Speaks {
+struct TlsState {
     tls: TlsAcceptor,
-    clients: Clients,
+    clients: CertificateClients,
 }
 
-/// Renews the certificates of a listener that speaks TLS; connections that are open keep those from before.
+/// Replaces the certificates of a TLS listener. Open connections keep the previous ones.
 #[derive(Clone)]
-pub struct Renewal(watch::Sender<Option<Speaks>>);
+pub struct TlsRenewer(watch::Sender<Option<TlsState>>);
 
-impl Renewal {
-    /// A listener without TLS stays without: what it speaks is fixed when it is bound.
-    pub fn with(&self, tls: Arc<rustls::ServerConfig>, clients: Clients) {
+impl TlsRenewer {
+    /// Does nothing for a listener without TLS; whether it uses TLS is fixed when it is bound.
+    pub fn replace_tls(&self, tls: Arc<rustls::ServerConfig>, clients: CertificateClients) {
         self.0.send_if_modified(|now| match now {
-            Some(speaks) => {
-                *speaks = Speaks { tls: TlsAcceptor::from(tls), clients };
+            Some(tls_state) => {
+                *tls_state = TlsState { tls: TlsAcceptor::from(tls), clients };
                 true
             }
             None => false,
@@ -87,34 +87,34 @@ impl Renewal {
     }
 }
 
-impl Listening {
-    /// Moves it from the runtime that bound it to the current one.
-    pub(super) fn on_this_runtime(self) -> std::io::Result<Self> {
+impl BoundListener {
+    /// Moves the listener from the runtime that bound it to the current one.
+    pub(super) fn move_to_current_runtime(self) -> std::io::Result<Self> {
         Ok(Self { listener: TcpListener::from_std(self.listener.into_std()?)?, ..self })
     }
 
-    pub fn renewal(&self) -> Renewal {
-        Renewal(self.speaks.clone())
+    pub fn tls_renewer(&self) -> TlsRenewer {
+        TlsRenewer(self.tls_state.clone())
     }
 
-    /// `tls`: what it speaks, and who needs no token.
+    /// `tls` holds the TLS configuration and the clients that may authenticate by certificate.
     ///
     /// # Errors
-    /// The address is taken, or not ours.
+    /// The address is in use or does not belong to this machine.
     pub async fn bind(
         address: SocketAddr,
-        tls: Option<(Arc<rustls::ServerConfig>, Clients)>,
+        tls: Option<(Arc<rustls::ServerConfig>, CertificateClients)>,
     ) -> std::io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let address = listener.local_addr()?;
-        let speaks = tls.map(|(tls, clients)| Speaks { tls: TlsAcceptor::from(tls), clients });
-        Ok(Self { listener, speaks: watch::Sender::new(speaks), address })
+        let tls_state = tls.map(|(tls, clients)| TlsState { tls: TlsAcceptor::from(tls), clients });
+        Ok(Self { listener, tls_state: watch::Sender::new(tls_state), address })
     }
 }
 
-/// Why TLS cannot be offered.
+/// Why the TLS configuration cannot be built.
 #[derive(Debug, thiserror::Error)]
-pub enum BadTls {
+pub enum ServerTlsError {
     #[error("reading {0}")]
     Read(String, #[source] rustls::pki_types::pem::Error),
     #[error("opening {0}")]
@@ -126,80 +126,85 @@ pub enum BadTls {
     #[error("{0:?} is no name of a machine")]
     ClientName(String),
     #[error("certificate and key do not fit together")]
-    Unfit(#[source] rustls::Error),
+    KeyMismatch(#[source] rustls::Error),
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, BadTls> {
-    std::fs::read(path).map(unmarked).map_err(|e| BadTls::Open(path.display().to_string(), e))
+fn read_tls_file(path: &Path) -> Result<Vec<u8>, ServerTlsError> {
+    std::fs::read(path).map(strip_byte_order_mark).map_err(|e| ServerTlsError::Open(path.display().to_string(), e))
 }
 
-/// All certificates of a PEM file; at least one.
-pub(super) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, BadTls> {
-    let all: Vec<CertificateDer<'static>> = CertificateDer::pem_slice_iter(&read(path)?)
+/// Reads all certificates of a PEM file, and fails if there is none.
+pub(super) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, ServerTlsError> {
+    let all: Vec<CertificateDer<'static>> = CertificateDer::pem_slice_iter(&read_tls_file(path)?)
         .collect::<Result<_, _>>()
-        .map_err(|e| BadTls::Read(path.display().to_string(), e))?;
-    if all.is_empty() { Err(BadTls::NoCertificate(path.display().to_string())) } else { Ok(all) }
+        .map_err(|e| ServerTlsError::Read(path.display().to_string(), e))?;
+    if all.is_empty() { Err(ServerTlsError::NoCertificate(path.display().to_string())) } else { Ok(all) }
 }
 
-/// Certificate chain and key from PEM files. `client_ca`: the authority of clients that show a certificate.
+/// Loads the certificate chain and key from PEM files. `client_ca` is the authority for client certificates.
 ///
 /// # Errors
-/// Says which file, and why.
-pub fn tls_config(
+/// A file is unreadable or invalid, or the key does not match the certificate.
+pub fn load_tls_config(
     cert: &Path,
     key: &Path,
     client_ca: Option<&Path>,
-) -> Result<Arc<rustls::ServerConfig>, BadTls> {
-    let chain = certificates(cert)?;
-    let key =
-        PrivateKeyDer::from_pem_slice(&read(key)?).map_err(|e| BadTls::Read(key.display().to_string(), e))?;
+) -> Result<Arc<rustls::ServerConfig>, ServerTlsError> {
+    let chain = read_certificates(cert)?;
+    let key = PrivateKeyDer::from_pem_slice(&read_tls_file(key)?)
+        .map_err(|e| ServerTlsError::Read(key.display().to_string(), e))?;
     let clients = match client_ca {
-        Some(ca) => super::clients::verifier(ca)?,
+        Some(ca) => super::client_certificates::optional_client_verifier(ca)?,
         None => rustls::server::WebPkiClientVerifier::no_client_auth(),
     };
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut config = rustls::ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .and_then(|builder| builder.with_client_cert_verifier(clients).with_single_cert(chain, key))
-        .map_err(BadTls::Unfit)?;
+        .map_err(ServerTlsError::KeyMismatch)?;
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
     Ok(Arc::new(config))
 }
 
-/// Serves until `stop`, then lets running answers end for a few seconds.
-pub async fn serve(listening: Listening, router: Router, stop: CancellationToken) {
-    serve_within(Bounds::default(), listening, router, stop).await;
+/// Serves until `stop` is cancelled, then gives responses in progress a few seconds to finish.
+pub async fn serve_http(listening: BoundListener, router: Router, stop: CancellationToken) {
+    serve_with_limits(ConnectionLimits::default(), listening, router, stop).await;
 }
 
-/// The same within bounds of one's own: for tests that cannot wait ten seconds.
-pub async fn serve_within(bounds: Bounds, listening: Listening, router: Router, stop: CancellationToken) {
-    let slots = Arc::new(Semaphore::new(bounds.connections_max));
-    let seats = Seats::default();
+/// Like [`serve_http`], with custom limits for the public listener and for tests.
+pub async fn serve_with_limits(
+    limits: ConnectionLimits,
+    listening: BoundListener,
+    router: Router,
+    stop: CancellationToken,
+) {
+    let slots = Arc::new(Semaphore::new(limits.connections_max));
+    let counts = ConnectionCounts::default();
     let open = TaskTracker::new();
     loop {
         let accepted = tokio::select! {
             () = stop.cancelled() => break,
-            accepted = accept(&listening.listener, &slots) => accepted,
+            accepted = accept_connection(&listening.listener, &slots) => accepted,
         };
         let Some((stream, peer, slot)) = accepted else {
             tokio::time::sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        let Some(seat) = seats.take(peer, bounds.per_address_max) else { continue };
-        let (speaks, stop) = (listening.speaks.borrow().clone(), stop.clone());
+        let Some(peer_slot) = counts.try_acquire_slot(peer, limits.per_address_max) else { continue };
+        let (tls_state, stop) = (listening.tls_state.borrow().clone(), stop.clone());
         let router = router.clone().layer(axum::Extension(peer));
         open.spawn(async move {
-            let _held = (slot, seat);
-            match speaks {
-                None => connection(bounds, stream, router, stop).await,
-                Some(Speaks { tls, clients }) => {
-                    let shaken = tokio::time::timeout(bounds.headers_within, tls.accept(stream)).await;
-                    if let Ok(Ok(stream)) = shaken {
-                        let router = match clients.known(stream.get_ref().1.peer_certificates()) {
+            let _held = (slot, peer_slot);
+            match tls_state {
+                None => serve_connection(limits, stream, router, stop).await,
+                Some(TlsState { tls, clients }) => {
+                    let handshake = tokio::time::timeout(limits.headers_within, tls.accept(stream)).await;
+                    if let Ok(Ok(stream)) = handshake {
+                        let router = match clients.identify_client(stream.get_ref().1.peer_certificates()) {
                             Some(client) => router.layer(axum::Extension(client)),
                             None => router,
                         };
-                        connection(bounds, stream, router, stop).await;
+                        serve_connection(limits, stream, router, stop).await;
                     }
                 }
             }
@@ -210,31 +215,31 @@ pub async fn serve_within(bounds: Bounds, listening: Listening, router: Router, 
     let _ = tokio::time::timeout(STOP_WITHIN, open.wait()).await;
 }
 
-/// Connections of each address that are open now. There are never more entries than connections.
+/// The number of open connections per address. It never has more entries than there are connections.
 #[derive(Clone, Default)]
-struct Seats(Arc<Mutex<HashMap<Peer, usize>>>);
+struct ConnectionCounts(Arc<Mutex<HashMap<PeerAddress, usize>>>);
 
-/// One of them; given back when it is dropped.
-struct Seat {
-    seats: Seats,
-    peer: Peer,
+/// One counted connection; dropping it decrements the count.
+struct ConnectionSlot {
+    counts: ConnectionCounts,
+    peer: PeerAddress,
 }
 
-impl Seats {
-    fn take(&self, peer: Peer, max: usize) -> Option<Seat> {
+impl ConnectionCounts {
+    fn try_acquire_slot(&self, peer: PeerAddress, max: usize) -> Option<ConnectionSlot> {
         let mut taken = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let here = taken.entry(peer).or_default();
         if *here >= max {
             return None;
         }
         *here += 1;
-        Some(Seat { seats: self.clone(), peer })
+        Some(ConnectionSlot { counts: self.clone(), peer })
     }
 }
 
-impl Drop for Seat {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        let mut taken = self.seats.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.counts.0.lock().unwrap_or_else(PoisonError::into_inner);
         match taken.get_mut(&self.peer) {
             Some(here) if *here > 1 => *here -= 1,
             _ => drop(taken.remove(&self.peer)),
@@ -242,15 +247,15 @@ impl Drop for Seat {
     }
 }
 
-async fn accept(
+async fn accept_connection(
     listener: &TcpListener,
     slots: &Arc<Semaphore>,
-) -> Option<(TcpStream, Peer, OwnedSemaphorePermit)> {
+) -> Option<(TcpStream, PeerAddress, OwnedSemaphorePermit)> {
     let slot = slots.clone().acquire_owned().await.ok()?;
     match listener.accept().await {
         Ok((stream, from)) => {
             let _ = stream.set_nodelay(true);
-            Some((stream, Peer::of(from.ip()), slot))
+            Some((stream, PeerAddress::from_ip(from.ip()), slot))
         }
         Err(error) => {
             tracing::warn!(error = %error, "accepting a connection: {error}");
@@ -259,19 +264,19 @@ async fn accept(
     }
 }
 
-/// One connection. How it ends is the client's affair: a broken line is not worth a log line. At the end it finishes
-/// the answer that it is giving.
-async fn connection<S>(bounds: Bounds, stream: S, router: Router, stop: CancellationToken)
+/// Serves one connection. Errors are not logged, because clients disconnect at will. At shutdown the current response
+/// is finished.
+async fn serve_connection<S>(limits: ConnectionLimits, stream: S, router: Router, stop: CancellationToken)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let connection = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
-        .header_read_timeout(bounds.headers_within)
+        .header_read_timeout(limits.headers_within)
         .max_headers(HEADERS_MAX)
         .max_buf_size(HEADERS_MAX_BYTES)
         .serve_connection(
-            TokioIo::new(Patient::new(stream, bounds.stuck_for)),
+            TokioIo::new(WriteTimeout::new(stream, limits.write_timeout)),
             TowerToHyperService::new(router),
         );
     let mut connection = pin!(connection);

@@ -1,7 +1,7 @@
-//! From an alarm to what is done about it: the webhook over HTTP, the store on the disk and the loop are the real ones, the
-//! cluster is the simulated one without its delays. Prints what docs/PERFORMANCE.md tells; never run by a test.
+//! Measures the time from an alarm to pitlane's reaction. The HTTP webhook, the store on disk and the loop are real;
+//! the cluster is simulated without delays. It prints the figures for docs/PERFORMANCE.md and is never run by a test.
 //!
-//!   cargo bench --bench alarm -- [looks] [calls] [storm]
+//! `cargo bench --bench alarm -- [looks] [calls] [storm]`
 
 #[allow(dead_code)]
 #[path = "intake/alerts.rs"]
@@ -17,137 +17,137 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use pitlane::adapters::alertmanager::{self, Intake, Receiver, Tokens};
+use pitlane::adapters::alertmanager::{self, WebhookIntake, WebhookState, WebhookTokens};
 use pitlane::adapters::store::{self, SqliteStore};
 use pitlane::config::policy;
 use pitlane::model::case::PhaseName;
-use pitlane::model::rules::{Budgets, HelperSetup, Mode, Packing, Rules};
-use pitlane::model::seen::Trouble;
-use pitlane::model::shown::Shown;
-use pitlane::model::step::{Action, Outcome};
+use pitlane::model::rules::{AutomationMode, Budgets, HelperSetup, PackingRules, Rules};
+use pitlane::model::seen::PortError;
+use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::Period;
+use pitlane::model::views::TurnSnapshot;
 use pitlane::model::wait::Source;
-use pitlane::ports::{Clock, Meter, Store};
+use pitlane::ports::{Clock, LoopMetrics, StorePort};
 use pitlane::reconcile::{self, Reconciler};
 use pitlane::sim::world::GIB;
-use pitlane::sim::{SimulatedPorts, World};
+use pitlane::sim::{SimCluster, SimulatedPorts};
 use sha2::{Digest, Sha256};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 const TOKEN: &str = "alerts";
 
-/// So many nodes may be out at once, in a storm where the budgets allow some to leave.
+/// How many nodes may be out at once in the part of the storm in which the budgets allow drains.
 const OUT_MAX: u32 = 2;
 
-/// When the loop did what.
+/// An event in the loop whose time is recorded.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Did {
+enum LoopEvent {
     Begin,
-    Looked,
+    Observed,
     Step,
     End,
 }
 
 #[derive(Default)]
-struct Watch(Mutex<Vec<(Instant, Did)>>);
+struct LoopEventLog(Mutex<Vec<(Instant, LoopEvent)>>);
 
-impl Watch {
-    fn note(&self, did: Did) {
-        self.0.lock().expect("whole").push((Instant::now(), did));
+impl LoopEventLog {
+    fn record_event(&self, event: LoopEvent) {
+        self.0.lock().expect("whole").push((Instant::now(), event));
     }
 
-    fn all(&self) -> Vec<(Instant, Did)> {
+    fn recorded_events(&self) -> Vec<(Instant, LoopEvent)> {
         self.0.lock().expect("whole").clone()
     }
 }
 
-impl Meter for Watch {
-    fn begins(&self) {
-        self.note(Did::Begin);
+impl LoopMetrics for LoopEventLog {
+    fn record_turn_start(&self) {
+        self.record_event(LoopEvent::Begin);
     }
 
-    fn turn(&self, _: Duration, _: &Shown) {
-        self.note(Did::End);
+    fn record_turn(&self, _: Duration, _: &TurnSnapshot) {
+        self.record_event(LoopEvent::End);
     }
 
-    fn look(&self, _: Source, _: Result<(), &Trouble>) {
-        self.note(Did::Looked);
+    fn record_read(&self, _: Source, _: Result<(), &PortError>) {
+        self.record_event(LoopEvent::Observed);
     }
 
-    fn step(&self, _: &Action, _: &Outcome) {
-        self.note(Did::Step);
+    fn record_step(&self, _: &StepAction, _: &StepOutcome) {
+        self.record_event(LoopEvent::Step);
     }
 }
 
-/// One cluster with its loop.
-struct Bench {
+/// One simulated cluster with its reconciler and store.
+struct AlarmBench {
     ports: SimulatedPorts,
-    watch: Arc<Watch>,
+    watch: Arc<LoopEventLog>,
     store: SqliteStore,
     reconciler: Arc<Reconciler>,
     wake: Arc<Notify>,
     dir: PathBuf,
 }
 
-impl Drop for Bench {
+impl Drop for AlarmBench {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.dir);
     }
 }
 
-fn cluster(nodes: u32, guests_each: u32) -> World {
-    let mut builder = World::builder(nodes).node_gib(512);
+fn build_cluster(nodes: u32, guests_each: u32) -> SimCluster {
+    let mut builder = SimCluster::builder(nodes).with_node_memory_gib(512);
     for id in 0..nodes * guests_each {
         let node = format!("pve{}", id % nodes + 1);
-        builder = builder.guest(1_000 + id, &node, |guest| guest.memory = (1 + u64::from(id % 7)) * GIB);
+        builder = builder.with_guest(1_000 + id, &node, |guest| guest.memory = (1 + u64::from(id % 7)) * GIB);
     }
     builder.build()
 }
 
-impl Bench {
-    fn new(world: World, rules: Rules) -> Self {
+impl AlarmBench {
+    fn new(world: SimCluster, rules: Rules) -> Self {
         let ports = SimulatedPorts::new(world);
         static NEXT: AtomicUsize = AtomicUsize::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let dir = std::env::temp_dir().join(format!("pitlane-alarm-{}-{number}", std::process::id()));
         std::fs::create_dir_all(&dir).expect("a directory");
         let clock: Arc<dyn Clock> = Arc::new(ports.clone());
-        let store = store::open(&dir.join("state"), clock.clone()).expect("opens");
-        let (watch, wake) = (Arc::new(Watch::default()), Arc::new(Notify::new()));
-        let outside = outside(&ports, &store, &watch);
+        let store = store::open_store(&dir.join("state"), clock.clone()).expect("opens");
+        let (watch, wake) = (Arc::new(LoopEventLog::default()), Arc::new(Notify::new()));
+        let outside = build_loop_ports(&ports, &store, &watch);
         let reconciler = Arc::new(Reconciler::new(outside, rules, wake.clone()));
         Self { ports, watch, store, reconciler, wake, dir }
     }
 
-    fn outside(&self) -> reconcile::World {
-        outside(&self.ports, &self.store, &self.watch)
+    fn loop_ports(&self) -> reconcile::Ports {
+        build_loop_ports(&self.ports, &self.store, &self.watch)
     }
 
-    /// The webhook, on loopback.
-    async fn served(&self) -> load::Target {
-        let receiver = Receiver {
+    /// Starts the webhook on loopback and returns where to send alerts.
+    async fn serve_webhook(&self) -> load::LoadTarget {
+        let receiver = WebhookState {
             store: Arc::new(self.store.clone()),
             clock: Arc::new(self.ports.clone()),
             wake: self.wake.clone(),
-            intake: Arc::new(Intake::new(Default::default(), Arc::default())),
-            tokens: Tokens::of_hashes([Sha256::digest(TOKEN).into()]),
-            on_answer: Arc::new(|_| {}),
+            intake: Arc::new(WebhookIntake::new(Default::default(), Arc::default())),
+            tokens: WebhookTokens::from_hashes([Sha256::digest(TOKEN).into()]),
+            on_outcome: Arc::new(|_| {}),
         };
         let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
         let address: SocketAddr = listener.local_addr().expect("bound");
-        let app = alertmanager::router(receiver);
+        let app = alertmanager::webhook_router(receiver);
         tokio::spawn(async move { axum::serve(listener, app).await.expect("serves") });
-        load::Target { address, path: "/alerts/alertmanager", token: Some(TOKEN) }
+        load::LoadTarget { address, path: "/alerts/alertmanager", token: Some(TOKEN) }
     }
 
-    fn now(&self) -> String {
+    fn now_text(&self) -> String {
         self.ports.now().to_string()
     }
 }
 
-fn outside(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<Watch>) -> reconcile::World {
-    reconcile::World {
+fn build_loop_ports(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<LoopEventLog>) -> reconcile::Ports {
+    reconcile::Ports {
         pve: Arc::new(ports.clone()),
         helper: Some(Arc::new(ports.clone())),
         ceph: None,
@@ -167,8 +167,8 @@ fn outside(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<Watch>) -> r
     }
 }
 
-fn rules(mode: Mode) -> Rules {
-    let mut policies = policy::load(None, &mut Default::default());
+fn rules_for_mode(mode: AutomationMode) -> Rules {
+    let mut policies = policy::load_policies(None, &mut Default::default());
     for policy in &mut policies {
         policy.respond.mode = mode;
     }
@@ -176,182 +176,181 @@ fn rules(mode: Mode) -> Rules {
         mode,
         helper: HelperSetup::Installed,
         budgets: Budgets { drains_per_day_max: 100, ..Budgets::default() },
-        packing: Packing { cpu_overcommit: 16.0, ..Packing::default() },
-        ..policy::rules_of(policies)
+        packing: PackingRules { cpu_overcommit: 16.0, ..PackingRules::default() },
+        ..policy::minimal_rules(policies)
     }
 }
 
 fn main() {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .expect("a runtime");
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().expect("a runtime");
     let asked: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();
     let wants = |what: &str| asked.is_empty() || asked.iter().any(|word| word == what);
     runtime.block_on(async {
         for (nodes, guests) in [(5, 8), (100, 80)] {
             if wants("looks") {
-                looks(nodes, guests).await;
+                measure_wake_latency(nodes, guests).await;
             }
             if wants("calls") {
-                calls(nodes, guests).await;
+                measure_first_call_latency(nodes, guests).await;
             }
         }
         if wants("storm") {
-            storm(1_000).await;
+            measure_alarm_storm(1_000).await;
         }
     });
 }
 
-fn told(what: &str, mut spans: Vec<Duration>) {
-    spans.sort_unstable();
-    let at = |share: f64| spans[((spans.len() as f64 * share).ceil() as usize).clamp(1, spans.len()) - 1];
+fn print_percentiles(what: &str, mut durations: Vec<Duration>) {
+    durations.sort_unstable();
+    let at = |share: f64| durations[((durations.len() as f64 * share).ceil() as usize).clamp(1, durations.len()) - 1];
     let [p50, p99] = [at(0.5), at(0.99)].map(|span| span.as_secs_f64() * 1e3);
-    println!("{what:<70} {:>4} times  p50 {p50:>6.1} ms  p99 {p99:>6.1} ms", spans.len());
+    println!("{what:<70} {:>4} times  p50 {p50:>6.1} ms  p99 {p99:>6.1} ms", durations.len());
 }
 
-/// An alarm that comes alone, while the loop rests: from its first byte to the beginning of a look.
-async fn looks(nodes: u32, guests: u32) {
-    let bench = Bench::new(cluster(nodes, guests), rules(Mode::Observe));
-    let target = bench.served().await;
+/// Measures the time from the first byte of a single alarm to the start of the next turn, while the loop is idle.
+async fn measure_wake_latency(nodes: u32, guests: u32) {
+    let bench = AlarmBench::new(build_cluster(nodes, guests), rules_for_mode(AutomationMode::Observe));
+    let target = bench.serve_webhook().await;
     let stop = CancellationToken::new();
     let (reconciler, stopped) = (bench.reconciler.clone(), stop.clone());
     let running = tokio::spawn(async move { reconciler.run(stopped).await });
-    let (watch, at) = (bench.watch.clone(), bench.now());
-    let spans = tokio::task::spawn_blocking(move || {
-        let mut line = load::Line::to(&target).expect("it listens");
-        let mut spans = Vec::new();
+    let (watch, at) = (bench.watch.clone(), bench.now_text());
+    let durations = tokio::task::spawn_blocking(move || {
+        let mut line = load::HttpConnection::connect_to(&target).expect("it listens");
+        let mut durations = Vec::new();
         for n in 0..60_usize {
             std::thread::sleep(Duration::from_millis(400 + n as u64 * 37 % 300));
-            // The turns that follow from the one before are over.
+            // The sleep lets the turns caused by the previous alarm finish.
             let sent = Instant::now();
-            let body = alerts::delivered(alerts::Size::Usual, 8 + n, 1, &at);
-            line.ask(&body).expect("taken");
+            let body = alerts::webhook_body(alerts::AlertSize::Usual, 8 + n, 1, &at);
+            line.post_body(&body).expect("taken");
             let began = loop {
-                let all = watch.all();
-                let begin = all.iter().find(|(when, did)| *did == Did::Begin && *when >= sent);
+                let all = watch.recorded_events();
+                let begin = all.iter().find(|(when, event)| *event == LoopEvent::Begin && *when >= sent);
                 if let Some((when, _)) = begin {
                     break *when;
                 }
                 assert!(sent.elapsed() < Duration::from_secs(20), "nobody looks");
                 std::thread::sleep(Duration::from_millis(1));
             };
-            spans.push(began - sent);
+            durations.push(began - sent);
         }
-        spans
+        durations
     });
-    let spans = spans.await.expect("a sender");
+    let durations = durations.await.expect("a sender");
     stop.cancel();
     running.await.expect("ends");
-    told(&format!("webhook to look started, {nodes} nodes, {} guests", nodes * guests), spans);
+    print_percentiles(&format!("webhook to look started, {nodes} nodes, {} guests", nodes * guests), durations);
 }
 
-/// Turns that do something: from the end of the look, through decision and commit, to the end of their first call.
-async fn calls(nodes: u32, guests: u32) {
-    let bench = Bench::new(cluster(nodes, guests), rules(Mode::Act));
-    bench.reconciler.turn().await.expect("a turn");
-    let at = bench.now();
-    let told_of =
-        alertmanager::parse(alerts::delivered(alerts::Size::Usual, 16, 1, &at).as_bytes(), bench.ports.now())
-            .expect("good");
-    bench.store.ingest(told_of.episodes).await.expect("stored");
-    let mut spans = Vec::new();
+/// Measures turns that act: from the end of the observation, through decision and commit, to the end of the first call.
+async fn measure_first_call_latency(nodes: u32, guests: u32) {
+    let bench = AlarmBench::new(build_cluster(nodes, guests), rules_for_mode(AutomationMode::Act));
+    bench.reconciler.run_turn().await.expect("a turn");
+    let at = bench.now_text();
+    let delivery = alertmanager::parse_delivery(
+        alerts::webhook_body(alerts::AlertSize::Usual, 16, 1, &at).as_bytes(),
+        bench.ports.now(),
+    )
+    .expect("good");
+    bench.store.ingest_alerts(delivery.episodes).await.expect("stored");
+    let mut durations = Vec::new();
     let began = Instant::now();
-    while spans.len() < 40 && began.elapsed() < Duration::from_secs(90) {
-        let seen = bench.watch.all().len();
-        bench.reconciler.turn().await.expect("a turn");
-        let all = bench.watch.all();
-        let looked = all[seen..].iter().rfind(|(_, did)| *did == Did::Looked);
-        let step = all[seen..].iter().find(|(_, did)| *did == Did::Step);
+    while durations.len() < 40 && began.elapsed() < Duration::from_secs(90) {
+        let seen = bench.watch.recorded_events().len();
+        bench.reconciler.run_turn().await.expect("a turn");
+        let all = bench.watch.recorded_events();
+        let looked = all[seen..].iter().rfind(|(_, event)| *event == LoopEvent::Observed);
+        let step = all[seen..].iter().find(|(_, event)| *event == LoopEvent::Step);
         if let (Some((looked, _)), Some((step, _))) = (looked, step) {
-            spans.push(*step - *looked);
+            durations.push(*step - *looked);
         }
         let over = |case: &pitlane::model::case::Case| case.phase.name() == PhaseName::HandedOver;
-        if bench.reconciler.shown().borrow().state.cases.iter().any(over) {
+        if bench.reconciler.subscribe_snapshots().borrow().state.cases.iter().any(over) {
             break;
         }
-        let pace = bench.reconciler.shown().borrow().pace;
-        let pace = if spans.is_empty() { Period::mins(1) } else { pace };
+        let pace = bench.reconciler.subscribe_snapshots().borrow().turn_interval;
+        let pace = if durations.is_empty() { Period::mins(1) } else { pace };
         bench.ports.advance_secs(pace.0.as_secs().max(1));
     }
-    told(&format!("end of look to first call answered, {nodes} nodes, {} guests", nodes * guests), spans);
+    print_percentiles(
+        &format!("end of look to first call answered, {nodes} nodes, {} guests", nodes * guests),
+        durations,
+    );
 }
 
-/// CPU seconds of this process so far: all threads.
-fn cpu() -> f64 {
+/// Returns the CPU seconds that all threads of this process have used.
+fn cpu_seconds() -> f64 {
     let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
     let fields = stat.rsplit(") ").next().expect("a name in brackets").split(' ');
     fields.skip(11).take(2).map(|field| field.parse::<f64>().expect("a count")).sum::<f64>() / 100.0
 }
 
-/// Every node alarms at once. First under the budgets that forbid any drain then; then under some that let them begin, two at a time.
-async fn storm(nodes: u32) {
-    let bench = Bench::new(cluster(nodes, 1), rules(Mode::Act));
-    bench.reconciler.turn().await.expect("a turn");
-    let before = cpu();
-    bench.reconciler.turn().await.expect("a turn");
-    let quiet = cpu() - before;
-    // The first alert of each node: eight fans each.
+/// Measures a storm in which every node alarms at once: first with budgets that forbid any drain, then with budgets
+/// that allow two at a time.
+async fn measure_alarm_storm(nodes: u32) {
+    let bench = AlarmBench::new(build_cluster(nodes, 1), rules_for_mode(AutomationMode::Act));
+    bench.reconciler.run_turn().await.expect("a turn");
+    let before = cpu_seconds();
+    bench.reconciler.run_turn().await.expect("a turn");
+    let quiet = cpu_seconds() - before;
+    // Send the first alert of each node. Alerts are numbered with eight fans per node.
     let mut body = Vec::new();
     for node in 1..=nodes as usize {
         body.extend(
-            alertmanager::parse(
-                alerts::delivered(alerts::Size::Usual, node * 8, 1, &bench.now()).as_bytes(),
+            alertmanager::parse_delivery(
+                alerts::webhook_body(alerts::AlertSize::Usual, node * 8, 1, &bench.now_text()).as_bytes(),
                 bench.ports.now(),
             )
             .expect("good")
             .episodes,
         );
     }
-    let before = cpu();
-    bench.store.ingest(body).await.expect("stored");
+    let before = cpu_seconds();
+    bench.store.ingest_alerts(body).await.expect("stored");
     let (mut turns, mut cases) = (0, 0);
     while cases < nodes as usize && turns < 50 {
-        bench.reconciler.turn().await.expect("a turn");
+        bench.reconciler.run_turn().await.expect("a turn");
         turns += 1;
-        cases = bench.store.load().await.expect("loads").cases.len();
+        cases = bench.store.load_state().await.expect("loads").cases.len();
     }
     println!(
         "{nodes} nodes alarm at once: {cases} cases persisted after {turns} turns and {:.2} s CPU, the simulated cluster's own \
          among it (a quiet turn: {quiet:.2} s)",
-        cpu() - before
+        cpu_seconds() - before
     );
-    minutes(&bench, 20).await;
+    run_minute_turns(&bench, 20).await;
 
-    let mut wide = rules(Mode::Act);
-    wide.budgets = Budgets {
-        nodes_alarming_max: nodes,
-        nodes_out_max: OUT_MAX,
-        drains_per_day_max: nodes,
-        ..Budgets::default()
-    };
+    let mut wide = rules_for_mode(AutomationMode::Act);
+    wide.budgets =
+        Budgets { nodes_alarming_max: nodes, nodes_out_max: OUT_MAX, drains_per_day_max: nodes, ..Budgets::default() };
     for policy in &mut wide.policies {
         policy.correlate = None;
     }
-    bench.reconciler.replace(bench.outside(), wide);
+    bench.reconciler.replace_inputs(bench.loop_ports(), wide);
     println!("the same, where {OUT_MAX} may be out however many alarm:");
-    let out = minutes(&bench, 60).await;
+    let out = run_minute_turns(&bench, 60).await;
     assert!((1..=OUT_MAX as usize).contains(&out), "{out} were out at once");
 }
 
-/// Turns of a minute. The answer: how many nodes were held at once at most.
-async fn minutes(bench: &Bench, turns: usize) -> usize {
-    let (before, mut longest, mut out) = (cpu(), 0.0_f64, 0);
+/// Runs `turns` turns a minute apart, and returns the most nodes that cases held at once.
+async fn run_minute_turns(bench: &AlarmBench, turns: usize) -> usize {
+    let (before, mut longest, mut out) = (cpu_seconds(), 0.0_f64, 0);
     for _ in 0..turns {
         bench.ports.advance_secs(60);
-        let began = cpu();
-        bench.reconciler.turn().await.expect("a turn");
-        longest = longest.max(cpu() - began);
-        let held = bench.store.load().await.expect("loads").cases;
-        out = out.max(held.iter().filter(|case| case.holds_the_node()).count());
+        let began = cpu_seconds();
+        bench.reconciler.run_turn().await.expect("a turn");
+        longest = longest.max(cpu_seconds() - began);
+        let held = bench.store.load_state().await.expect("loads").cases;
+        out = out.max(held.iter().filter(|case| case.is_holding_node()).count());
     }
-    println!("{turns} turns of a minute: {:.2} s CPU, the longest {longest:.2} s", cpu() - before);
+    println!("{turns} turns of a minute: {:.2} s CPU, the longest {longest:.2} s", cpu_seconds() - before);
     let mut phases: BTreeMap<PhaseName, usize> = BTreeMap::new();
-    for case in bench.store.load().await.expect("loads").cases {
+    for case in bench.store.load_state().await.expect("loads").cases {
         *phases.entry(case.phase.name()).or_default() += 1;
     }
-    let steps = bench.watch.all().iter().filter(|(_, did)| *did == Did::Step).count();
+    let steps = bench.watch.recorded_events().iter().filter(|(_, event)| *event == LoopEvent::Step).count();
     println!("then: {phases:?}, {out} held at once at most, {steps} calls that change something");
     out
 }

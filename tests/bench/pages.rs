@@ -1,8 +1,9 @@
-//! How long the overview takes of a large cluster with a long history. Prints what docs/PERFORMANCE.md tells; never run by a test.
+//! Measures how long the overview pages take for a large cluster with a long history. It prints the figures for
+//! docs/PERFORMANCE.md and is never run by a test.
 //!
 //! `cargo bench --bench pages -- [--nodes 100] [--cases 1000] [--serve] [--blind]`
 //!
-//! `--serve` keeps the pages open, to be looked at; `--blind` as they are when no member answers.
+//! `--serve` keeps serving the pages for a browser. `--blind` shows them as they are when no member responds.
 
 mod plain;
 mod rules;
@@ -16,35 +17,35 @@ use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use pitlane::adapters::store::{self, SqliteStore};
 use pitlane::model::access::{KnownToken, Role};
-use pitlane::model::case::{Case, Ending, Origin, Phase};
+use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, NodeName};
-use pitlane::model::proof::Settled;
-use pitlane::model::state::Decision;
-use pitlane::model::time::{Time, after};
-use pitlane::ports::{Clock, Store as _};
+use pitlane::model::proof::SettledProof;
+use pitlane::model::state::TurnDecision;
+use pitlane::model::time::{Time, time_after};
+use pitlane::ports::{Clock, StorePort as _};
 use pitlane::reconcile::Reconciler;
-use pitlane::sim::world::{Call, Mishap};
-use pitlane::sim::{SimulatedPorts, World};
-use pitlane::web::{self, Access, App, Listening};
-use plain::outside;
+use pitlane::sim::world::{InjectedFailure, PortCall};
+use pitlane::sim::{SimCluster, SimulatedPorts};
+use pitlane::web::{self, AcceptedTokens, BoundListener, WebContext};
+use plain::minimal_ports;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 
-const LOOKS: usize = 200;
+const REQUESTS_PER_PAGE: usize = 200;
 const GUESTS_PER_NODE: u32 = 10;
 const TOKEN: &str = "bench";
 
-fn number(name: &str, usual: u32) -> u32 {
+fn number_arg(name: &str, default: u32) -> u32 {
     let words: Vec<String> = std::env::args().collect();
     let word = words.iter().position(|word| word == name).and_then(|at| words.get(at + 1));
-    word.map_or(usual, |word| word.parse().unwrap_or_else(|_| panic!("{name} takes a number")))
+    word.map_or(default, |word| word.parse().unwrap_or_else(|_| panic!("{name} takes a number")))
 }
 
-/// A fan that was mended, an hour after the one before.
-fn closed(number: u32, nodes: u32, now: Time) -> Case {
+/// Returns a closed case for a repaired fan, opened `number` hours before `now`.
+fn closed_case(number: u32, nodes: u32, now: Time) -> Case {
     let node = NodeName::from(format!("pve{}", number % nodes + 1).as_str());
     let at = now - jiff::SignedDuration::from_hours(i64::from(number));
     let fault = FaultKey { node: node.clone(), class: "fan".into(), component: "FAN1".into() };
@@ -52,13 +53,13 @@ fn closed(number: u32, nodes: u32, now: Time) -> Case {
         id: CaseId(u64::from(number)),
         node,
         policy: "fan".into(),
-        origin: Origin::Alarm { fault: fault.clone() },
+        origin: CaseOrigin::Alarm { fault: fault.clone() },
         opened_at: at,
         faults: [fault].into(),
         phase: Phase::Closed {
-            at: after(at, Duration::from_secs(1800)),
-            ending: Ending::Returned,
-            paid: Settled::of(&Default::default()).expect("nothing is owed"),
+            at: time_after(at, Duration::from_secs(1800)),
+            ending: CaseEnding::Returned,
+            paid: SettledProof::from_owed(&Default::default()).expect("nothing is owed"),
         },
         owed: Default::default(),
         wait: None,
@@ -74,27 +75,23 @@ fn closed(number: u32, nodes: u32, now: Time) -> Case {
     }
 }
 
-fn app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) -> App {
-    let token = KnownToken {
-        name: "bench".into(),
-        role: Role::Operate,
-        sha256: Sha256::digest(TOKEN).into(),
-        clusters: None,
-    };
-    App {
+fn build_app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) -> WebContext {
+    let token =
+        KnownToken { name: "bench".into(), role: Role::Operate, sha256: Sha256::digest(TOKEN).into(), clusters: None };
+    WebContext {
         cluster: None,
         store: Arc::new(store.clone()),
         archive: Arc::new(store.clone()),
         records: Arc::new(store.clone()),
-        shown: reconciler.shown(),
+        last_turn: reconciler.subscribe_snapshots(),
         mailing: tokio::sync::watch::channel(None).1,
-        looker: reconciler,
+        live_queries: reconciler,
         clock,
-        rules: Arc::new(rules::rules()),
+        rules: Arc::new(rules::bench_rules()),
         wake: Arc::new(Notify::new()),
         registry: prometheus::Registry::new(),
-        access: Arc::new(Access::new(vec![token], false)),
-        pace: Arc::default(),
+        access: Arc::new(AcceptedTokens::new(vec![token], false)),
+        rate_limiter: Arc::default(),
         configuration: None,
         jobs: Arc::default(),
         status_page: Arc::default(),
@@ -104,40 +101,40 @@ fn app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) 
 
 #[tokio::main]
 async fn main() {
-    let (nodes, cases) = (number("--nodes", 100), number("--cases", 1000));
-    let mut world = World::builder(nodes);
+    let (nodes, cases) = (number_arg("--nodes", 100), number_arg("--cases", 1000));
+    let mut world = SimCluster::builder(nodes);
     for node in 1..=nodes {
         for guest in 0..GUESTS_PER_NODE {
-            world = world.guest(node * 100 + guest, &format!("pve{node}"), |_| {});
+            world = world.with_guest(node * 100 + guest, &format!("pve{node}"), |_| {});
         }
     }
     let ports = SimulatedPorts::new(world.build());
     let clock: Arc<dyn Clock> = Arc::new(ports.clone());
     let dir = tempfile::tempdir().expect("a directory");
-    let store = store::open(dir.path(), clock.clone()).expect("a store");
+    let store = store::open_store(dir.path(), clock.clone()).expect("a store");
     let now = clock.now();
     for number in (1..=cases).rev() {
-        let decision = Decision { cases: vec![closed(number, nodes, now)], ..Decision::default() };
+        let decision = TurnDecision { cases: vec![closed_case(number, nodes, now)], ..TurnDecision::default() };
         store.commit(&decision, now).await.expect("stored");
     }
     let reconciler =
-        Arc::new(Reconciler::new(outside(&ports, &store), rules::rules(), Arc::new(Notify::new())));
-    reconciler.turn().await.expect("a turn");
+        Arc::new(Reconciler::new(minimal_ports(&ports, &store), rules::bench_rules(), Arc::new(Notify::new())));
+    reconciler.run_turn().await.expect("a turn");
     if std::env::args().any(|word| word == "--blind") {
-        ports.world().spoil_until(Call::PveFirst, Mishap::Unreachable, Time::MAX);
-        reconciler.turn().await.expect("a turn");
+        ports.lock_cluster().inject_failure_until(PortCall::PveFirst, InjectedFailure::Unreachable, Time::MAX);
+        reconciler.run_turn().await.expect("a turn");
     }
-    let router = web::router(app(&store, reconciler, clock), Router::new());
+    let router = web::cluster_router(build_app(&store, reconciler, clock), Router::new());
 
     if std::env::args().any(|word| word == "--serve") {
-        let listening = Listening::bind(([127, 0, 0, 1], 0).into(), None).await.expect("loopback");
+        let listening = BoundListener::bind(([127, 0, 0, 1], 0).into(), None).await.expect("loopback");
         println!("http://{} with the token {TOKEN}", listening.address);
-        return web::serve(listening, router, CancellationToken::new()).await;
+        return web::serve_http(listening, router, CancellationToken::new()).await;
     }
     for path in ["/", "/cases", "/reports?since=30d"] {
         let mut took = Vec::new();
         let mut bytes = 0;
-        for _ in 0..LOOKS {
+        for _ in 0..REQUESTS_PER_PAGE {
             let request = Request::get(path).header(header::COOKIE, format!("pitlane={TOKEN}"));
             let request = request.body(Body::empty()).expect("a valid request");
             let began = Instant::now();
@@ -150,8 +147,8 @@ async fn main() {
         let ms = |at: usize| took[at].as_secs_f64() * 1000.0;
         println!(
             "{path:<20} median {:.1} ms, slowest {:.1} ms, {} kB",
-            ms(LOOKS / 2),
-            ms(LOOKS - 1),
+            ms(REQUESTS_PER_PAGE / 2),
+            ms(REQUESTS_PER_PAGE - 1),
             bytes / 1000
         );
     }

@@ -1,15 +1,15 @@
-//! What a plain cluster has around its loop: Proxmox, simulated and without delays, and a store on the disk.
+//! The ports of a minimal installation: a simulated Proxmox without delays, and a store on disk.
 
 use std::sync::Arc;
 
 use pitlane::adapters::store::SqliteStore;
 use pitlane::ports::FileLock;
-use pitlane::reconcile::World;
-use pitlane::service::telemetry::Metrics;
+use pitlane::reconcile::Ports;
+use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::SimulatedPorts;
 
-pub fn outside(ports: &SimulatedPorts, store: &SqliteStore) -> World {
-    World {
+pub fn minimal_ports(ports: &SimulatedPorts, store: &SqliteStore) -> Ports {
+    Ports {
         pve: Arc::new(ports.clone()),
         helper: None,
         ceph: None,
@@ -18,11 +18,11 @@ pub fn outside(ports: &SimulatedPorts, store: &SqliteStore) -> World {
         alerts_missed: Arc::default(),
         lease: Arc::new(FileLock),
         bmc: None,
-        tickets: Arc::new(store.board()),
+        tickets: Arc::new(store.ticket_board()),
         store: Arc::new(store.clone()),
         fleet: None,
         clock: Arc::new(ports.clone()),
-        meter: Arc::new(Metrics::new().expect("metrics")),
+        meter: Arc::new(ServiceMetrics::new().expect("metrics")),
         records: Arc::new(store.clone()),
         mailing: None,
         kill_files: Vec::new(),

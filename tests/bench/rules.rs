@@ -1,12 +1,12 @@
-//! The rules of the benches: what a plain cluster has, with every shipped policy.
+//! The rules for the benchmarks: those of an ordinary cluster, with every shipped policy.
 
 use pitlane::config::policy;
-use pitlane::model::rules::{Mode, Packing, Rules};
+use pitlane::model::rules::{AutomationMode, PackingRules, Rules};
 
-pub fn rules() -> Rules {
+pub fn bench_rules() -> Rules {
     Rules {
-        mode: Mode::Approve,
-        packing: Packing { cpu_overcommit: 16.0, ..Packing::default() },
-        ..policy::rules_of(policy::load(None, &mut Default::default()))
+        mode: AutomationMode::Approve,
+        packing: PackingRules { cpu_overcommit: 16.0, ..PackingRules::default() },
+        ..policy::minimal_rules(policy::load_policies(None, &mut Default::default()))
     }
 }

@@ -1,10 +1,10 @@
-//! What a quiet turn over a whole fleet costs: calls, bytes, processor time, allocations, resident memory.
+//! Measures the cost of an idle turn over a whole fleet: calls, bytes, CPU time, allocations and resident memory.
 //!
 //! `cargo bench --bench turns -- [--clusters 100] [--nodes 100] [--guests 1000] [--turns 60] [--store memory|sqlite]`
 //!
-//! Each cluster has its own loop and its own store. The answers are made for each call and not counted; everything else is:
-//! the store, the look, decoding, deciding, showing. The turns of one minute follow one another, as they do in a service that
-//! spreads them. Halfway all loops are thrown away and begun anew, as after a restart.
+//! Each cluster has its own loop and store. Generating the responses is not counted, but everything else is: the store,
+//! polling, decoding, deciding and publishing. The turns of one minute run one after another, as in a service that
+//! spreads them out. Halfway through, all loops are recreated, as after a restart.
 
 mod rules;
 mod turns {
@@ -19,14 +19,14 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use pitlane::reconcile::Reconciler;
-use turns::bodies::Cluster;
-use turns::fleet::{Asked, Stepped, reconciler};
-use turns::spent::{Counting, Spent, resident};
+use turns::bodies::GeneratedCluster;
+use turns::fleet::{CallCounters, SteppedClock, build_reconciler};
+use turns::spent::{CountingAllocator, UsageSnapshot, resident_mib};
 
 #[global_allocator]
-static ALLOCATOR: Counting = Counting;
+static ALLOCATOR: CountingAllocator = CountingAllocator;
 
-struct Wanted {
+struct TurnsBenchArgs {
     clusters: u32,
     nodes: u32,
     guests: u32,
@@ -34,14 +34,14 @@ struct Wanted {
     sqlite: bool,
 }
 
-impl Wanted {
-    fn read() -> Wanted {
+impl TurnsBenchArgs {
+    fn from_command_line() -> TurnsBenchArgs {
         let words: Vec<String> = std::env::args().collect();
         let after = |name: &str| words.iter().position(|word| word == name).and_then(|at| words.get(at + 1));
-        let number = |name: &str, usual: u32| {
-            after(name).map_or(usual, |word| word.parse().unwrap_or_else(|_| panic!("{name} takes a number")))
+        let number = |name: &str, default: u32| {
+            after(name).map_or(default, |word| word.parse().unwrap_or_else(|_| panic!("{name} takes a number")))
         };
-        Wanted {
+        TurnsBenchArgs {
             clusters: number("--clusters", 100),
             nodes: number("--nodes", 100),
             guests: number("--guests", 1000),
@@ -51,59 +51,61 @@ impl Wanted {
     }
 }
 
-struct Fleet {
-    clock: Arc<Stepped>,
-    asked: Arc<Asked>,
+struct BenchFleet {
+    clock: Arc<SteppedClock>,
+    counters: Arc<CallCounters>,
     loops: Vec<Reconciler>,
 }
 
-impl Fleet {
-    fn begin(wanted: &Wanted, clock: &Arc<Stepped>, asked: &Arc<Asked>, state: Option<&Path>) -> Fleet {
-        let each = (0..wanted.clusters).map(|number| {
-            let cluster = Cluster { number, nodes: wanted.nodes, guests: wanted.guests };
+impl BenchFleet {
+    fn new(
+        args: &TurnsBenchArgs,
+        clock: &Arc<SteppedClock>,
+        counters: &Arc<CallCounters>,
+        state: Option<&Path>,
+    ) -> BenchFleet {
+        let each = (0..args.clusters).map(|number| {
+            let cluster = GeneratedCluster { number, nodes: args.nodes, guests: args.guests };
             let state = state.map(|dir| dir.join(format!("c{number:03}")));
-            reconciler(cluster, clock, asked, state.as_deref())
+            build_reconciler(cluster, clock, counters, state.as_deref())
         });
-        Fleet { clock: clock.clone(), asked: asked.clone(), loops: each.collect() }
+        BenchFleet { clock: clock.clone(), counters: counters.clone(), loops: each.collect() }
     }
 
-    /// One turn of each.
-    async fn turn(&self) -> Turned {
-        self.clock.step(60);
-        let (calls, bytes) = (self.asked.calls.load(Relaxed), self.asked.bytes.load(Relaxed));
-        let began = Spent::now();
+    /// Runs one turn of every cluster and returns the total cost.
+    async fn run_turn(&self) -> TurnCost {
+        self.clock.advance_secs(60);
+        let (calls, bytes) = (self.counters.calls.load(Relaxed), self.counters.bytes.load(Relaxed));
+        let began = UsageSnapshot::now();
         for each in &self.loops {
-            each.turn().await.expect("a turn");
+            each.run_turn().await.expect("a turn");
         }
-        Turned {
+        TurnCost {
             cpu: began.cpu_since(),
             allocations: began.allocations_since(),
-            calls: self.asked.calls.load(Relaxed) - calls,
-            bytes: self.asked.bytes.load(Relaxed) - bytes,
+            calls: self.counters.calls.load(Relaxed) - calls,
+            bytes: self.counters.bytes.load(Relaxed) - bytes,
         }
     }
 
-    /// Nothing was left out to be quick.
-    fn check(&self, wanted: &Wanted) {
+    /// Asserts that every loop observed its whole cluster and made no unexpected calls.
+    fn assert_fully_observed(&self, args: &TurnsBenchArgs) {
         for each in &self.loops {
-            let shown = each.shown().borrow().clone();
-            let seen = shown.observed.pve.first.any_age().expect("the cluster is seen");
-            assert_eq!(
-                (seen.nodes.len(), seen.guests.len()),
-                (wanted.nodes as usize, wanted.guests as usize)
-            );
+            let snapshot = each.subscribe_snapshots().borrow().clone();
+            let seen = snapshot.observed.pve.first.last_value().expect("the cluster is seen");
+            assert_eq!((seen.nodes.len(), seen.guests.len()), (args.nodes as usize, args.guests as usize));
             assert!(
-                shown.observed.pve.ha.any_age().is_some()
-                    && shown.observed.pve.privileges.any_age().is_some()
+                snapshot.observed.pve.ha.last_value().is_some()
+                    && snapshot.observed.pve.privileges.last_value().is_some()
             );
         }
-        let other = self.asked.other.lock().expect("nobody panics while holding it");
+        let other = self.counters.unexpected_paths.lock().expect("nobody panics while holding it");
         assert!(other.is_empty(), "a quiet turn asks nothing else: {other:?}");
     }
 }
 
 #[derive(Clone, Copy)]
-struct Turned {
+struct TurnCost {
     cpu: Duration,
     allocations: u64,
     calls: u64,
@@ -116,79 +118,79 @@ fn median<T: Ord + Copy>(values: impl Iterator<Item = T>) -> T {
     all[all.len() / 2]
 }
 
-fn ms(time: Duration) -> f64 {
+fn to_millis(time: Duration) -> f64 {
     time.as_secs_f64() * 1000.0
 }
 
-fn tell(what: &str, turned: &[Turned]) {
-    let cpu = |at: Duration| format!("{:.1}", ms(at));
-    let (min, max) = (turned.iter().map(|t| t.cpu).min(), turned.iter().map(|t| t.cpu).max());
-    let (now, most) = resident();
+fn print_costs(what: &str, cost: &[TurnCost]) {
+    let cpu = |at: Duration| format!("{:.1}", to_millis(at));
+    let (min, max) = (cost.iter().map(|t| t.cpu).min(), cost.iter().map(|t| t.cpu).max());
+    let (now, most) = resident_mib();
     println!(
         "{what:<22} cpu {} ms (least {}, most {}; median of {}), {} allocations, resident {now:.1} MiB (most {most:.1})",
-        cpu(median(turned.iter().map(|t| t.cpu))),
+        cpu(median(cost.iter().map(|t| t.cpu))),
         cpu(min.unwrap_or_default()),
         cpu(max.unwrap_or_default()),
-        turned.len(),
-        median(turned.iter().map(|t| t.allocations)),
+        cost.len(),
+        median(cost.iter().map(|t| t.allocations)),
     );
 }
 
-async fn measure(wanted: &Wanted, state: Option<&Path>) {
-    let (clock, asked) = (Stepped::new(), Arc::new(Asked::default()));
-    println!("before anything: resident {:.1} MiB", resident().0);
-    let mut fleet = Fleet::begin(wanted, &clock, &asked, state);
-    println!("loops and stores made: resident {:.1} MiB", resident().0);
+async fn measure_turns(args: &TurnsBenchArgs, state: Option<&Path>) {
+    let (clock, counters) = (SteppedClock::new(), Arc::new(CallCounters::default()));
+    println!("before anything: resident {:.1} MiB", resident_mib().0);
+    let mut fleet = BenchFleet::new(args, &clock, &counters, state);
+    println!("loops and stores made: resident {:.1} MiB", resident_mib().0);
     for (when, restart) in [("first", false), ("after the restart", true)] {
         if restart {
             fleet.loops.clear();
-            fleet = Fleet::begin(wanted, &clock, &asked, state);
+            fleet = BenchFleet::new(args, &clock, &counters, state);
         }
-        tell(&format!("{when}, one look"), &[fleet.turn().await]);
+        print_costs(&format!("{when}, one look"), &[fleet.run_turn().await]);
         let mut early = Vec::new();
         for _ in 0..5 {
-            early.push(fleet.turn().await);
+            early.push(fleet.run_turn().await);
         }
-        tell(&format!("{when}, quiet turns"), &early);
+        print_costs(&format!("{when}, quiet turns"), &early);
         let mut late = Vec::new();
-        for n in 6..wanted.turns {
-            let turned = fleet.turn().await;
-            if n + 5 >= wanted.turns {
-                late.push(turned);
+        for n in 6..args.turns {
+            let cost = fleet.run_turn().await;
+            if n + 5 >= args.turns {
+                late.push(cost);
             }
         }
         if !late.is_empty() {
-            tell(&format!("{when}, after {} turns", wanted.turns), &late);
+            print_costs(&format!("{when}, after {} turns", args.turns), &late);
         }
-        fleet.check(wanted);
-        let Turned { calls, bytes, .. } = early[0];
+        fleet.assert_fully_observed(args);
+        let TurnCost { calls, bytes, .. } = early[0];
         println!(
             "{:.1} calls for each cluster, {:.1} MB decoded in a turn over all",
-            calls as f64 / f64::from(wanted.clusters),
+            calls as f64 / f64::from(args.clusters),
             bytes as f64 / 1e6
         );
     }
 }
 
 fn main() {
-    let wanted = Wanted::read();
-    let state = wanted.sqlite.then(|| temporary().join("turns-bench"));
+    let args = TurnsBenchArgs::from_command_line();
+    let state = args.sqlite.then(|| scratch_dir().join("turns-bench"));
     if let Some(dir) = &state {
-        // What an earlier run left.
+        // Remove the state of an earlier run.
         let _ = std::fs::remove_dir_all(dir);
     }
     println!(
         "{} clusters of {} nodes and {} guests; store: {}",
-        wanted.clusters,
-        wanted.nodes,
-        wanted.guests,
-        if wanted.sqlite { "a SQLite file each" } else { "in memory" }
+        args.clusters,
+        args.nodes,
+        args.guests,
+        if args.sqlite { "a SQLite file each" } else { "in memory" }
     );
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(measure(&wanted, state.as_deref()));
+    runtime.block_on(measure_turns(&args, state.as_deref()));
 }
 
-/// Cargo's own directory for such files, where Cargo has started this.
-fn temporary() -> PathBuf {
+/// Returns Cargo's directory for temporary files if Cargo built this, or else the system's.
+fn scratch_dir() -> PathBuf {
     option_env!("CARGO_TARGET_TMPDIR").map_or_else(std::env::temp_dir, PathBuf::from)
 }

@@ -1,39 +1,37 @@
-//! A client certificate instead of a token, over real TLS, shown by pitlane's own HTTP client: who may deliver, and who
-//! is still a stranger.
+//! Tests client certificates in place of a token, over real TLS with pitlane's own HTTP client: which clients may
+//! deliver alerts, and which are refused.
 
 use std::path::Path;
 use std::sync::Arc;
 
-use pitlane::adapters::alertmanager::{Intake, Limits, Receiver, Tokens, router};
+use pitlane::adapters::alertmanager::{IntakeLimits, WebhookIntake, WebhookState, WebhookTokens, webhook_router};
 use pitlane::adapters::store;
 use pitlane::model::access::{KnownClient, Role};
-use pitlane::net::http::{Client, Settings};
-use pitlane::net::tls::{OwnCertificate, Trust};
-use pitlane::web::{Clients, Listening, serve, tls_config};
-use rcgen::{
-    BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
-};
+use pitlane::net::http::{HttpClient, HttpClientSettings};
+use pitlane::net::tls::{ClientCertificate, TlsTrust};
+use pitlane::web::{BoundListener, CertificateClients, load_tls_config, serve_http};
+use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use reqwest::Method;
 use tokio_util::sync::CancellationToken;
 
-use crate::contracts::served::Wall;
+use crate::contracts::served::TestWallClock;
 
-struct Authority {
+struct TestCertAuthority {
     issuer: Issuer<'static, KeyPair>,
     pem: String,
 }
 
-fn authority() -> Authority {
+fn new_authority() -> TestCertAuthority {
     let mut params = CertificateParams::default();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     let key = KeyPair::generate().expect("a key");
     let pem = params.self_signed(&key).expect("an authority").pem();
-    Authority { issuer: Issuer::new(params, key), pem }
+    TestCertAuthority { issuer: Issuer::new(params, key), pem }
 }
 
-/// Certificate and key of one machine, PEM each.
-fn leaf(authority: &Authority, name: &str, purpose: ExtendedKeyUsagePurpose) -> (String, String) {
+/// Returns a certificate and its key, both in PEM.
+fn issue_leaf(authority: &TestCertAuthority, name: &str, purpose: ExtendedKeyUsagePurpose) -> (String, String) {
     let mut params = CertificateParams::new(vec![name.to_owned()]).expect("a name");
     params.extended_key_usages = vec![purpose];
     let key = KeyPair::generate().expect("a key");
@@ -41,68 +39,68 @@ fn leaf(authority: &Authority, name: &str, purpose: ExtendedKeyUsagePurpose) -> 
     (leaf.pem(), key.serialize_pem())
 }
 
-fn write(dir: &Path, name: &str, text: &str) -> std::path::PathBuf {
+fn write_file(dir: &Path, name: &str, text: &str) -> std::path::PathBuf {
     let path = dir.join(name);
     std::fs::write(&path, text).expect("writable");
     path
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_known_certificate_delivers_and_nobody_else_without_a_token() {
+async fn without_a_token_only_a_known_certificate_may_deliver_alerts() {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let dir = tempfile::tempdir().expect("a directory");
-    let (ours, theirs) = (authority(), authority());
-    let (cert, key) = leaf(&ours, "localhost", ExtendedKeyUsagePurpose::ServerAuth);
-    let tls = tls_config(
-        &write(dir.path(), "cert.pem", &cert),
-        &write(dir.path(), "key.pem", &key),
-        Some(&write(dir.path(), "clients.pem", &ours.pem)),
+    let (ours, theirs) = (new_authority(), new_authority());
+    let (cert, key) = issue_leaf(&ours, "localhost", ExtendedKeyUsagePurpose::ServerAuth);
+    let tls = load_tls_config(
+        &write_file(dir.path(), "cert.pem", &cert),
+        &write_file(dir.path(), "key.pem", &key),
+        Some(&write_file(dir.path(), "clients.pem", &ours.pem)),
     )
     .expect("a good configuration");
     let known = |name: &str, role| (name.to_owned(), KnownClient { name: name.to_owned(), role });
-    let clients = Clients::of(vec![
+    let clients = CertificateClients::from_names(vec![
         known("am1.example.org", Role::Alerts),
         known("192.0.2.7", Role::Alerts),
         known("alice.example.org", Role::Operate),
     ])
     .expect("names");
-    let listening = Listening::bind(([127, 0, 0, 1], 0).into(), Some((tls, clients))).await.expect("binds");
+    let listening = BoundListener::bind(([127, 0, 0, 1], 0).into(), Some((tls, clients))).await.expect("binds");
     let port = listening.address.port();
-    let store = store::open(&dir.path().join("state"), Arc::new(Wall)).expect("opens");
-    let receiver = Receiver {
+    let store = store::open_store(&dir.path().join("state"), Arc::new(TestWallClock)).expect("opens");
+    let receiver = WebhookState {
         store: Arc::new(store),
-        clock: Arc::new(Wall),
+        clock: Arc::new(TestWallClock),
         wake: Arc::default(),
-        intake: Arc::new(Intake::new(Limits::default(), Arc::default())),
-        tokens: Tokens::default(),
-        on_answer: Arc::new(|_| {}),
+        intake: Arc::new(WebhookIntake::new(IntakeLimits::default(), Arc::default())),
+        tokens: WebhookTokens::default(),
+        on_outcome: Arc::new(|_| {}),
     };
     let stop = CancellationToken::new();
-    let serving = tokio::spawn(serve(listening, router(receiver), stop.clone()));
+    let serving = tokio::spawn(serve_http(listening, webhook_router(receiver), stop.clone()));
 
     let client = ExtendedKeyUsagePurpose::ClientAuth;
     let server = ExtendedKeyUsagePurpose::ServerAuth;
     for (shown, expected) in [
-        (Some(leaf(&ours, "am1.example.org", client.clone())), Some(200)),
-        (Some(leaf(&ours, "AM1.example.org", client.clone())), Some(200)),
-        (Some(leaf(&ours, "192.0.2.7", client.clone())), Some(200)),
-        // Known, and not for this.
-        (Some(leaf(&ours, "alice.example.org", client.clone())), Some(401)),
-        // Signed by our authority, and nobody we know.
-        (Some(leaf(&ours, "am2.example.org", client.clone())), Some(401)),
-        (Some(leaf(&ours, "am1.example.org.evil.example", client.clone())), Some(401)),
-        (Some(leaf(&ours, "192.0.2.8", client.clone())), Some(401)),
+        (Some(issue_leaf(&ours, "am1.example.org", client.clone())), Some(200)),
+        (Some(issue_leaf(&ours, "AM1.example.org", client.clone())), Some(200)),
+        (Some(issue_leaf(&ours, "192.0.2.7", client.clone())), Some(200)),
+        // A known client whose role may not deliver alerts.
+        (Some(issue_leaf(&ours, "alice.example.org", client.clone())), Some(401)),
+        // Signed by the trusted authority, but not known clients.
+        (Some(issue_leaf(&ours, "am2.example.org", client.clone())), Some(401)),
+        (Some(issue_leaf(&ours, "am1.example.org.evil.example", client.clone())), Some(401)),
+        (Some(issue_leaf(&ours, "192.0.2.8", client.clone())), Some(401)),
         (None, Some(401)),
-        // No certificate for clients, or by an authority that is not ours: not even heard.
-        (Some(leaf(&ours, "am1.example.org", server)), None),
-        (Some(leaf(&theirs, "am1.example.org", client)), None),
+        // Not a client certificate, or signed by another authority: the TLS handshake fails.
+        (Some(issue_leaf(&ours, "am1.example.org", server)), None),
+        (Some(issue_leaf(&theirs, "am1.example.org", client)), None),
     ] {
         let shows = shown.is_some();
-        let own = |(cert, key): (String, String)| OwnCertificate { chain: cert.into(), key: key.into() };
-        let trust = Trust::Authorities(ours.pem.clone().into());
-        let settings = Settings { trust, certificate: shown.map(own), ..Settings::default() };
-        let client = Client::new(settings).expect("a client");
-        let request = client.request(Method::POST, format!("https://localhost:{port}/alerts/alertmanager"));
+        let own = |(cert, key): (String, String)| ClientCertificate { chain: cert.into(), key: key.into() };
+        let trust = TlsTrust::Authorities(ours.pem.clone().into());
+        let settings = HttpClientSettings { trust, certificate: shown.map(own), ..HttpClientSettings::default() };
+        let client = HttpClient::new(settings).expect("a client");
+        let request = client.build_request(Method::POST, format!("https://localhost:{port}/alerts/alertmanager"));
         let answer = client.send(request.body(r#"{"version":"4","alerts":[]}"#)).await;
         assert_eq!(answer.ok().map(|a| a.status().as_u16()), expected, "shows a certificate: {shows}");
     }
@@ -112,24 +110,24 @@ async fn a_known_certificate_delivers_and_nobody_else_without_a_token() {
 
 #[test]
 fn a_certificate_with_the_key_of_another_is_refused() {
-    let ours = authority();
-    let (cert, _) = leaf(&ours, "pitlane.example.org", ExtendedKeyUsagePurpose::ClientAuth);
-    let (_, key) = leaf(&ours, "pitlane.example.org", ExtendedKeyUsagePurpose::ClientAuth);
-    let certificate = Some(OwnCertificate { chain: cert.into(), key: key.into() });
-    let refused = Client::new(Settings { certificate, ..Settings::default() });
+    let ours = new_authority();
+    let (cert, _) = issue_leaf(&ours, "pitlane.example.org", ExtendedKeyUsagePurpose::ClientAuth);
+    let (_, key) = issue_leaf(&ours, "pitlane.example.org", ExtendedKeyUsagePurpose::ClientAuth);
+    let certificate = Some(ClientCertificate { chain: cert.into(), key: key.into() });
+    let refused = HttpClient::new(HttpClientSettings { certificate, ..HttpClientSettings::default() });
     let why = refused.err().expect("the key is not the certificate's").to_string();
     assert!(why.starts_with("our own certificate cannot be used: "), "{why}");
 }
 
 #[test]
-fn what_does_not_serve_as_an_authority_is_refused_with_its_name() {
+fn an_unusable_ca_file_or_client_name_is_refused() {
     let dir = tempfile::tempdir().expect("a directory");
-    let ours = authority();
-    let (cert, key) = leaf(&ours, "localhost", ExtendedKeyUsagePurpose::ServerAuth);
-    let (cert, key) = (write(dir.path(), "cert.pem", &cert), write(dir.path(), "key.pem", &key));
-    let empty = write(dir.path(), "empty.pem", "");
-    let error = tls_config(&cert, &key, Some(&empty)).expect_err("no authority");
+    let ours = new_authority();
+    let (cert, key) = issue_leaf(&ours, "localhost", ExtendedKeyUsagePurpose::ServerAuth);
+    let (cert, key) = (write_file(dir.path(), "cert.pem", &cert), write_file(dir.path(), "key.pem", &key));
+    let empty = write_file(dir.path(), "empty.pem", "");
+    let error = load_tls_config(&cert, &key, Some(&empty)).expect_err("no authority");
     assert!(error.to_string().contains("empty.pem"), "{error}");
     let nobody = KnownClient { name: "x".to_owned(), role: Role::Read };
-    assert!(Clients::of(vec![("not a name".to_owned(), nobody)]).is_err());
+    assert!(CertificateClients::from_names(vec![("not a name".to_owned(), nobody)]).is_err());
 }

@@ -1,22 +1,21 @@
-//! The configuration of Alertmanager that operators copy, held against Alertmanager's own tool.
+//! Checks the example Alertmanager configuration in the documentation with Alertmanager's own `amtool`.
 
 use std::path::Path;
 use std::process::Command;
 
-/// What amtool says on its standard output.
-fn amtool(args: &[&str]) -> String {
+/// Runs amtool and returns its standard output.
+fn run_amtool(args: &[&str]) -> String {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/prometheus");
     let out = Command::new("amtool").args(args).current_dir(directory).output();
-    let out = out
-        .unwrap_or_else(|why| panic!("amtool (Debian's prometheus-alertmanager; tests/lab/install): {why}"));
-    let said = String::from_utf8_lossy(&out.stdout).into_owned();
-    assert!(out.status.success(), "amtool {args:?}: {said}{}", String::from_utf8_lossy(&out.stderr));
-    said.trim().to_owned()
+    let out = out.unwrap_or_else(|why| panic!("amtool (Debian's prometheus-alertmanager; tests/lab/install): {why}"));
+    let stdout = String::from_utf8_lossy(&out.stdout).into_owned();
+    assert!(out.status.success(), "amtool {args:?}: {stdout}{}", String::from_utf8_lossy(&out.stderr));
+    stdout.trim().to_owned()
 }
 
 #[test]
 fn a_drain_notifies_nobody_and_an_alarm_reaches_people_and_pitlane() {
-    amtool(&["check-config", "alertmanager.yaml"]);
+    run_amtool(&["check-config", "alertmanager.yaml"]);
     for (labels, receivers) in [
         (&["alertname=NodeInMaintenance", "severity=none", "node=pve1"][..], "nobody"),
         (&["alertname=CephInMaintenance", "severity=none"], "nobody"),
@@ -25,6 +24,6 @@ fn a_drain_notifies_nobody_and_an_alarm_reaches_people_and_pitlane() {
         (&["alertname=Other"], "people"),
     ] {
         let test = ["config", "routes", "test", "--config.file=alertmanager.yaml"];
-        assert_eq!(amtool(&[&test, labels].concat()), receivers, "{labels:?}");
+        assert_eq!(run_amtool(&[&test, labels].concat()), receivers, "{labels:?}");
     }
 }

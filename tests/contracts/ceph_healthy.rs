@@ -1,8 +1,8 @@
-//! A healthy cluster's answer to each of our reads: recording 01, three hosts with two OSDs each. The fuzzer includes this file,
-//! so that both ask the same cluster.
+//! A healthy cluster's output for each of pitlane's Ceph reads, from recording 01: three hosts with two OSDs each. The
+//! fuzzer includes this file, so that it uses the same cluster.
 //!
-//! Two answers were recorded in another form than the one that we ask for, and are put into it: the manager map and the
-//! list of all OSDs' metadata. Of metadata servers there is a recording of its own.
+//! The manager map and the metadata of all OSDs were recorded in another form than pitlane requests, and are converted
+//! here. The metadata servers come from a separate recording.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 const HEALTHY: &str = include_str!("../data/ceph/01-healthy.json");
 const METADATA_SERVERS: &str = include_str!("../data/ceph/17-mds.json");
 
-/// Command, without `ceph` in front, and what it prints.
-pub fn answers() -> BTreeMap<&'static str, Value> {
+/// Returns the output of each command, keyed by the command without the leading `ceph`.
+pub fn healthy_outputs() -> BTreeMap<&'static str, Value> {
     let read = |text: &str| -> Value { serde_json::from_str(text).expect("a recording") };
     let (healthy, servers) = (read(HEALTHY), read(METADATA_SERVERS));
     let find = |file: &Value, command: &str| {
@@ -34,9 +34,9 @@ pub fn answers() -> BTreeMap<&'static str, Value> {
         recorded.into_iter().map(|command| (command, find(&healthy, &format!("ceph {command}")))).collect();
     all.insert("mgr dump", mgr_dump("node1", &["node2"]));
     all.insert("osd metadata", json!(metadata));
-    // Recorded as a tree: the same rows, with the buckets among them.
+    // This was recorded as `osd df tree`, which has the same rows plus those of the buckets.
     all.insert("osd df", find(&healthy, "ceph osd df tree"));
-    // One serves and one stands by.
+    // One metadata server is active and one is on standby.
     all.insert("fs dump", find(&servers, "ceph fs dump"));
     all
 }

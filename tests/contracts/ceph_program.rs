@@ -1,4 +1,4 @@
-//! The client as a process: a small script plays it.
+//! Tests running the `ceph` client as a process, with a small script in its place.
 
 use std::fs;
 use std::io::Write;
@@ -7,17 +7,17 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use pitlane::adapters::ceph::{CephClient, CephProgram, Limits};
-use pitlane::model::seen::{Seen, Trouble};
-use pitlane::ports::Ceph;
+use pitlane::adapters::ceph::{CephClient, CephProgram, CephTimeouts};
+use pitlane::model::seen::{PortError, Seen};
+use pitlane::ports::CephPort;
 
-use crate::contracts::ceph_healthy::answers;
-use crate::contracts::ceph_replay::{Replay, Stopped};
+use crate::contracts::ceph_healthy::healthy_outputs;
+use crate::contracts::ceph_replay::{CephReplay, FrozenClock};
 
-/// Writes a program.
-pub fn script(path: &Path, body: &str) {
-    // Written by a process of its own: a fork of another test's thread may hold what we write open a moment longer, and
-    // then the program is "busy" when it is started.
+/// Writes an executable shell script.
+pub fn write_script(path: &Path, body: &str) {
+    // Write the file from a separate process. If another test thread forks while this process has it open, starting the
+    // script fails with "text file busy".
     let mut shell = Command::new("/bin/sh")
         .args(["-c", "cat >\"$0\" && chmod 755 \"$0\""])
         .arg(path)
@@ -29,39 +29,39 @@ pub fn script(path: &Path, body: &str) {
     assert!(shell.wait().expect("it ends").success(), "{}", path.display());
 }
 
-/// Long enough for a look on a busy machine.
-const LOOK: Duration = Duration::from_secs(6);
+/// Long enough for a poll on a busy machine.
+const POLL_TIMEOUT: Duration = Duration::from_secs(6);
 
-fn client(dir: &Path, body: &str) -> CephClient {
-    script(&dir.join("ceph"), body);
+fn client_with_script(dir: &Path, body: &str) -> CephClient {
+    write_script(&dir.join("ceph"), body);
     let program = CephProgram {
         program: dir.join("ceph"),
         conf: dir.join("ceph.conf"),
         keyring: dir.join("keyring"),
         name: "client.pitlane".into(),
     };
-    let limits = Limits { look: LOOK, ..Limits::default() };
-    CephClient::new(Arc::new(program), Arc::new(Stopped), limits)
+    let limits = CephTimeouts { observation: POLL_TIMEOUT, ..CephTimeouts::default() };
+    CephClient::new(Arc::new(program), Arc::new(FrozenClock), limits)
 }
 
-async fn why(dir: &Path, body: &str) -> Trouble {
-    match client(dir, body).look().await {
+async fn poll_error(dir: &Path, body: &str) -> PortError {
+    match client_with_script(dir, body).observe_ceph().await {
         Seen::Unknown { why } => why,
         other => panic!("{body}: it must be unknown, not {other:?}"),
     }
 }
 
-fn ready() -> tempfile::TempDir {
+fn dir_with_keyring() -> tempfile::TempDir {
     let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("keyring"), "").expect("a file");
     dir
 }
 
 #[tokio::test]
-async fn it_is_called_with_our_key_and_nothing_of_ours_else() {
-    let dir = ready();
+async fn the_client_gets_our_key_and_none_of_our_environment() {
+    let dir = dir_with_keyring();
     let log = dir.path().join("log");
-    why(dir.path(), &format!("{{ echo \"$@\"; env; }} >{}; exit 22", log.display())).await;
+    poll_error(dir.path(), &format!("{{ echo \"$@\"; env; }} >{}; exit 22", log.display())).await;
     let log = fs::read_to_string(log).expect("the script wrote it");
     let d = dir.path().display();
     let first = format!(
@@ -72,21 +72,13 @@ async fn it_is_called_with_our_key_and_nothing_of_ours_else() {
 }
 
 #[tokio::test]
-async fn each_way_to_fail_has_its_name() {
+async fn each_client_failure_maps_to_its_error_kind() {
     let refused = "Error EACCES: access denied: does your client key have mgr caps?";
     let connecting = "(error connecting to the cluster)";
     let table = [
         (format!("echo '{refused}' >&2; exit 13"), "refused", "our key lacks the right"),
-        (
-            format!("echo '[errno 13] RADOS permission denied {connecting}' >&2; exit 13"),
-            "refused",
-            "our key",
-        ),
-        (
-            format!("echo '[errno 2] RADOS object not found {connecting}' >&2; exit 1"),
-            "not_configured",
-            "keyring",
-        ),
+        (format!("echo '[errno 13] RADOS permission denied {connecting}' >&2; exit 13"), "refused", "our key"),
+        (format!("echo '[errno 2] RADOS object not found {connecting}' >&2; exit 1"), "not_configured", "keyring"),
         ("{ echo no keyring found at /x; echo Error EINVAL; } >&2; exit 22".into(), "refused", "22"),
         ("echo 'timed out' >&2; exit 1".into(), "unreachable", "no monitor"),
         (format!("echo '[errno 110] RADOS timed out {connecting}' >&2; exit 1"), "unreachable", "no monitor"),
@@ -97,44 +89,44 @@ async fn each_way_to_fail_has_its_name() {
         ("echo 'Error EINVAL: no valid command' >&2; exit 22".into(), "refused", "22"),
     ];
     for (body, kind, words) in table {
-        let dir = ready();
-        let why = why(dir.path(), &body).await;
-        assert_eq!(why.kind(), kind, "{body}: {why}");
-        assert!(why.text().contains(words), "{body}: {why}");
+        let dir = dir_with_keyring();
+        let why = poll_error(dir.path(), &body).await;
+        assert_eq!(why.metric_label(), kind, "{body}: {why}");
+        assert!(why.message().contains(words), "{body}: {why}");
     }
 }
 
 #[tokio::test]
-async fn a_hang_ends_by_itself() {
-    let dir = ready();
+async fn a_hanging_client_times_out() {
+    let dir = dir_with_keyring();
     let began = Instant::now();
-    let why = why(dir.path(), "sleep 1000").await;
-    assert_eq!(why.kind(), "too_slow", "{why}");
+    let why = poll_error(dir.path(), "sleep 1000").await;
+    assert_eq!(why.metric_label(), "too_slow", "{why}");
     assert!(began.elapsed() < Duration::from_secs(10));
 }
 
 #[tokio::test]
-async fn what_is_not_installed_is_a_matter_of_configuration() {
+async fn a_missing_client_or_keyring_is_a_configuration_error() {
     let dir = tempfile::tempdir().expect("a directory");
-    let no_key = why(dir.path(), "exit 0").await;
-    assert_eq!((no_key.kind(), no_key.text()), ("not_configured", "the keyring file is missing"));
+    let no_key = poll_error(dir.path(), "exit 0").await;
+    assert_eq!((no_key.metric_label(), no_key.message()), ("not_configured", "the keyring file is missing"));
     fs::write(dir.path().join("keyring"), "").expect("a file");
-    let client = client(dir.path(), "exit 0");
+    let client = client_with_script(dir.path(), "exit 0");
     fs::remove_file(dir.path().join("ceph")).expect("it was there");
-    let Seen::Unknown { why } = client.look().await else { panic!("nobody answered") };
-    assert_eq!(why.kind(), "not_configured");
-    assert!(why.text().contains("install ceph-common"), "{why}");
+    let Seen::Unknown { why } = client.observe_ceph().await else { panic!("nobody answered") };
+    assert_eq!(why.metric_label(), "not_configured");
+    assert!(why.message().contains("install ceph-common"), "{why}");
 }
 
-/// The client reads commands from its input, too. What it leaves out there is asked for singly.
+/// The client can also read several commands from its input. Any that it does not answer there are run separately.
 #[tokio::test]
-async fn a_look_starts_the_client_twice_and_sees_the_same() {
-    let Seen::Known { value: want, .. } = Arc::new(Replay::healthy()).client().look().await else {
+async fn a_batched_poll_starts_the_client_twice_and_gives_the_same_view() {
+    let Seen::Known { value: want, .. } = Arc::new(CephReplay::new_healthy()).new_client().observe_ceph().await else {
         panic!("a healthy cluster is seen")
     };
     for (left_out, starts) in [("nothing", 2), ("mgr dump", 6)] {
-        let dir = ready();
-        for (command, answer) in answers() {
+        let dir = dir_with_keyring();
+        for (command, answer) in healthy_outputs() {
             fs::write(dir.path().join(command), format!("\n{answer}\n")).expect("a file");
         }
         let body = format!(
@@ -142,10 +134,10 @@ async fn a_look_starts_the_client_twice_and_sees_the_same() {
             if [ $# -gt 0 ]; then cat "$*"; exit; fi
             while read -r asked; do if [ "$asked" != "{left_out}" ]; then cat "$asked"; fi; done"#
         );
-        let client = client(dir.path(), &body);
+        let client = client_with_script(dir.path(), &body);
         for look in ["first", "second"] {
             fs::write(dir.path().join("starts"), "").expect("a file");
-            let seen = client.look().await;
+            let seen = client.observe_ceph().await;
             let Seen::Known { value, .. } = &seen else { panic!("{look} without {left_out}: {seen:?}") };
             assert_eq!(value, &want, "{look} without {left_out}");
         }

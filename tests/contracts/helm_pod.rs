@@ -1,5 +1,5 @@
-//! The chart's pod as Kubernetes would start it: the rendered command, as its user, with its files and a root that cannot be written.
-//! It must become ready. Needs root, and helm as `tests/helm` builds it.
+//! Starts the Helm chart's pod as Kubernetes would: the rendered command, as its user, with its files and a read-only
+//! root. The pod must become ready. This needs root, and helm as `tests/helm` builds it.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, chown, symlink};
@@ -9,36 +9,36 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::contracts::sim_world::{Lab, SECRET, recorded_world};
+use crate::contracts::sim_world::{ApiLab, SECRET, recorded_cluster};
 
-/// The directory for the pod, set in the process that has network, mounts and processes of its own.
-const INSIDE: &str = "PITLANE_TEST_POD";
+/// The environment variable with the pod's directory. It is set only in the child process, which has its own network,
+/// mount and PID namespaces.
+const POD_DIR_VAR: &str = "PITLANE_TEST_POD";
 
-/// The pod listens on every address. Here these are those of a network that ends with the test.
+/// The pod listens on all addresses, so it runs in a network namespace that ends with the test.
 #[test]
 fn the_rendered_pod_becomes_ready() {
-    if let Some(dir) = std::env::var_os(INSIDE) {
-        run("ip", &["link", "set", "lo", "up"]);
+    if let Some(dir) = std::env::var_os(POD_DIR_VAR) {
+        run_program("ip", &["link", "set", "lo", "up"]);
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        return runtime.block_on(becomes_ready(Path::new(&dir)));
+        return runtime.block_on(assert_pod_becomes_ready(Path::new(&dir)));
     }
-    helm(&["version"]);
-    // Removed here, where nothing is mounted in it: inside, parts of this machine are.
+    run_helm(&["version"]);
+    // The parent removes the directory, because inside the namespace parts of this machine are mounted in it.
     let dir = tempfile::tempdir().expect("a directory");
     let program = std::env::current_exe().expect("this test");
     let mut inside = Command::new("unshare");
     inside.args(["--mount", "--propagation", "private", "--net", "--pid", "--fork", "--kill-child"]);
     inside.arg("--mount-proc").arg(program).arg("--nocapture");
     inside.args(["--exact", "contracts::helm_pod::the_rendered_pod_becomes_ready"]);
-    let out = inside.env(INSIDE, dir.path()).output().expect("unshare");
-    let said = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
-    assert!(out.status.success(), "{said}");
+    let out = inside.env(POD_DIR_VAR, dir.path()).output().expect("unshare");
+    let output = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
+    assert!(out.status.success(), "{output}");
 }
 
-async fn becomes_ready(dir: &Path) {
-    let lab = Lab::still(recorded_world()).await;
-    let endpoints: Vec<Value> =
-        lab.api.endpoints.iter().map(|(node, url)| json!({"node": node, "url": url})).collect();
+async fn assert_pod_becomes_ready(dir: &Path) {
+    let lab = ApiLab::start_paused(recorded_cluster()).await;
+    let endpoints: Vec<Value> = lab.api.endpoints.iter().map(|(node, url)| json!({"node": node, "url": url})).collect();
     let values = json!({
         "config": {"proxmox": {"endpoints": endpoints}},
         "files": {"pve-root-ca.pem": lab.api.ca_pem},
@@ -46,19 +46,19 @@ async fn becomes_ready(dir: &Path) {
     let file = dir.join("values.yaml");
     fs::write(&file, values.to_string()).expect("writable");
     let small = "helm/examples/small.yaml";
-    let rendered = helm(&["template", "release", "helm", "-f", small, "-f", file.to_str().expect("text")]);
+    let rendered = run_helm(&["template", "release", "helm", "-f", small, "-f", file.to_str().expect("text")]);
     let documents: Vec<Value> = serde_saphyr::from_multiple(&rendered).expect("YAML");
 
-    let pod = Pod::lay_out(dir, &documents);
+    let pod = ChrootPod::create_root(dir, &documents);
     let log = fs::File::create(dir.join("log")).expect("writable");
-    let mut started = pod.command().stderr(log).spawn().expect("chroot");
+    let mut started = pod.start_command().stderr(log).spawn().expect("chroot");
     let probe = &pod.container["readinessProbe"]["httpGet"];
     let port = &pod.container["ports"][0]["containerPort"];
     let url = format!("https://127.0.0.1:{port}{}", probe["path"].as_str().expect("a path"));
     let mut last = String::new();
     for _ in 0..120 {
         tokio::time::sleep(Duration::from_millis(500)).await;
-        // As kubelet asks: it does not look at the certificate.
+        // Probe as kubelet does, without verifying the certificate.
         let asked = Command::new("curl").args(["-ksS", "-w", " %{http_code}", &url]).output().expect("curl");
         last = String::from_utf8_lossy(&[asked.stdout, asked.stderr].concat()).into_owned();
         if last.ends_with(" 200") || started.try_wait().expect("a child").is_some() {
@@ -69,16 +69,17 @@ async fn becomes_ready(dir: &Path) {
     assert!(last.ends_with(" 200"), "not ready: {last}\n{log}");
 }
 
-struct Pod {
+struct ChrootPod {
     root: PathBuf,
     container: Value,
-    /// User and group, as text.
+    /// The user id and the group id, as text.
     ids: [String; 2],
 }
 
-impl Pod {
-    /// Its root: the program with this machine's libraries, and the volumes as kubelet mounts them.
-    fn lay_out(dir: &Path, documents: &[Value]) -> Self {
+impl ChrootPod {
+    /// Creates the pod's root file system: the program, this machine's libraries, and the volumes as kubelet mounts
+    /// them.
+    fn create_root(dir: &Path, documents: &[Value]) -> Self {
         let of = |kind: &str, name: &Value| {
             let named = |d: &&Value| d["kind"] == kind && (name.is_null() || d["metadata"]["name"] == *name);
             documents.iter().find(named).unwrap_or_else(|| panic!("no {kind} {name}"))
@@ -90,8 +91,8 @@ impl Pod {
 
         let root = dir.join("root");
         fs::create_dir(&root).expect("writable");
-        // A mount of its own, so that it can be read-only without the volumes in it.
-        mount(&root, &root, false);
+        // Make the root its own mount, so that it can be read-only while the volumes in it are writable.
+        bind_mount(&root, &root, false);
         for name in ["usr", "dev", "proc", "bin", "etc", "var/lib/pitlane", "tmp"] {
             fs::create_dir_all(root.join(name)).expect("writable");
         }
@@ -99,28 +100,26 @@ impl Pod {
             symlink(format!("usr/{name}"), root.join(name)).expect("new");
         }
         for name in ["usr", "dev", "proc"] {
-            mount(&Path::new("/").join(name), &root.join(name), true);
+            bind_mount(&Path::new("/").join(name), &root.join(name), true);
         }
         fs::write(root.join("bin/pitlane"), "").expect("writable");
-        mount(Path::new(env!("CARGO_BIN_EXE_pitlane")), &root.join("bin/pitlane"), true);
-        fs::write(
-            root.join("etc/passwd"),
-            format!("pitlane:x:{user}:{group}::/var/lib/pitlane:/bin/false\n"),
-        )
-        .expect("writable");
+        bind_mount(Path::new(env!("CARGO_BIN_EXE_pitlane")), &root.join("bin/pitlane"), true);
+        fs::write(root.join("etc/passwd"), format!("pitlane:x:{user}:{group}::/var/lib/pitlane:/bin/false\n"))
+            .expect("writable");
 
         for wanted in container["volumeMounts"].as_array().expect("mounts") {
             let volumes = spec["volumes"].as_array().expect("volumes");
-            // A volume that is not described is the claim for the state.
+            // A volume that the spec does not describe is the persistent volume claim for the state.
             let volume = volumes.iter().find(|volume| volume["name"] == wanted["name"]);
             let volume = volume.cloned().unwrap_or_default();
             let source = dir.join("volumes").join(wanted["name"].as_str().expect("a name"));
             fs::create_dir_all(&source).expect("writable");
             if let Some(map) = volume.get("configMap") {
-                fill(&source, &of("ConfigMap", &map["name"])["data"], 0o644, group);
+                write_volume_files(&source, &of("ConfigMap", &map["name"])["data"], 0o644, group);
             } else if let Some(secret) = volume.get("secret") {
-                // The chart's `defaultMode`, which `helm-judge.py` checks: parsers of YAML disagree about 0440.
-                fill(&source, &secrets(&secret["secretName"]), 0o440, group);
+                // 0440 is the chart's `defaultMode`. It is fixed here because YAML parsers disagree about it;
+                // `helm-judge.py` checks it.
+                write_volume_files(&source, &secret_data(&secret["secretName"]), 0o440, group);
             }
             chown(&source, None, Some(group)).expect("root");
             fs::set_permissions(&source, Permissions::from_mode(0o2775)).expect("ours");
@@ -136,14 +135,14 @@ impl Pod {
                     source
                 }
             };
-            mount(&source, &at, wanted["readOnly"] == true);
+            bind_mount(&source, &at, wanted["readOnly"] == true);
         }
-        read_only(&root);
+        remount_read_only(&root);
         let ids = [user, group].map(|id| id.to_string());
         Self { root, container, ids }
     }
 
-    fn command(&self) -> Command {
+    fn start_command(&self) -> Command {
         let [user, group] = &self.ids;
         let mut command = Command::new("chroot");
         command.arg(&self.root).args(["setpriv", "--reuid", user, "--regid", group, "--groups", group]);
@@ -158,8 +157,8 @@ impl Pod {
     }
 }
 
-/// What people put into the two Secrets.
-fn secrets(name: &Value) -> Value {
+/// Returns the content that an operator puts into one of the two Secrets.
+fn secret_data(name: &Value) -> Value {
     if name == "pitlane-tls" {
         let pair = rcgen::generate_simple_self_signed(["pitlane".to_owned()]).expect("a certificate");
         return json!({"tls.crt": pair.cert.pem(), "tls.key": pair.signing_key.serialize_pem()});
@@ -168,8 +167,8 @@ fn secrets(name: &Value) -> Value {
     json!({"tokens.yaml": tokens, "proxmox": format!("pitlane@pve!ctl={SECRET}\n")})
 }
 
-/// Files as kubelet writes them: links to a directory that it replaces as a whole.
-fn fill(volume: &Path, data: &Value, mode: u32, group: u32) {
+/// Writes a volume's files as kubelet does: as links into a directory that it replaces as a whole.
+fn write_volume_files(volume: &Path, data: &Value, mode: u32, group: u32) {
     let version = "..2026_01_01_00_00_00.1";
     fs::create_dir(volume.join(version)).expect("new");
     symlink(version, volume.join("..data")).expect("new");
@@ -182,26 +181,26 @@ fn fill(volume: &Path, data: &Value, mode: u32, group: u32) {
     }
 }
 
-fn mount(from: &Path, to: &Path, ro: bool) {
-    run("mount", &["--bind", from.to_str().expect("text"), to.to_str().expect("text")]);
+fn bind_mount(from: &Path, to: &Path, ro: bool) {
+    run_program("mount", &["--bind", from.to_str().expect("text"), to.to_str().expect("text")]);
     if ro {
-        read_only(to);
+        remount_read_only(to);
     }
 }
 
-fn read_only(mounted: &Path) {
-    run("mount", &["-o", "remount,bind,ro", mounted.to_str().expect("text")]);
+fn remount_read_only(mounted: &Path) {
+    run_program("mount", &["-o", "remount,bind,ro", mounted.to_str().expect("text")]);
 }
 
-fn helm(words: &[&str]) -> String {
-    run(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/helm"), words)
+fn run_helm(args: &[&str]) -> String {
+    run_program(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/helm"), args)
 }
 
-/// Its standard output; everything that it said if it fails.
-fn run(program: &str, words: &[&str]) -> String {
-    let out = Command::new(program).args(words).current_dir(env!("CARGO_MANIFEST_DIR")).output();
+/// Runs a program and returns its standard output. If it fails, this panics with all its output.
+fn run_program(program: &str, args: &[&str]) -> String {
+    let out = Command::new(program).args(args).current_dir(env!("CARGO_MANIFEST_DIR")).output();
     let out = out.unwrap_or_else(|why| panic!("{program}: {why}"));
     let [text, error] = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-    assert!(out.status.success(), "{program} {words:?}: {text}{error}");
+    assert!(out.status.success(), "{program} {args:?}: {text}{error}");
     text
 }

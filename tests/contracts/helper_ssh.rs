@@ -1,5 +1,6 @@
-//! The way to the root helper, with a script in the place of ssh: which member is asked, with which words, and what
-//! becomes of each exit code. The real sshd and the real helper are in `tests/end_to_end/helper_real.rs`.
+//! Tests the SSH adapter of the root helper, with a script in place of ssh: which member is called, with which
+//! arguments, and how each exit code is handled. The real sshd and helper are tested in
+//! `tests/end_to_end/helper_real.rs`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,35 +8,33 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use pitlane::adapters::helper::{HelperConfig, Member, SshHelper};
+use pitlane::adapters::helper::{HelperConfig, HelperMember, SshHelper};
 use pitlane::model::ids::NodeName;
 use pitlane::model::observed::HelperView;
 use pitlane::model::observed::software::JobState;
-use pitlane::model::round::Job;
-use pitlane::model::seen::{Seen, Trouble};
-use pitlane::model::step::Switch;
-use pitlane::ports::Helper;
+use pitlane::model::round::HelperJob;
+use pitlane::model::seen::{PortError, Seen};
+use pitlane::model::step::OnOff;
+use pitlane::ports::HelperPort;
 
-use crate::contracts::ceph_program::script;
-use crate::contracts::ceph_replay::{NOW, Stopped};
+use crate::contracts::ceph_program::write_script;
+use crate::contracts::ceph_replay::{FrozenClock, NOW};
 
-/// A helper that says what the shell text `body` makes it say; `$host` is the address dialled, `$verb` the words.
-fn helper(dir: &Path, body: &str) -> SshHelper {
-    SshHelper::new(config(dir, body), Arc::new(Stopped))
+/// Returns an adapter whose ssh is the shell script `body`. In it, `$host` is the address called and `$verb` the
+/// helper's arguments.
+fn scripted_helper(dir: &Path, body: &str) -> SshHelper {
+    SshHelper::new(scripted_config(dir, body), Arc::new(FrozenClock))
 }
 
-fn config(dir: &Path, body: &str) -> HelperConfig {
+fn scripted_config(dir: &Path, body: &str) -> HelperConfig {
     let log = dir.join("log").display().to_string();
     let head = format!(
         "all=\"$*\"; host=\"${{all#* -- }}\"; verb=\"${{host#* }}\"; host=\"${{host%% *}}\"\n\
          echo \"$host: $verb\" >>{log}; echo \"$all\" >>{log}.all\n"
     );
-    script(&dir.join("ssh"), &format!("{head}{body}"));
-    let member = |n: u16| Member {
-        node: NodeName(format!("pve{n}")),
-        address: format!("192.0.2.{n}"),
-        port: 2200 + n,
-    };
+    write_script(&dir.join("ssh"), &format!("{head}{body}"));
+    let member =
+        |n: u16| HelperMember { node: NodeName(format!("pve{n}")), address: format!("192.0.2.{n}"), port: 2200 + n };
     HelperConfig {
         ssh: dir.join("ssh"),
         key: dir.join("key"),
@@ -43,44 +42,39 @@ fn config(dir: &Path, body: &str) -> HelperConfig {
         known_hosts: dir.join("known hosts"),
         user: "root".into(),
         members: (1..=3).map(member).collect(),
-        call: Duration::from_secs(20),
-        whole: Duration::from_secs(30),
+        call_timeout: Duration::from_secs(20),
+        total_timeout: Duration::from_secs(30),
     }
 }
 
-fn asked(dir: &Path) -> Vec<String> {
+fn logged_calls(dir: &Path) -> Vec<String> {
     fs::read_to_string(dir.join("log")).unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
-fn dir() -> tempfile::TempDir {
+fn temp_dir() -> tempfile::TempDir {
     tempfile::tempdir().expect("a directory")
 }
 
-/// `show` of the member dialled, in good order, with the given Ceph flags.
-fn show(flags: &str) -> String {
+/// Returns a script that prints a healthy `show` response for the member called, with the given Ceph flags.
+fn show_script(flags: &str) -> String {
     format!(
         "echo '{{\"hand\":1,\"node\":\"pve'\"${{host##*.}}\"'\",\"quorate\":true,\"manager_status\":{{}},\
          \"ceph\":\"answered\",\"crush_node_flags\":{flags}}}'"
     )
 }
 
-fn avoid(names: &[&str]) -> BTreeSet<NodeName> {
+fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
     names.iter().map(|&n| n.into()).collect()
 }
 
 #[tokio::test]
 async fn the_first_member_not_to_be_avoided_is_asked() {
-    let dir = dir();
-    let seen = helper(dir.path(), &show("{}")).show(&avoid(&["pve1"])).await;
-    let view = HelperView {
-        member: "pve2".into(),
-        version: "1".into(),
-        quorate: true,
-        nodes_max: 1,
-        votes_expected: None,
-    };
+    let dir = temp_dir();
+    let seen = scripted_helper(dir.path(), &show_script("{}")).read_helper_status(&node_set(&["pve1"])).await;
+    let view =
+        HelperView { member: "pve2".into(), version: "1".into(), quorate: true, nodes_max: 1, votes_expected: None };
     assert_eq!(seen, Seen::known(view, NOW.parse().expect("an instant")));
-    assert_eq!(asked(dir.path()), ["192.0.2.2: show"]);
+    assert_eq!(logged_calls(dir.path()), ["192.0.2.2: show"]);
     let all = fs::read_to_string(dir.path().join("log.all")).expect("the script wrote it");
     let d = dir.path().display();
     for part in [
@@ -98,32 +92,31 @@ async fn the_first_member_not_to_be_avoided_is_asked() {
 
 #[tokio::test]
 async fn it_says_how_many_nodes_it_lets_out_and_how_many_votes_corosync_expects() {
-    let dir = dir();
-    let more = show("{}").replace("crush_node_flags", r#"nodes_max":2,"votes_expected":5,"crush_node_flags"#);
-    let seen = helper(dir.path(), &more).show(&avoid(&["pve1"])).await;
-    let view = seen.any_age().unwrap_or_else(|| panic!("{more}: {seen:?}"));
+    let dir = temp_dir();
+    let more = show_script("{}").replace("crush_node_flags", r#"nodes_max":2,"votes_expected":5,"crush_node_flags"#);
+    let seen = scripted_helper(dir.path(), &more).read_helper_status(&node_set(&["pve1"])).await;
+    let view = seen.last_value().unwrap_or_else(|| panic!("{more}: {seen:?}"));
     assert_eq!((view.nodes_max, view.votes_expected), (2, Some(5)));
 }
 
 #[tokio::test]
 async fn the_next_one_is_asked_only_when_one_is_not_reached() {
-    let dead =
-        "case $host in *.2) echo 'ssh: connect to host 192.0.2.2: No route to host' >&2; exit 255;; esac";
-    let reached = dir();
-    let end = helper(reached.path(), dead).maintenance(&"pve1".into(), Switch::On).await;
+    let dead = "case $host in *.2) echo 'ssh: connect to host 192.0.2.2: No route to host' >&2; exit 255;; esac";
+    let reached = temp_dir();
+    let end = scripted_helper(reached.path(), dead).set_maintenance(&"pve1".into(), OnOff::On).await;
     assert_eq!(end, Ok(()));
-    assert_eq!(asked(reached.path()), ["192.0.2.2: maintenance on pve1", "192.0.2.3: maintenance on pve1"]);
+    assert_eq!(logged_calls(reached.path()), ["192.0.2.2: maintenance on pve1", "192.0.2.3: maintenance on pve1"]);
     for rc in [1, 2, 3, 4, 9, 127] {
-        let refused = dir();
+        let refused = temp_dir();
         let end =
-            helper(refused.path(), &format!("exit {rc}")).maintenance(&"pve1".into(), Switch::Off).await;
+            scripted_helper(refused.path(), &format!("exit {rc}")).set_maintenance(&"pve1".into(), OnOff::Off).await;
         assert!(end.is_err(), "{rc}");
-        assert_eq!(asked(refused.path()), ["192.0.2.2: maintenance off pve1"], "{rc}");
+        assert_eq!(logged_calls(refused.path()), ["192.0.2.2: maintenance off pve1"], "{rc}");
     }
 }
 
 #[tokio::test]
-async fn each_way_to_fail_has_its_name() {
+async fn each_helper_failure_maps_to_its_error_kind() {
     let table = [
         (
             "echo 'pitlane-hand: refused: in maintenance already: pve3' >&2; exit 3",
@@ -132,11 +125,7 @@ async fn each_way_to_fail_has_its_name() {
         ),
         ("echo 'ha-manager crm-command failed with 2' >&2; exit 1", "refused", "a tool failed: ha-manager"),
         ("echo 'pitlane-hand: usage: show' >&2; exit 2", "nonsense", "does not know `mgr-fail node1`"),
-        (
-            "echo 'pitlane-hand: ceph mgr did not answer in 15 s' >&2; exit 4",
-            "too_slow",
-            "did not answer in 15 s",
-        ),
+        ("echo 'pitlane-hand: ceph mgr did not answer in 15 s' >&2; exit 4", "too_slow", "did not answer in 15 s"),
         ("exit 127", "not_configured", "not installed on pve2"),
         ("exit 77", "nonsense", "unknown exit code 77"),
         (
@@ -147,35 +136,38 @@ async fn each_way_to_fail_has_its_name() {
         ("echo 'Host key verification failed.' >&2; exit 255", "unreachable", "pve3 shows another host key"),
     ];
     for (body, kind, words) in table {
-        let dir = dir();
-        let end = helper(dir.path(), body).fail_mgr("node1", &"pve1".into()).await;
+        let dir = temp_dir();
+        let end = scripted_helper(dir.path(), body).fail_mgr("node1", &"pve1".into()).await;
         let why = end.expect_err("it must not succeed");
-        assert_eq!(why.kind(), kind, "{body}: {why}");
-        assert!(why.text().contains(words), "{body}: {why}");
+        assert_eq!(why.metric_label(), kind, "{body}: {why}");
+        assert!(why.message().contains(words), "{body}: {why}");
     }
 }
 
 #[tokio::test]
-async fn a_lonely_member_says_itself_why() {
-    let dir = dir();
+async fn the_error_of_the_only_callable_member_is_passed_on() {
+    let dir = temp_dir();
     let denied = "echo 'root@192.0.2.3: Permission denied (publickey).' >&2; exit 255";
-    let Seen::Unknown { why } = helper(dir.path(), denied).show(&avoid(&["pve1", "pve2"])).await else {
+    let Seen::Unknown { why } =
+        scripted_helper(dir.path(), denied).read_helper_status(&node_set(&["pve1", "pve2"])).await
+    else {
         panic!("nobody answered");
     };
-    assert_eq!(why, Trouble::Refused("pve3 does not accept our key".into()));
-    let Seen::Unknown { why } = helper(dir.path(), "exit 0").show(&avoid(&["pve1", "pve2", "pve3"])).await
+    assert_eq!(why, PortError::Refused("pve3 does not accept our key".into()));
+    let Seen::Unknown { why } =
+        scripted_helper(dir.path(), "exit 0").read_helper_status(&node_set(&["pve1", "pve2", "pve3"])).await
     else {
         panic!("nobody was asked");
     };
-    assert_eq!(why.kind(), "unreachable");
-    assert_eq!(asked(dir.path()).len(), 1);
-    let none = HelperConfig { members: Vec::new(), ..config(dir.path(), "exit 0") };
-    let end = SshHelper::new(none, Arc::new(Stopped)).maintenance(&"pve1".into(), Switch::On).await;
-    assert_eq!(end.expect_err("nobody to ask").kind(), "not_configured");
+    assert_eq!(why.metric_label(), "unreachable");
+    assert_eq!(logged_calls(dir.path()).len(), 1);
+    let none = HelperConfig { members: Vec::new(), ..scripted_config(dir.path(), "exit 0") };
+    let end = SshHelper::new(none, Arc::new(FrozenClock)).set_maintenance(&"pve1".into(), OnOff::On).await;
+    assert_eq!(end.expect_err("nobody to ask").metric_label(), "not_configured");
 }
 
 #[tokio::test]
-async fn an_answer_that_is_not_the_members_own_is_none() {
+async fn a_response_that_does_not_name_the_called_member_is_rejected() {
     let wrong = [
         "echo '{\"hand\":1,\"node\":\"pve1\",\"quorate\":true}'",
         "echo '{\"hand\":1,\"node\":null,\"quorate\":true}'",
@@ -183,99 +175,96 @@ async fn an_answer_that_is_not_the_members_own_is_none() {
         "true",
     ];
     for body in wrong {
-        let dir = dir();
-        let seen = helper(dir.path(), body).show(&avoid(&["pve1"])).await;
-        assert!(matches!(&seen, Seen::Unknown { why } if why.kind() == "nonsense"), "{body}: {seen:?}");
+        let dir = temp_dir();
+        let seen = scripted_helper(dir.path(), body).read_helper_status(&node_set(&["pve1"])).await;
+        assert!(matches!(&seen, Seen::Unknown { why } if why.metric_label() == "nonsense"), "{body}: {seen:?}");
     }
-    let dir = dir();
-    let unsure = show("null").replace("\"quorate\":true", "\"quorate\":null");
-    let seen = helper(dir.path(), &unsure).show(&avoid(&[])).await;
-    assert!(seen.any_age().is_some_and(|view| !view.quorate), "{seen:?}");
+    let dir = temp_dir();
+    let unsure = show_script("null").replace("\"quorate\":true", "\"quorate\":null");
+    let seen = scripted_helper(dir.path(), &unsure).read_helper_status(&node_set(&[])).await;
+    assert!(seen.last_value().is_some_and(|view| !view.quorate), "{seen:?}");
 }
 
 #[tokio::test]
 async fn noout_is_read_back() {
-    let set = dir();
-    let there = show("{\"node1\":[\"noout\"]}");
+    let set = temp_dir();
+    let there = show_script("{\"node1\":[\"noout\"]}");
     let body = format!("[ \"$verb\" != show ] || {there}");
-    let end = helper(set.path(), &body).noout(&"node1".into(), Switch::On, &"pve1".into()).await;
+    let end = scripted_helper(set.path(), &body).set_noout(&"node1".into(), OnOff::On, &"pve1".into()).await;
     assert_eq!(end, Ok(()));
-    assert_eq!(asked(set.path()), ["192.0.2.2: noout on node1", "192.0.2.2: show"]);
+    assert_eq!(logged_calls(set.path()), ["192.0.2.2: noout on node1", "192.0.2.2: show"]);
     for (rc, flags, kind) in [(0, "{}", "nonsense"), (4, "{}", "too_slow"), (0, "null", "nonsense")] {
-        let dir = dir();
-        let body = format!("[ \"$verb\" = show ] || exit {rc}\n{}", show(flags));
-        let end = helper(dir.path(), &body).noout(&"node1".into(), Switch::On, &"pve1".into()).await;
-        assert_eq!(end.expect_err("it is not there").kind(), kind, "{rc} {flags}");
+        let dir = temp_dir();
+        let body = format!("[ \"$verb\" = show ] || exit {rc}\n{}", show_script(flags));
+        let end = scripted_helper(dir.path(), &body).set_noout(&"node1".into(), OnOff::On, &"pve1".into()).await;
+        assert_eq!(end.expect_err("it is not there").metric_label(), kind, "{rc} {flags}");
     }
-    let late = dir();
+    let late = temp_dir();
     let body = format!("[ \"$verb\" = show ] || exit 4\n{there}");
-    let end = helper(late.path(), &body).noout(&"node1".into(), Switch::On, &"pve1".into()).await;
+    let end = scripted_helper(late.path(), &body).set_noout(&"node1".into(), OnOff::On, &"pve1".into()).await;
     assert_eq!(end, Ok(()), "a tool that was cut off may have done it");
 }
 
 #[tokio::test]
-async fn a_name_that_would_be_two_words_is_not_sent() {
-    let dir = dir();
-    let helper = helper(dir.path(), "exit 0");
+async fn a_name_that_is_unsafe_in_a_shell_is_not_sent() {
+    let dir = temp_dir();
+    let helper = scripted_helper(dir.path(), "exit 0");
     let long = "x".repeat(1 << 20);
-    let shell =
-        ["pve1;id", "$(id)", "`id`", "a|b", "a&b", "a>b", "*", "../x", "a'b", "a\"b", "a\\b", "~", "a=b"];
-    let other =
-        ["pve1 pve2", "-v", "", "a\nb", "a\r\nb", "a\0b", "\u{202e}a", "a\tb", "\u{1b}[2J", long.as_str()];
+    let shell = ["pve1;id", "$(id)", "`id`", "a|b", "a&b", "a>b", "*", "../x", "a'b", "a\"b", "a\\b", "~", "a=b"];
+    let other = ["pve1 pve2", "-v", "", "a\nb", "a\r\nb", "a\0b", "\u{202e}a", "a\tb", "\u{1b}[2J", long.as_str()];
     for name in shell.into_iter().chain(other) {
         let avoid = NodeName::from("pve9");
         for end in [
-            helper.maintenance(&name.into(), Switch::On).await,
-            helper.maintenance(&name.into(), Switch::Off).await,
-            helper.noout(&name.into(), Switch::On, &avoid).await,
+            helper.set_maintenance(&name.into(), OnOff::On).await,
+            helper.set_maintenance(&name.into(), OnOff::Off).await,
+            helper.set_noout(&name.into(), OnOff::On, &avoid).await,
             helper.fail_mgr(name, &avoid).await,
         ] {
-            assert_eq!(end.expect_err("no such name").kind(), "refused", "{name}");
+            assert_eq!(end.expect_err("no such name").metric_label(), "refused", "{name}");
         }
     }
-    assert_eq!(asked(dir.path()), Vec::<String>::new());
+    assert_eq!(logged_calls(dir.path()), Vec::<String>::new());
 }
 
 #[tokio::test]
-async fn a_hang_ends_by_itself_and_nobody_else_is_asked() {
-    let dir = dir();
-    let mut config = config(dir.path(), "sleep 1000");
-    config.call = Duration::from_millis(800);
+async fn a_hanging_call_times_out_and_no_other_member_is_called() {
+    let dir = temp_dir();
+    let mut config = scripted_config(dir.path(), "sleep 1000");
+    config.call_timeout = Duration::from_millis(800);
     let began = Instant::now();
-    let end = SshHelper::new(config, Arc::new(Stopped)).maintenance(&"pve1".into(), Switch::On).await;
-    assert_eq!(end.expect_err("no answer").kind(), "too_slow");
+    let end = SshHelper::new(config, Arc::new(FrozenClock)).set_maintenance(&"pve1".into(), OnOff::On).await;
+    assert_eq!(end.expect_err("no answer").metric_label(), "too_slow");
     assert!(began.elapsed() < Duration::from_secs(10));
-    assert_eq!(asked(dir.path()).len(), 1);
+    assert_eq!(logged_calls(dir.path()).len(), 1);
 }
 
 #[tokio::test]
 async fn what_the_real_pitlane_work_printed_is_understood() {
-    let dir = dir();
+    let dir = temp_dir();
     let read = async |name: &str, node: &str| {
         let body = format!("cat {}/tests/data/work/{name}.json", env!("CARGO_MANIFEST_DIR"));
-        helper(dir.path(), &body).software(&node.into()).await
+        scripted_helper(dir.path(), &body).read_software(&node.into()).await
     };
     let before = read("before", "pve1").await.expect("it is read");
     assert!(before.upgrade.is_some_and(|upgrade| !upgrade.is_empty() && upgrade.refusal.is_none()));
     let running = read("running", "pve1").await.expect("it is read");
-    assert!(running.hypervisor().is_none() && running.jobs.values().any(|job| job.state == JobState::Runs));
+    assert!(running.hypervisor_versions().is_none() && running.jobs.values().any(|job| job.state == JobState::Running));
     let failed = read("failed", "pve1").await.expect("it is read");
     assert!(
-        !failed.broken.is_empty()
-            && failed.jobs.values().any(|job| job.code == Some(100) && !job.lines.is_empty())
+        !failed.broken.is_empty() && failed.jobs.values().any(|job| job.code == Some(100) && !job.lines.is_empty())
     );
     let other = read("before", "pve2").await.expect_err("another node answers");
-    assert!(other.text().contains("it calls itself pve1"), "{other}");
+    assert!(other.message().contains("it calls itself pve1"), "{other}");
 }
 
 #[tokio::test]
 async fn a_job_goes_to_its_own_node_alone_with_the_second_key() {
-    let (dir, node, hash) = (dir(), NodeName::from("pve2"), "ab".repeat(32));
-    let unreachable = helper(dir.path(), "exit 255");
-    let script = |name: &str| Job::Script { name: name.into(), hash: hash.clone() };
-    for job in [script("firmware"), script("a; reboot"), Job::Upgrade { hash: "-y".into() }] {
+    let (dir, node, hash) = (temp_dir(), NodeName::from("pve2"), "ab".repeat(32));
+    let unreachable = scripted_helper(dir.path(), "exit 255");
+    let script = |name: &str| HelperJob::Script { name: name.into(), hash: hash.clone() };
+    for job in [script("firmware"), script("a; reboot"), HelperJob::Upgrade { hash: "-y".into() }] {
         unreachable.begin_job(&node, "case-1", &job).await.expect_err("nobody answers");
     }
-    assert_eq!(asked(dir.path()), [format!("192.0.2.2: work-begin case-1 script firmware {hash}")]);
+    assert_eq!(logged_calls(dir.path()), [format!("192.0.2.2: work-begin case-1 script firmware {hash}")]);
     assert!(fs::read_to_string(dir.path().join("log.all")).expect("ssh was called").contains("/work-key "));
 }

@@ -1,4 +1,5 @@
-//! The surface under those who do not play by the rules: half-open, slow, greedy, endless. Small bounds, real sockets.
+//! Tests the HTTP server's limits against misbehaving clients: half-open, slow, greedy and endless. It uses small
+//! limits and real sockets.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,148 +10,148 @@ use axum::Router;
 use axum::body::Body;
 use axum::routing::get;
 use bytes::Bytes;
-use pitlane::web::{Bounds, Listening, serve_within};
+use pitlane::web::{BoundListener, ConnectionLimits, serve_with_limits};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio_util::sync::CancellationToken;
 
-const BOUNDS: Bounds = Bounds {
+const BOUNDS: ConnectionLimits = ConnectionLimits {
     connections_max: 16,
     per_address_max: 4,
     headers_within: Duration::from_millis(400),
-    stuck_for: Duration::from_millis(600),
+    write_timeout: Duration::from_millis(600),
 };
 
-/// No wait in here takes longer.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The longest that any wait in these tests may take.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 
-struct Surface {
-    at: SocketAddr,
-    /// Pieces of the endless answer that were asked for.
-    pieces: Arc<AtomicUsize>,
-    /// Endless answers that somebody still holds.
-    held: Arc<AtomicUsize>,
+struct LimitedServer {
+    address: SocketAddr,
+    /// How many chunks of endless responses the server has produced.
+    chunks: Arc<AtomicUsize>,
+    /// How many endless responses are still open.
+    open_responses: Arc<AtomicUsize>,
     stop: CancellationToken,
 }
 
-impl Drop for Surface {
+impl Drop for LimitedServer {
     fn drop(&mut self) {
         self.stop.cancel();
     }
 }
 
-struct Held(Arc<AtomicUsize>);
+struct OpenResponseGuard(Arc<AtomicUsize>);
 
-impl Drop for Held {
+impl Drop for OpenResponseGuard {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
-async fn surface() -> Surface {
-    let (pieces, held) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
-    let (count, open) = (pieces.clone(), held.clone());
+async fn start_server() -> LimitedServer {
+    let (chunks, open_responses) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+    let (count, open) = (chunks.clone(), open_responses.clone());
     let endless = get(move || async move {
         open.fetch_add(1, Ordering::SeqCst);
-        let state = (Held(open), count);
-        let body = futures::stream::unfold(state, |(held, count)| async move {
+        let state = (OpenResponseGuard(open), count);
+        let body = futures::stream::unfold(state, |(open_responses, count)| async move {
             count.fetch_add(1, Ordering::SeqCst);
-            Some((Ok::<_, std::io::Error>(Bytes::from(vec![b'x'; 64 << 10])), (held, count)))
+            Some((Ok::<_, std::io::Error>(Bytes::from(vec![b'x'; 64 << 10])), (open_responses, count)))
         });
         Body::from_stream(body)
     });
     let router = Router::new().route("/", get(|| async { "ok" })).route("/endless", endless);
-    let listening = Listening::bind(([127, 0, 0, 1], 0).into(), None).await.expect("binds");
-    let (at, stop) = (listening.address, CancellationToken::new());
-    tokio::spawn(serve_within(BOUNDS, listening, router, stop.clone()));
-    Surface { at, pieces, held, stop }
+    let listening = BoundListener::bind(([127, 0, 0, 1], 0).into(), None).await.expect("binds");
+    let (address, stop) = (listening.address, CancellationToken::new());
+    tokio::spawn(serve_with_limits(BOUNDS, listening, router, stop.clone()));
+    LimitedServer { address, chunks, open_responses, stop }
 }
 
-/// From another address of loopback.
-async fn from(last: u8, at: SocketAddr) -> TcpStream {
+/// Connects to `at` from the loopback address `127.0.0.{last}`.
+async fn connect_from(last: u8, at: SocketAddr) -> TcpStream {
     let socket = TcpSocket::new_v4().expect("a socket");
     socket.bind(([127, 0, 0, last], 0).into()).expect("all of 127/8 is ours");
     socket.connect(at).await.expect("the kernel takes it")
 }
 
-/// Everything until the other side closes.
-async fn to_the_end(stream: &mut TcpStream) -> String {
+/// Reads until the server closes the connection.
+async fn read_until_closed(stream: &mut TcpStream) -> String {
     let mut all = Vec::new();
-    // A reset is an end as well.
-    let _ = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut all)).await.expect("it is closed in time");
+    // A connection reset also counts as closed.
+    let _ = tokio::time::timeout(WAIT_TIMEOUT, stream.read_to_end(&mut all)).await.expect("it is closed in time");
     String::from_utf8_lossy(&all).into_owned()
 }
 
-async fn honest(last: u8, at: SocketAddr) -> String {
-    let mut stream = from(last, at).await;
+async fn send_valid_request(last: u8, at: SocketAddr) -> String {
+    let mut stream = connect_from(last, at).await;
     stream.write_all(b"GET / HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n").await.expect("writable");
-    to_the_end(&mut stream).await
+    read_until_closed(&mut stream).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_says_nothing_or_half_of_it_is_let_go() {
-    let surface = surface().await;
-    for said in ["", "G", "GET / HTTP/1.1\r\nhost: a\r\n", "GET / HTTP/1.1\r\nhost: a\r\n\r\n"] {
-        let mut stream = from(2, surface.at).await;
-        stream.write_all(said.as_bytes()).await.expect("writable");
-        let answer = to_the_end(&mut stream).await;
-        // The last one is a whole request, answered; then it is idle, and let go as well.
-        assert_eq!(answer.contains("200 OK"), said.ends_with("\r\n\r\n"), "{said:?}: {answer}");
+async fn a_silent_or_incomplete_connection_is_closed() {
+    let server = start_server().await;
+    for sent in ["", "G", "GET / HTTP/1.1\r\nhost: a\r\n", "GET / HTTP/1.1\r\nhost: a\r\n\r\n"] {
+        let mut stream = connect_from(2, server.address).await;
+        stream.write_all(sent.as_bytes()).await.expect("writable");
+        let answer = read_until_closed(&mut stream).await;
+        // The last request is complete and gets a response. Its connection is then idle and is closed too.
+        assert_eq!(answer.contains("200 OK"), sent.ends_with("\r\n\r\n"), "{sent:?}: {answer}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_address_does_not_shut_out_the_others() {
-    let surface = surface().await;
+    let server = start_server().await;
     let mut greedy = Vec::new();
     for _ in 0..64 {
-        greedy.push(from(3, surface.at).await);
-        assert!(honest(4, surface.at).await.contains("200 OK"), "with {} silent ones", greedy.len());
+        greedy.push(connect_from(3, server.address).await);
+        assert!(send_valid_request(4, server.address).await.contains("200 OK"), "with {} silent ones", greedy.len());
     }
-    // Those beyond its share were closed as they came, and so are the rest when they said nothing for long.
+    // The connections over the per-address limit were closed at once, and the rest are closed after staying silent.
     for mut stream in greedy {
-        assert_eq!(to_the_end(&mut stream).await, "");
+        assert_eq!(read_until_closed(&mut stream).await, "");
     }
-    assert!(honest(3, surface.at).await.contains("200 OK"), "its share comes back");
+    assert!(send_valid_request(3, server.address).await.contains("200 OK"), "its share comes back");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_answer_that_nobody_takes_is_given_up() {
-    let surface = surface().await;
-    let mut deaf = Vec::new();
+async fn a_response_that_the_client_does_not_read_is_dropped() {
+    let server = start_server().await;
+    let mut not_reading = Vec::new();
     for last in 5..9 {
-        let mut stream = from(last, surface.at).await;
+        let mut stream = connect_from(last, server.address).await;
         stream.write_all(b"GET /endless HTTP/1.1\r\nhost: a\r\n\r\n").await.expect("writable");
-        deaf.push(stream);
+        not_reading.push(stream);
     }
-    let deadline = tokio::time::Instant::now() + PATIENCE;
-    while surface.pieces.load(Ordering::SeqCst) == 0 || surface.held.load(Ordering::SeqCst) > 0 {
+    let deadline = tokio::time::Instant::now() + WAIT_TIMEOUT;
+    while server.chunks.load(Ordering::SeqCst) == 0 || server.open_responses.load(Ordering::SeqCst) > 0 {
         assert!(tokio::time::Instant::now() < deadline, "answers are held for those who do not read");
         tokio::task::yield_now().await;
     }
-    // What was made for them is what the kernel took, and a little: the answers had no end.
-    let made = surface.pieces.load(Ordering::SeqCst) * (64 << 10);
+    // Although the responses are endless, the server produced little more than the kernel's buffers hold.
+    let made = server.chunks.load(Ordering::SeqCst) * (64 << 10);
     assert!(made < 256 << 20, "{made} bytes were made for four who read nothing");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn headers_have_an_end() {
-    let surface = surface().await;
+async fn oversized_or_contradictory_headers_are_refused() {
+    let server = start_server().await;
     for head in [
         format!("GET / HTTP/1.1\r\nhost: a\r\nx: {}\r\n\r\n", "y".repeat(64 << 10)),
         format!("GET / HTTP/1.1\r\nhost: a\r\n{}\r\n", "x: y\r\n".repeat(100)),
         format!("GET /{} HTTP/1.1\r\nhost: a\r\n\r\n", "a".repeat(64 << 10)),
     ] {
-        let mut stream = from(9, surface.at).await;
-        // It may be cut off before it has said all of it.
+        let mut stream = connect_from(9, server.address).await;
+        // The server may close the connection before the whole request is written.
         let _ = stream.write_all(head.as_bytes()).await;
-        let answer = to_the_end(&mut stream).await;
+        let answer = read_until_closed(&mut stream).await;
         assert!(!answer.contains("200 OK"), "{answer}");
     }
-    // A length that contradicts itself is how one request is smuggled inside another.
-    let mut stream = from(9, surface.at).await;
+    // Contradictory content lengths are a way to smuggle one request inside another.
+    let mut stream = connect_from(9, server.address).await;
     let twice = b"POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 4\r\ncontent-length: 5\r\n\r\nabcd";
     stream.write_all(twice).await.expect("writable");
-    assert!(!to_the_end(&mut stream).await.contains("200 OK"));
-    assert!(honest(9, surface.at).await.contains("200 OK"));
+    assert!(!read_until_closed(&mut stream).await.contains("200 OK"));
+    assert!(send_valid_request(9, server.address).await.contains("200 OK"));
 }

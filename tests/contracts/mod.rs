@@ -1,4 +1,4 @@
-//! Contract tests: each adapter against the real thing, or against what the real thing was recorded to say.
+//! Contract tests: each adapter against the real system, or against recordings of it.
 
 mod alarm_table;
 mod alarms;
@@ -10,6 +10,7 @@ mod amtool;
 mod bmc_redfish;
 #[path = "../bench/turns/bodies.rs"]
 mod bodies;
+mod call_catalog;
 mod ceph_healthy;
 mod ceph_ordinary;
 mod ceph_program;
@@ -18,17 +19,18 @@ mod ceph_replay;
 mod ceph_writes;
 mod clock_correction;
 mod exporters;
+mod failed_migrations;
+mod guest_migratability;
 mod ha_ordinary;
 mod helm_pod;
 mod helper_ssh;
 mod left_firing;
 mod limits;
 mod migration_logs;
-mod moves_broken;
 mod notify_forms;
 pub mod notify_services;
 mod notify_webhook;
-mod postgres_keep;
+mod postgres_retention;
 mod postgres_store;
 mod promtool;
 mod pve_backups;
@@ -41,14 +43,13 @@ mod pve_replay;
 mod pve_schema;
 mod pve_scripted;
 mod pve_server;
+mod pve_summaries;
 mod pve_timelines;
-mod pve_told;
-mod reach;
 mod refusal_recordings;
 mod rt_recordings;
 mod served;
 mod sim_ceph;
-mod sim_manners;
+mod sim_http_behaviour;
 mod sim_recordings;
 mod sim_refusals;
 mod sim_schema;
@@ -65,4 +66,3 @@ mod tickets_survey;
 mod tickets_systems;
 pub mod tls_certificates;
 mod webhook;
-mod who_can_move;

@@ -1,5 +1,4 @@
-//! What we ask of Prometheus, held against Prometheus' own tool: the rules that operators copy, and the sensors of the
-//! shipped policies.
+//! Checks the example Prometheus rules and the shipped policies' sensor queries with Prometheus' own `promtool`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -7,28 +6,28 @@ use std::process::Command;
 use pitlane::config::{Mistakes, policy, shipped};
 use serde_json::Value;
 
-pub(super) fn documents() -> PathBuf {
+pub(super) fn prometheus_docs_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/prometheus")
 }
 
-/// Runs promtool; its whole output when it is not content.
-pub(super) fn promtool(dir: &Path, args: &[&str]) {
+/// Runs promtool, and panics with its whole output if it fails.
+pub(super) fn run_promtool(dir: &Path, args: &[&str]) {
     let out = Command::new("promtool").args(args).current_dir(dir).output();
     let out = out.unwrap_or_else(|why| panic!("promtool (Debian's prometheus; tests/lab/install): {why}"));
-    let said = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
-    assert!(out.status.success(), "promtool {args:?}: {said}");
+    let output = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
+    assert!(out.status.success(), "promtool {args:?}: {output}");
 }
 
 #[test]
 fn the_rules_that_operators_copy_are_right_and_do_what_they_say() {
     for name in ["hardware", "maintenance", "pitlane"] {
-        promtool(&documents(), &["check", "rules", &format!("{name}.rules.yaml")]);
-        promtool(&documents(), &["test", "rules", &format!("{name}.test.yaml")]);
+        run_promtool(&prometheus_docs_dir(), &["check", "rules", &format!("{name}.rules.yaml")]);
+        run_promtool(&prometheus_docs_dir(), &["test", "rules", &format!("{name}.test.yaml")]);
     }
 }
 
-/// Prometheus can read each of these queries.
-fn understood(queries: &[String]) {
+/// Asserts that Prometheus can parse each of these queries.
+fn assert_queries_parse(queries: &[String]) {
     let mut rules = "groups:\n  - name: queries\n    rules:\n".to_owned();
     for (count, query) in queries.iter().enumerate() {
         let quoted = serde_json::to_string(query).expect("a text");
@@ -36,52 +35,52 @@ fn understood(queries: &[String]) {
     }
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("queries.yaml"), rules).expect("writable");
-    promtool(dir.path(), &["check", "rules", "queries.yaml"]);
+    run_promtool(dir.path(), &["check", "rules", "queries.yaml"]);
 }
 
 #[test]
 fn prometheus_understands_every_shipped_sensor() {
     let mut mistakes = Mistakes::default();
-    let policies = policy::load(None, &mut mistakes);
+    let policies = policy::load_policies(None, &mut mistakes);
     let sensors = policies.iter().filter_map(|policy| policy.sensor.as_ref());
     let fill = |query: &String| query.replace("{{ node }}", "pve1").replace("{{ component }}", "FAN3");
     let queries: Vec<String> = sensors.flat_map(|sensor| &sensor.promql).map(fill).collect();
     assert!(queries.len() >= 8, "only {} sensors", queries.len());
-    understood(&queries);
+    assert_queries_parse(&queries);
 }
 
 #[test]
 fn prometheus_accepts_the_job_that_reads_our_metrics() {
-    let page = std::fs::read_to_string(documents().join("../ALERTS.md")).expect("it is there");
+    let page = std::fs::read_to_string(prometheus_docs_dir().join("../ALERTS.md")).expect("it is there");
     let job = &page[page.find("scrape_configs:").expect("the manual shows it")..];
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("job.yaml"), &job[..job.find("```").expect("its end")]).expect("writable");
-    promtool(dir.path(), &["check", "config", "--syntax-only", "job.yaml"]);
+    run_promtool(dir.path(), &["check", "config", "--syntax-only", "job.yaml"]);
 }
 
 #[test]
 fn prometheus_understands_every_query_of_the_dashboard() {
-    let text = std::fs::read_to_string(documents().join("../grafana/pitlane.json")).expect("it is there");
+    let text = std::fs::read_to_string(prometheus_docs_dir().join("../grafana/pitlane.json")).expect("it is there");
     let dashboard: Value = serde_json::from_str(&text).expect("JSON");
     let panels = dashboard["panels"].as_array().expect("panels").iter();
     let targets = panels.flat_map(|panel| panel["targets"].as_array().expect("queries"));
     let queries = targets.map(|target| target["expr"].as_str().expect("a query"));
     let queries: Vec<String> = queries.map(|query| query.replace("$__rate_interval", "2m")).collect();
     assert!(queries.len() >= 8, "only {} queries", queries.len());
-    understood(&queries);
+    assert_queries_parse(&queries);
 }
 
-/// The card that fell off its bus: its series end, its bond has a leg less, and the kernel holds the bond to be whole.
+/// When a network card drops off its bus, its series end and its bond loses a member, but the kernel still reports the
+/// bond as complete.
 #[test]
-fn no_query_by_name_calls_a_card_good_that_is_gone() {
+fn no_query_by_name_reports_a_vanished_network_card_as_good() {
     let mut mistakes = Mistakes::default();
-    let policies = policy::load(None, &mut mistakes);
+    let policies = policy::load_policies(None, &mut mistakes);
     let nic = policies.iter().find(|policy| policy.name.as_str() == "nic").expect("it is shipped");
-    let by_name =
-        nic.sensor.iter().flat_map(|sensor| &sensor.promql).filter(|q| q.contains("{{ component }}"));
+    let by_name = nic.sensor.iter().flat_map(|sensor| &sensor.promql).filter(|q| q.contains("{{ component }}"));
     let all: Vec<&String> = by_name.collect();
     assert!(all.len() >= 3, "{all:?}");
-    // eno1 is well; eno2 is there for ten minutes and then gone, and its errors had stopped long before.
+    // eno1 is healthy. eno2 exists for ten minutes without new errors, and then disappears.
     let series = [
         (r#"node_network_carrier{node="pve1",device="eno1"}"#, "1x60"),
         (r#"node_network_carrier{node="pve1",device="eno2"}"#, "1x10 stale"),
@@ -90,8 +89,7 @@ fn no_query_by_name_calls_a_card_good_that_is_gone() {
         (r#"node_bonding_slaves{node="pve1",master="bond0"}"#, "2x10 1x49"),
         (r#"node_bonding_active{node="pve1",master="bond0"}"#, "2x10 1x49"),
     ];
-    let mut test =
-        "rule_files: []\nevaluation_interval: 1m\ntests:\n  - interval: 1m\n    input_series:\n".to_owned();
+    let mut test = "rule_files: []\nevaluation_interval: 1m\ntests:\n  - interval: 1m\n    input_series:\n".to_owned();
     for (name, values) in series {
         test.push_str(&format!("      - {{series: '{name}', values: '{values}'}}\n"));
     }
@@ -116,14 +114,14 @@ fn no_query_by_name_calls_a_card_good_that_is_gone() {
     }
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("nic.yaml"), test).expect("writable");
-    promtool(dir.path(), &["test", "rules", "nic.yaml"]);
+    run_promtool(dir.path(), &["test", "rules", "nic.yaml"]);
 }
 
-/// Readings that are not available, and a script that has stopped: neither calls a part good or bad.
+/// Neither an unavailable reading nor stale output of a stopped script may report a part as good or bad.
 #[test]
 fn what_was_not_read_is_neither_good_nor_bad() {
     let mut mistakes = Mistakes::default();
-    let policies = policy::load(None, &mut mistakes);
+    let policies = policy::load_policies(None, &mut mistakes);
     let queries = |name: &str, metric: &str| -> Vec<String> {
         let policy = policies.iter().find(|policy| policy.name.as_str() == name).expect("it is shipped");
         let all = policy.sensor.iter().flat_map(|sensor| &sensor.promql);
@@ -152,21 +150,19 @@ fn what_was_not_read_is_neither_good_nor_bad() {
         }
     }
     let dir = tempfile::tempdir().expect("a directory");
-    // A series cannot be written as NaN: a rule makes 0 of 0, and NaN of 1.
+    // promtool's input cannot express NaN, so a recording rule turns 0 into 0, and 1 into NaN.
     let readings = "groups:\n  - name: readings\n    rules:\n      - {record: ipmi_sensor_state, expr: 'reading / (1 - reading) * 0'}\n";
     std::fs::write(dir.path().join("readings.yaml"), readings).expect("writable");
     std::fs::write(dir.path().join("not-read.yaml"), test).expect("writable");
-    promtool(dir.path(), &["test", "rules", "not-read.yaml"]);
+    run_promtool(dir.path(), &["test", "rules", "not-read.yaml"]);
 }
 
-/// The errors of the old module are less than an hour old when the technician says "done".
+/// When the technician reports the work as done, the old module's errors are less than an hour old.
 #[test]
 fn memory_reads_good_once_a_reboot_has_reset_the_count_of_corrected_errors() {
-    let policies = policy::load(None, &mut Mistakes::default());
-    let memory =
-        policies.iter().find(|policy| policy.name.as_str() == "ecc-correctable").expect("it is shipped");
-    let queries =
-        memory.sensor.iter().flat_map(|sensor| &sensor.promql).filter(|query| query.contains("edac"));
+    let policies = policy::load_policies(None, &mut Mistakes::default());
+    let memory = policies.iter().find(|policy| policy.name.as_str() == "ecc-correctable").expect("it is shipped");
+    let queries = memory.sensor.iter().flat_map(|sensor| &sensor.promql).filter(|query| query.contains("edac"));
     let labels = r#"{node="pve1",controller="0"}"#;
     let mut tests = Vec::new();
     for query in queries.map(|query| query.replace("{{ node }}", "pve1").replace("{{ component }}", "0")) {
@@ -178,17 +174,16 @@ fn memory_reads_good_once_a_reboot_has_reset_the_count_of_corrected_errors() {
     assert_eq!(tests.len(), 6);
     let series = format!("node_edac_correctable_errors_total{labels}");
     let input = [serde_json::json!({"series": series, "values": "0+3x10 0x10 1x10"})];
-    let file =
-        serde_json::json!({"tests": [{"interval": "1m", "input_series": input, "promql_expr_test": tests}]});
+    let file = serde_json::json!({"tests": [{"interval": "1m", "input_series": input, "promql_expr_test": tests}]});
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("memory.yaml"), file.to_string()).expect("writable");
-    promtool(dir.path(), &["test", "rules", "memory.yaml"]);
+    run_promtool(dir.path(), &["test", "rules", "memory.yaml"]);
 }
 
-/// A class without a rule would be an alarm that nobody raises.
+/// Without a rule, no alert would ever be raised for a policy's class.
 #[test]
 fn every_shipped_class_has_its_rule() {
-    let text = std::fs::read_to_string(documents().join("hardware.rules.yaml")).expect("the rules are there");
+    let text = std::fs::read_to_string(prometheus_docs_dir().join("hardware.rules.yaml")).expect("the rules are there");
     for (path, policy) in shipped::POLICIES {
         let classes: Vec<&str> = policy.match_indices("alarm_class").map(|(at, _)| &policy[at..]).collect();
         let raised = classes.iter().any(|rest| {

@@ -1,4 +1,5 @@
-//! Many clusters, and large ones: how much a quiet look asks, and that nobody waits for another's answer.
+//! Tests large clusters and many clusters: how many calls an idle poll makes, and that no cluster waits for another's
+//! response.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -8,103 +9,100 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use http::{Request, Response};
 use pitlane::adapters::pve::{
-    ApiToken, Endpoint, HttpTransport, Member, Proxmox, Settings, TransportError, Trust,
+    ApiToken, HttpTransport, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveEndpoint, TlsTrust, TransportError,
 };
 use pitlane::model::observed::PveView;
 use pitlane::model::time::Time;
-use pitlane::ports::{Clock, Pve};
+use pitlane::ports::{Clock, PvePort};
 use tokio::sync::Barrier;
 
-use crate::contracts::bodies::Cluster;
+use crate::contracts::bodies::GeneratedCluster;
 
 const NOON: i64 = 1_795_302_400;
 
-struct Noon;
+struct FleetTestClock;
 
-impl Clock for Noon {
+impl Clock for FleetTestClock {
     fn now(&self) -> Time {
         Time::from_second(NOON).expect("an instant")
     }
 }
 
-/// Answers as the cluster does; the first question only when as many others wait for theirs as the barrier says.
-struct Answers {
-    cluster: Cluster,
-    asked: Arc<Mutex<Vec<String>>>,
-    together: Arc<Barrier>,
+/// Responds as the generated cluster does. `/cluster/status` is answered only once enough callers have reached the
+/// barrier.
+struct BarrierTransport {
+    cluster: GeneratedCluster,
+    paths: Arc<Mutex<Vec<String>>>,
+    barrier: Arc<Barrier>,
 }
 
 #[async_trait]
-impl HttpTransport for Answers {
-    async fn call(&self, at: &Endpoint, request: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
+impl HttpTransport for BarrierTransport {
+    async fn send_request(&self, at: &PveEndpoint, request: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
         let path = request.uri().path().trim_start_matches("/api2/json").to_owned();
         let body = match path.as_str() {
-            "/cluster/status" => self.cluster.status(&at.node),
-            "/cluster/resources" => self.cluster.resources(7),
-            "/cluster/ha/status/manager_status" => self.cluster.manager(NOON),
-            "/access/permissions" => Cluster::permissions(),
+            "/cluster/status" => self.cluster.status_body(&at.node),
+            "/cluster/resources" => self.cluster.resources_body(7),
+            "/cluster/ha/status/manager_status" => self.cluster.ha_status_body(NOON),
+            "/access/permissions" => GeneratedCluster::permissions_body(),
             other => panic!("a quiet look does not ask {other}"),
         };
         let first = path == "/cluster/status";
-        self.asked.lock().expect("nobody panics while holding it").push(path);
+        self.paths.lock().expect("nobody panics while holding it").push(path);
         if first {
-            self.together.wait().await;
+            self.barrier.wait().await;
         }
         Ok(Response::new(Bytes::from(body)))
     }
 }
 
-async fn look(cluster: Cluster, together: &Arc<Barrier>) -> (PveView, Vec<String>) {
-    let members = (0..3).map(|at| Member {
-        node: cluster.node(at).as_str().into(),
-        url: format!("https://{}:8006", cluster.node(at)),
-        trust: Trust::System,
+async fn poll_cluster(cluster: GeneratedCluster, barrier: &Arc<Barrier>) -> (PveView, Vec<String>) {
+    let members = (0..3).map(|at| ProxmoxMember {
+        node: cluster.node_name(at).as_str().into(),
+        url: format!("https://{}:8006", cluster.node_name(at)),
+        trust: TlsTrust::System,
     });
     let asked = Arc::<Mutex<Vec<String>>>::default();
-    let answers = Answers { cluster, asked: asked.clone(), together: together.clone() };
-    let settings = Settings {
-        look_within: Duration::from_secs(60),
-        ..Settings::new(members.collect(), ApiToken::new("pitlane@pve!ctl", "secret"))
+    let answers = BarrierTransport { cluster, paths: asked.clone(), barrier: barrier.clone() };
+    let settings = ProxmoxOptions {
+        observation_timeout: Duration::from_secs(60),
+        ..ProxmoxOptions::new(members.collect(), ApiToken::new("pitlane@pve!ctl", "secret"))
     };
-    let pve = Proxmox::through(Arc::new(answers), settings, Arc::new(Noon));
+    let pve = ProxmoxAdapter::with_transport(Arc::new(answers), settings, Arc::new(FleetTestClock));
     let nobody = BTreeSet::new();
-    let view = pve.look(&BTreeSet::new(), &BTreeSet::new(), &nobody).await;
+    let view = pve.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), &nobody).await;
     let asked = asked.lock().expect("nobody panics while holding it").clone();
     (view, asked)
 }
 
 #[tokio::test]
-async fn a_quiet_look_asks_the_same_of_ten_guests_and_of_five_thousand() {
+async fn an_idle_poll_makes_the_same_calls_for_ten_guests_and_for_five_thousand() {
     let alone = Arc::new(Barrier::new(1));
     for guests in [10, 5000] {
-        let (view, mut asked) = look(Cluster { number: 1, nodes: 20, guests }, &alone).await;
-        let seen = view.first.any_age().expect("the cluster is seen");
+        let (view, mut asked) = poll_cluster(GeneratedCluster { number: 1, nodes: 20, guests }, &alone).await;
+        let seen = view.first.last_value().expect("the cluster is seen");
         assert_eq!((seen.nodes.len(), seen.guests.len()), (20, guests as usize));
         assert!(seen.nodes.values().all(|node| node.capacity.is_some() && node.storages.len() == 4));
-        assert!(view.ha.any_age().is_some_and(|ha| ha.nodes.len() == 20));
+        assert!(view.ha.last_value().is_some_and(|ha| ha.nodes.len() == 20));
         asked.sort();
-        let four = [
-            "/access/permissions",
-            "/cluster/ha/status/manager_status",
-            "/cluster/resources",
-            "/cluster/status",
-        ];
+        let four =
+            ["/access/permissions", "/cluster/ha/status/manager_status", "/cluster/resources", "/cluster/status"];
         assert_eq!(asked, four, "with {guests} guests");
     }
 }
 
-/// The first answer of each comes only when all 128 wait for theirs: who waited for another's look would wait for ever.
+/// Each cluster gets its first response only once all 128 are waiting, so this hangs if any poll waits for another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hundred_and_twenty_eight_clusters_wait_beside_one_another() {
-    let together = Arc::new(Barrier::new(128));
-    let looks = (0..128).map(|number| {
-        let together = together.clone();
-        tokio::spawn(async move { look(Cluster { number, nodes: 3, guests: 20 }, &together).await })
+async fn many_clusters_are_polled_concurrently() {
+    let barrier = Arc::new(Barrier::new(128));
+    let polls = (0..128).map(|number| {
+        let barrier = barrier.clone();
+        tokio::spawn(async move { poll_cluster(GeneratedCluster { number, nodes: 3, guests: 20 }, &barrier).await })
     });
-    let all = tokio::time::timeout(Duration::from_secs(60), futures::future::join_all(looks));
-    for looked in all.await.expect("somebody waits for another's answer") {
-        let (view, asked) = looked.expect("no panic");
-        assert_eq!(view.first.any_age().map(|seen| seen.guests.len()), Some(20), "{:?}", view.first);
+    let all = tokio::time::timeout(Duration::from_secs(60), futures::future::join_all(polls));
+    for polled in all.await.expect("somebody waits for another's answer") {
+        let (view, asked) = polled.expect("no panic");
+        assert_eq!(view.first.last_value().map(|seen| seen.guests.len()), Some(20), "{:?}", view.first);
         assert_eq!(asked.len(), 4);
     }
 }

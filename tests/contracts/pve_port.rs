@@ -1,31 +1,37 @@
-//! The port over recorded answers: who is asked, what is known, what is ordered.
+//! Tests the Proxmox port with recorded responses: which member is called, what is observed, and which writes are made.
 
 use std::{collections::BTreeSet, sync::Arc};
 
 use pitlane::{
     model::{
         ids::{GuestId, NodeName},
-        observed::{GuestKind, Power, PveView},
-        plan::How,
-        seen::{Seen, Trouble},
+        observed::{GuestKind, PowerState, PveView},
+        plan::MoveMethod,
+        seen::{PortError, Seen},
     },
-    ports::{Migration, Pve},
+    ports::{MigrationRequest, PvePort},
 };
 use serde_json::json;
 
-use crate::contracts::pve_scripted::{NOON, Reply, Script, healthy, proxmox, recorded};
+use crate::contracts::pve_scripted::{
+    RECORDING_NOW_SECS, ScriptedCluster, ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter,
+};
 
-fn nodes<const N: usize>(names: [&str; N]) -> BTreeSet<NodeName> {
+fn node_set<const N: usize>(names: [&str; N]) -> BTreeSet<NodeName> {
     names.into_iter().map(NodeName::from).collect()
 }
 
-async fn look<const N: usize>(script: Script, deep: [&str; N]) -> (Arc<Script>, PveView) {
+async fn poll_scripted<const N: usize>(
+    script: ScriptedCluster,
+    detailed: [&str; N],
+) -> (Arc<ScriptedCluster>, PveView) {
     let script = Arc::new(script);
-    let view = proxmox(&script).look(&nodes(deep), &BTreeSet::new(), &nodes(deep)).await;
+    let view =
+        scripted_adapter(&script).observe_cluster(&node_set(detailed), &BTreeSet::new(), &node_set(detailed)).await;
     (script, view)
 }
 
-fn why<T: std::fmt::Debug>(seen: &Seen<T>) -> &Trouble {
+fn expect_unknown<T: std::fmt::Debug>(seen: &Seen<T>) -> &PortError {
     match seen {
         Seen::Unknown { why } => why,
         other => panic!("known or not asked: {other:?}"),
@@ -33,220 +39,250 @@ fn why<T: std::fmt::Debug>(seen: &Seen<T>) -> &Trouble {
 }
 
 #[tokio::test]
-async fn a_guest_that_moves_during_the_look_is_not_a_refusal() {
-    let gone = Reply::Error(500, "Configuration file 'nodes/pve1/qemu-server/103.conf' does not exist");
+async fn a_guest_that_moves_during_a_poll_is_not_a_refusal() {
+    let gone = ScriptedReply::Error(500, "Configuration file 'nodes/pve1/qemu-server/103.conf' does not exist");
     for call in ["GET /nodes/pve1/qemu/103/config", "GET /nodes/pve1/qemu/103/migrate"] {
-        let (_, view) = look(healthy().on(call, gone.clone()), ["pve1"]).await;
-        assert_eq!(why(&view.guests[&GuestId(103)]), &Trouble::NotYet("guest 103 has just left pve1".into()));
+        let (_, view) = poll_scripted(healthy_cluster().with_reply(call, gone.clone()), ["pve1"]).await;
+        assert_eq!(
+            expect_unknown(&view.guests[&GuestId(103)]),
+            &PortError::NotYet("guest 103 has just left pve1".into())
+        );
     }
 }
 
 #[tokio::test]
-async fn a_quiet_look_is_four_calls_to_one_member() {
-    let (script, view) = look(healthy(), []).await;
-    assert_eq!(script.asked().len(), 4, "{:?}", script.asked());
-    assert!(script.asked().iter().all(|line| line.starts_with("pve1: ")));
-    let first = view.first.any_age().expect("seen");
+async fn an_idle_poll_is_four_calls_to_one_member() {
+    let (script, view) = poll_scripted(healthy_cluster(), []).await;
+    assert_eq!(script.logged_requests().len(), 4, "{:?}", script.logged_requests());
+    assert!(script.logged_requests().iter().all(|line| line.starts_with("pve1: ")));
+    let first = view.first.last_value().expect("seen");
     assert!(first.quorate && first.guests.len() == 10 && first.nodes.len() == 3);
     assert_eq!(first.guests[&GuestId(108)].lock.as_deref(), Some("backup"));
-    assert_eq!(first.guests[&GuestId(104)].power, Power::Unknown, "just made, nobody knows yet");
+    assert_eq!(first.guests[&GuestId(104)].power, PowerState::Unknown, "just made, nobody knows yet");
     let storages = &first.nodes[&NodeName::from("pve1")].storages;
     assert!(storages["shared"].shared && !storages["local"].shared);
-    let ha = view.ha.any_age().expect("seen");
+    let ha = view.ha.last_value().expect("seen");
     assert!(ha.armed && ha.services.len() == 3);
     assert_eq!(view.second, Seen::NotAsked);
 }
 
 #[tokio::test]
-async fn a_deep_look_never_goes_through_the_node_it_is_about() {
-    let (script, view) = look(healthy(), ["pve1"]).await;
-    let through: Vec<String> = script.asked().into_iter().filter(|line| line.starts_with("pve1: ")).collect();
+async fn a_detailed_read_never_goes_through_the_node_it_is_about() {
+    let (script, view) = poll_scripted(healthy_cluster(), ["pve1"]).await;
+    let through: Vec<String> = script.logged_requests().into_iter().filter(|line| line.starts_with("pve1: ")).collect();
     assert_eq!(through, Vec::<String>::new());
-    assert_eq!(view.first.any_age().map(|o| o.member.as_str()), Some("pve2"));
-    assert_eq!(view.second.any_age().map(|o| o.member.as_str()), Some("pve3"));
-    let node = view.nodes[&NodeName::from("pve1")].any_age().expect("seen");
+    assert_eq!(view.first.last_value().map(|o| o.member.as_str()), Some("pve2"));
+    assert_eq!(view.second.last_value().map(|o| o.member.as_str()), Some("pve3"));
+    let node = view.nodes[&NodeName::from("pve1")].last_value().expect("seen");
     assert_eq!(node.version, "9.2.11");
-    assert_eq!(node.clock_ahead, 1_795_302_153 - NOON);
+    assert_eq!(node.clock_ahead, 1_795_302_153 - RECORDING_NOW_SECS);
     assert_eq!(
         node.services.iter().map(|(name, runs)| (name.as_str(), *runs)).collect::<Vec<_>>(),
         [("chrony", false), ("corosync", true)]
     );
-    assert_eq!((node.live[&GuestId(101)], node.live[&GuestId(102)]), (Power::Running, Power::Stopped));
-    assert!(node.tasks.len() == 8 && node.tasks.iter().all(|task| !task.runs()));
-    assert_eq!(view.votes.any_age().map(|votes| (votes.nodes.len(), votes.qdevice)), Some((3, 0)));
+    assert_eq!((node.live[&GuestId(101)], node.live[&GuestId(102)]), (PowerState::Running, PowerState::Stopped));
+    assert!(node.tasks.len() == 8 && node.tasks.iter().all(|task| !task.is_running()));
+    assert_eq!(view.votes.last_value().map(|votes| (votes.nodes.len(), votes.qdevice)), Some((3, 0)));
 }
 
 #[tokio::test]
 async fn guests_of_the_node_are_read_with_what_ties_them_to_it() {
-    let (_, view) = look(healthy(), ["pve1"]).await;
-    let guest = |id| {
-        view.guests[&GuestId(id)].any_age().unwrap_or_else(|| panic!("{id}: {:?}", view.guests[&GuestId(id)]))
-    };
+    let (_, view) = poll_scripted(healthy_cluster(), ["pve1"]).await;
+    let guest =
+        |id| view.guests[&GuestId(id)].last_value().unwrap_or_else(|| panic!("{id}: {:?}", view.guests[&GuestId(id)]));
     assert_eq!(guest(104).devices, ["usb0"]);
     assert!(guest(103).local_disks.contains_key("local:103/vm-103-disk-0.qcow2"), "{:?}", guest(103));
     assert!(guest(101).local_disks.is_empty() && guest(101).onboot);
     assert_eq!(guest(101).live.as_ref().and_then(|live| live.qemu.as_deref()), Some("running"));
-    assert_eq!(guest(200).live.as_ref().map(|live| live.power), Some(Power::Stopped));
+    assert_eq!(guest(200).live.as_ref().map(|live| live.power), Some(PowerState::Stopped));
 }
 
-/// What is said of guest 999, which the cluster's list does not have, and how many members were asked for their own lists.
-async fn unlisted(script: Script) -> (usize, Trouble) {
+/// Reads guest 999, which is not in the cluster's list. Returns how many members were asked for their own lists, and
+/// the error.
+async fn read_unlisted_guest(script: ScriptedCluster) -> (usize, PortError) {
     let script = Arc::new(script);
     let wanted = BTreeSet::from([GuestId(999)]);
-    let view = proxmox(&script).look(&nodes(["pve1"]), &wanted, &nodes(["pve1"])).await;
+    let view = scripted_adapter(&script).observe_cluster(&node_set(["pve1"]), &wanted, &node_set(["pve1"])).await;
     let asked =
-        ["pve2", "pve3"].iter().filter(|name| script.count(&format!("GET /nodes/{name}/qemu")) > 0).count();
-    (asked, why(&view.guests[&GuestId(999)]).clone())
+        ["pve2", "pve3"].iter().filter(|name| script.count_requests(&format!("GET /nodes/{name}/qemu")) > 0).count();
+    (asked, expect_unknown(&view.guests[&GuestId(999)]).clone())
 }
 
 #[tokio::test]
 async fn a_guest_is_gone_only_when_no_member_has_it_in_its_own_list() {
     let has = |of: &'static str, rows: serde_json::Value| {
-        let empty = |script: Script, path: &str| script.on(path, Reply::Data(json!([])));
+        let empty = |script: ScriptedCluster, path: &str| script.with_reply(path, ScriptedReply::Data(json!([])));
         let paths = ["/nodes/pve2/qemu", "/nodes/pve2/lxc", "/nodes/pve3/qemu", "/nodes/pve3/lxc"];
-        let script = paths.iter().fold(healthy(), |script, path| empty(script, &format!("GET {path}")));
-        script.on(of, Reply::Data(rows))
+        let script = paths.iter().fold(healthy_cluster(), |script, path| empty(script, &format!("GET {path}")));
+        script.with_reply(of, ScriptedReply::Data(rows))
     };
     let nobody = || has("GET /nodes/pve3/lxc", json!([]));
-    let (asked, said) = unlisted(nobody()).await;
-    assert!(asked == 2 && matches!(said, Trouble::NoTrace(_)), "{said:?}");
-    // The cluster's list was short.
-    let (_, said) = unlisted(has("GET /nodes/pve3/qemu", json!([{"vmid": 999, "status": "running"}]))).await;
-    assert!(matches!(&said, Trouble::Refused(text) if text.contains("pve3 has guest 999")), "{said:?}");
-    let (_, said) = unlisted(has("GET /nodes/pve2/lxc", json!([{"vmid": 999, "status": "stopped"}]))).await;
-    assert!(matches!(&said, Trouble::Refused(text) if text.contains("pve2 has guest 999")), "{said:?}");
-    // A member that does not answer may have it.
-    for reply in [Reply::Error(595, "No route to host"), Reply::Silent, Reply::Closed] {
-        let (_, said) = unlisted(nobody().on("GET /nodes/pve3/qemu", reply)).await;
-        assert!(!matches!(said, Trouble::NoTrace(_)), "{said:?}");
+    let (asked, error) = read_unlisted_guest(nobody()).await;
+    assert!(asked == 2 && matches!(error, PortError::NotFound(_)), "{error:?}");
+    // A member has the guest, so the cluster's list was incomplete.
+    let (_, error) =
+        read_unlisted_guest(has("GET /nodes/pve3/qemu", json!([{"vmid": 999, "status": "running"}]))).await;
+    assert!(matches!(&error, PortError::Refused(text) if text.contains("pve3 has guest 999")), "{error:?}");
+    let (_, error) = read_unlisted_guest(has("GET /nodes/pve2/lxc", json!([{"vmid": 999, "status": "stopped"}]))).await;
+    assert!(matches!(&error, PortError::Refused(text) if text.contains("pve2 has guest 999")), "{error:?}");
+    // A member that does not respond might have the guest.
+    for reply in [ScriptedReply::Error(595, "No route to host"), ScriptedReply::Silent, ScriptedReply::Closed] {
+        let (_, error) = read_unlisted_guest(nobody().with_reply("GET /nodes/pve3/qemu", reply)).await;
+        assert!(!matches!(error, PortError::NotFound(_)), "{error:?}");
     }
-    // A token that does not see all of them is shown short lists by everybody.
+    // A token that may not see all guests gets incomplete lists from every member, so none is asked.
     let few = json!({"/": {"Sys.Audit": 1}, "/vms/101": {"VM.Audit": 1}});
-    let (asked, said) = unlisted(nobody().on("GET /access/permissions", Reply::Data(few))).await;
-    assert!(asked == 0 && matches!(said, Trouble::Refused(_)), "{said:?}");
+    let (asked, error) =
+        read_unlisted_guest(nobody().with_reply("GET /access/permissions", ScriptedReply::Data(few))).await;
+    assert!(asked == 0 && matches!(error, PortError::Refused(_)), "{error:?}");
 }
 
 #[tokio::test]
 async fn a_member_without_quorum_is_passed_over() {
     let lost = json!([{"type": "cluster", "name": "lab", "quorate": 0}, {"type": "node", "name": "pve1", "online": 1}]);
-    let (_, view) = look(healthy().via("pve1", "GET /cluster/status", Reply::Data(lost.clone())), []).await;
-    assert_eq!(view.first.any_age().map(|o| (o.member.as_str(), o.quorate)), Some(("pve2", true)));
-    // Where nobody has it, the first says so, and HA's old file is not taken for its state.
-    let (_, view) = look(
-        healthy().on("GET /cluster/status", Reply::Data(lost.clone())).via(
+    let (_, view) = poll_scripted(
+        healthy_cluster().with_member_reply("pve1", "GET /cluster/status", ScriptedReply::Data(lost.clone())),
+        [],
+    )
+    .await;
+    assert_eq!(view.first.last_value().map(|o| (o.member.as_str(), o.quorate)), Some(("pve2", true)));
+    // If no member has quorum, the first one reports that, and HA's outdated status file is not used.
+    let (_, view) = poll_scripted(
+        healthy_cluster().with_reply("GET /cluster/status", ScriptedReply::Data(lost.clone())).with_member_reply(
             "pve2",
             "GET /cluster/status",
-            Reply::Data(lost),
+            ScriptedReply::Data(lost),
         ),
         [],
     )
     .await;
-    assert_eq!(view.first.any_age().map(|o| (o.member.as_str(), o.quorate)), Some(("pve1", false)));
-    assert!(matches!(why(&view.ha), Trouble::Refused(text) if text.contains("no quorum")));
+    assert_eq!(view.first.last_value().map(|o| (o.member.as_str(), o.quorate)), Some(("pve1", false)));
+    assert!(matches!(expect_unknown(&view.ha), PortError::Refused(text) if text.contains("no quorum")));
 }
 
-/// Behind one address for all, a request would go through the node that is serviced without anybody noticing.
+/// If all members shared one address, a request could go through the node under maintenance without anybody noticing.
 #[tokio::test]
 async fn an_address_that_another_member_answers_is_not_used() {
-    let script = healthy().via("pve1", "GET /cluster/status", recorded("get-cluster-status-3nodes-via-pve2"));
-    let (_, view) = look(script, []).await;
-    assert_eq!(view.first.any_age().map(|o| o.member.as_str()), Some("pve2"));
-    let (_, view) = look(
-        healthy()
-            .on("GET /cluster/status", recorded("get-cluster-status-3nodes-via-pve2"))
-            .via("pve2", "GET /cluster/status", recorded("get-cluster-status-3nodes"))
-            .via("pve3", "GET /cluster/status", recorded("get-cluster-status-3nodes")),
+    let script = healthy_cluster().with_member_reply(
+        "pve1",
+        "GET /cluster/status",
+        recorded_reply("get-cluster-status-3nodes-via-pve2"),
+    );
+    let (_, view) = poll_scripted(script, []).await;
+    assert_eq!(view.first.last_value().map(|o| o.member.as_str()), Some("pve2"));
+    let (_, view) = poll_scripted(
+        healthy_cluster()
+            .with_reply("GET /cluster/status", recorded_reply("get-cluster-status-3nodes-via-pve2"))
+            .with_member_reply("pve2", "GET /cluster/status", recorded_reply("get-cluster-status-3nodes"))
+            .with_member_reply("pve3", "GET /cluster/status", recorded_reply("get-cluster-status-3nodes")),
         [],
     )
     .await;
     assert!(
-        matches!(why(&view.first), Trouble::NotConfigured(text) if text.contains("pve1 is answered by pve2"))
+        matches!(expect_unknown(&view.first), PortError::NotConfigured(text) if text.contains("pve1 is answered by pve2"))
     );
 }
 
 #[tokio::test]
-async fn a_dead_entry_is_skipped_and_asked_last_for_a_while() {
-    let script = Arc::new(healthy().via("pve1", "GET *", Reply::NoConnection));
-    let pve = proxmox(&script);
+async fn a_dead_endpoint_is_skipped_and_tried_last_for_a_while() {
+    let script = Arc::new(healthy_cluster().with_member_reply("pve1", "GET *", ScriptedReply::NoConnection));
+    let pve = scripted_adapter(&script);
     for _ in 0..2 {
-        let view = pve.look(&BTreeSet::new(), &BTreeSet::new(), &BTreeSet::new()).await;
-        assert_eq!(view.first.any_age().map(|o| o.member.as_str()), Some("pve2"));
+        let view = pve.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), &BTreeSet::new()).await;
+        assert_eq!(view.first.last_value().map(|o| o.member.as_str()), Some("pve2"));
     }
-    let tried = script.asked().iter().filter(|line| line.starts_with("pve1: ")).count();
-    assert_eq!(tried, 1, "{:?}", script.asked());
+    let tried = script.logged_requests().iter().filter(|line| line.starts_with("pve1: ")).count();
+    assert_eq!(tried, 1, "{:?}", script.logged_requests());
 }
 
 #[tokio::test]
 async fn where_nobody_answers_everything_is_unknown_in_time() {
-    for reply in [Reply::NoConnection, Reply::Silent] {
-        let (_, view) = look(healthy().on("GET *", reply), ["pve1"]).await;
-        for seen in
-            [why(&view.ha), why(&view.first), why(&view.second), why(&view.votes), why(&view.ha_rules)]
-        {
-            assert!(matches!(seen, Trouble::Unreachable(_) | Trouble::TooSlow(_)), "{seen:?}");
+    for reply in [ScriptedReply::NoConnection, ScriptedReply::Silent] {
+        let (_, view) = poll_scripted(healthy_cluster().with_reply("GET *", reply), ["pve1"]).await;
+        for seen in [
+            expect_unknown(&view.ha),
+            expect_unknown(&view.first),
+            expect_unknown(&view.second),
+            expect_unknown(&view.votes),
+            expect_unknown(&view.ha_rules),
+        ] {
+            assert!(matches!(seen, PortError::Unreachable(_) | PortError::TooSlow(_)), "{seen:?}");
         }
         assert!(matches!(view.nodes[&NodeName::from("pve1")], Seen::Unknown { .. }));
     }
 }
 
-/// Its API server runs and its cluster file system does not; or it hangs.
+/// The member's API server runs while its cluster file system does not, or the member hangs.
 #[tokio::test]
-async fn one_ill_member_blinds_nobody() {
-    let ill = "ipcc_send_rec[1] failed: Connection refused";
-    for reply in
-        [Reply::Error(500, ill), Reply::Error(596, "Connection timed out"), Reply::Closed, Reply::Silent]
-    {
-        let (script, view) = look(healthy().via("pve1", "GET *", reply.clone()), []).await;
-        assert_eq!(view.first.any_age().map(|o| o.member.as_str()), Some("pve2"), "{:?}", script.asked());
-        let (script, view) = look(healthy().via("pve2", "GET *", reply), ["pve3"]).await;
-        assert_eq!(view.first.any_age().map(|o| o.member.as_str()), Some("pve1"), "{:?}", script.asked());
+async fn one_unhealthy_member_does_not_prevent_a_poll() {
+    let error_text = "ipcc_send_rec[1] failed: Connection refused";
+    for reply in [
+        ScriptedReply::Error(500, error_text),
+        ScriptedReply::Error(596, "Connection timed out"),
+        ScriptedReply::Closed,
+        ScriptedReply::Silent,
+    ] {
+        let (script, view) =
+            poll_scripted(healthy_cluster().with_member_reply("pve1", "GET *", reply.clone()), []).await;
+        assert_eq!(view.first.last_value().map(|o| o.member.as_str()), Some("pve2"), "{:?}", script.logged_requests());
+        let (script, view) = poll_scripted(healthy_cluster().with_member_reply("pve2", "GET *", reply), ["pve3"]).await;
+        assert_eq!(view.first.last_value().map(|o| o.member.as_str()), Some("pve1"), "{:?}", script.logged_requests());
         assert!(matches!(view.second, Seen::Unknown { .. }), "nobody is left for a second opinion");
     }
 }
 
 #[tokio::test]
-async fn where_nobody_answers_each_members_reason_is_told_once() {
-    let silent = healthy().on("GET *", Reply::NoConnection);
-    let (_, view) = look(silent, []).await;
-    assert_eq!(why(&view.first).text(), "no member answers (pve1, pve2 and pve3: no connection: refused)");
-
-    let mixed = healthy().on("GET *", Reply::NoConnection).via("pve2", "GET *", Reply::Closed);
-    let (script, view) = look(mixed, ["pve3"]).await;
+async fn if_no_member_responds_each_reason_is_reported_once() {
+    let silent = healthy_cluster().with_reply("GET *", ScriptedReply::NoConnection);
+    let (_, view) = poll_scripted(silent, []).await;
     assert_eq!(
-        why(&view.first).text(),
+        expect_unknown(&view.first).message(),
+        "no member answers (pve1, pve2 and pve3: no connection: refused)"
+    );
+
+    let mixed = healthy_cluster().with_reply("GET *", ScriptedReply::NoConnection).with_member_reply(
+        "pve2",
+        "GET *",
+        ScriptedReply::Closed,
+    );
+    let (script, view) = poll_scripted(mixed, ["pve3"]).await;
+    assert_eq!(
+        expect_unknown(&view.first).message(),
         "no member answers (pve1: no connection: refused; pve2: it closed the connection before it had answered: reset)"
     );
     assert!(
-        script.count("GET /cluster/status") <= 3,
+        script.count_requests("GET /cluster/status") <= 3,
         "a closed connection is tried twice: {:?}",
-        script.asked()
+        script.logged_requests()
     );
 
-    let wrong = healthy().on("GET *", Reply::Error(401, "authentication failure"));
-    let (_, view) = look(wrong, []).await;
-    let told = why(&view.first);
+    let wrong = healthy_cluster().with_reply("GET *", ScriptedReply::Error(401, "authentication failure"));
+    let (_, view) = poll_scripted(wrong, []).await;
+    let reported = expect_unknown(&view.first);
     assert!(
-        matches!(told, Trouble::Refused(text) if text.matches("authentication failure").count() == 1),
-        "{told}"
+        matches!(reported, PortError::Refused(text) if text.matches("authentication failure").count() == 1),
+        "{reported}"
     );
 
-    let (_, view) = look(healthy(), ["pve1", "pve2", "pve3"]).await;
-    let told = why(&view.first).text();
-    assert!(told.contains("pve1, pve2 and pve3") && told.contains("proxmox.endpoints"), "{told}");
+    let (_, view) = poll_scripted(healthy_cluster(), ["pve1", "pve2", "pve3"]).await;
+    let reported = expect_unknown(&view.first).message();
+    assert!(reported.contains("pve1, pve2 and pve3") && reported.contains("proxmox.endpoints"), "{reported}");
 }
 
 #[tokio::test]
-async fn one_silent_answer_blinds_only_itself() {
-    let (_, view) = look(healthy().on("GET /cluster/ha/status/manager_status", Reply::Silent), []).await;
-    assert!(matches!(why(&view.ha), Trouble::TooSlow(_)));
-    assert!(view.first.any_age().is_some());
+async fn one_call_that_times_out_affects_only_its_own_data() {
+    let (_, view) =
+        poll_scripted(healthy_cluster().with_reply("GET /cluster/ha/status/manager_status", ScriptedReply::Silent), [])
+            .await;
+    assert!(matches!(expect_unknown(&view.ha), PortError::TooSlow(_)));
+    assert!(view.first.last_value().is_some());
 }
 
 #[tokio::test]
 async fn null_and_empty_bodies_are_never_an_empty_cluster() {
-    for reply in [Reply::Data(json!(null)), Reply::Error(200, "OK"), Reply::Data(json!({}))] {
-        let (_, view) = look(healthy().on("GET /cluster/resources", reply), []).await;
-        assert!(matches!(why(&view.first), Trouble::Nonsense(_)));
+    for reply in [ScriptedReply::Data(json!(null)), ScriptedReply::Error(200, "OK"), ScriptedReply::Data(json!({}))] {
+        let (_, view) = poll_scripted(healthy_cluster().with_reply("GET /cluster/resources", reply), []).await;
+        assert!(matches!(expect_unknown(&view.first), PortError::BadResponse(_)));
     }
 }
 
@@ -257,25 +293,30 @@ async fn a_node_that_is_offline_is_not_waited_for() {
         {"type": "node", "name": "pve1", "online": 0}, {"type": "node", "name": "pve2", "online": 1, "local": 1},
         {"type": "node", "name": "pve3", "online": 1},
     ]);
-    let script = healthy().on("GET /cluster/status", Reply::Data(dead.clone()));
-    let (script, view) = look(script.via("pve2", "GET /cluster/status", Reply::Data(dead)), ["pve1"]).await;
-    assert_eq!(script.count("GET /nodes/pve1"), 0);
+    let script = healthy_cluster().with_reply("GET /cluster/status", ScriptedReply::Data(dead.clone()));
+    let (script, view) =
+        poll_scripted(script.with_member_reply("pve2", "GET /cluster/status", ScriptedReply::Data(dead)), ["pve1"])
+            .await;
+    assert_eq!(script.count_requests("GET /nodes/pve1"), 0);
     assert!(
-        matches!(why(&view.nodes[&NodeName::from("pve1")]), Trouble::Unreachable(text) if text.contains("offline"))
+        matches!(expect_unknown(&view.nodes[&NodeName::from("pve1")]), PortError::Unreachable(text) if text.contains("offline"))
     );
-    assert!(matches!(why(&view.guests[&GuestId(101)]), Trouble::Unreachable(_)));
+    assert!(matches!(expect_unknown(&view.guests[&GuestId(101)]), PortError::Unreachable(_)));
 }
 
 #[tokio::test]
 async fn the_groups_of_proxmox_8_become_rules() {
     let resources = json!([{"sid": "vm:101", "state": "enabled", "group": "db"}, {"sid": "ct:200"}]);
     let groups = json!([{"group": "db", "nodes": "pve1:2,pve2", "restricted": 1, "nofailback": 1}]);
-    let script = healthy()
-        .on("GET /cluster/ha/rules", Reply::Error(501, "Method 'GET /cluster/ha/rules' not implemented"))
-        .on("GET /cluster/ha/resources", Reply::Data(resources))
-        .on("GET /cluster/ha/groups", Reply::Data(groups));
-    let (_, view) = look(script, ["pve1"]).await;
-    let rules = view.ha_rules.any_age().expect("seen");
+    let script = healthy_cluster()
+        .with_reply(
+            "GET /cluster/ha/rules",
+            ScriptedReply::Error(501, "Method 'GET /cluster/ha/rules' not implemented"),
+        )
+        .with_reply("GET /cluster/ha/resources", ScriptedReply::Data(resources))
+        .with_reply("GET /cluster/ha/groups", ScriptedReply::Data(groups));
+    let (_, view) = poll_scripted(script, ["pve1"]).await;
+    let rules = view.ha_rules.last_value().expect("seen");
     assert_eq!(rules.nodes.len(), 1);
     assert!(rules.nodes[0].strict && rules.nodes[0].guests.contains(&GuestId(101)));
     assert_eq!(rules.nodes[0].nodes[&NodeName::from("pve1")], 2);
@@ -287,138 +328,164 @@ async fn the_groups_of_proxmox_8_become_rules() {
 }
 
 #[tokio::test]
-async fn a_guest_on_its_way_home_is_read_wherever_it_is() {
+async fn a_guest_requested_by_id_is_read_wherever_it_is() {
     let guests = [GuestId(103), GuestId(4242)].into();
-    let current = recorded("get-qemu-status-current-locked");
-    let script = Arc::new(healthy().on("GET /nodes/pve1/qemu/103/status/current", current));
-    let view = proxmox(&script).look(&BTreeSet::new(), &guests, &BTreeSet::new()).await;
-    let live = view.guests[&GuestId(103)].any_age().and_then(|guest| guest.live.clone());
+    let current = recorded_reply("get-qemu-status-current-locked");
+    let script = Arc::new(healthy_cluster().with_reply("GET /nodes/pve1/qemu/103/status/current", current));
+    let view = scripted_adapter(&script).observe_cluster(&BTreeSet::new(), &guests, &BTreeSet::new()).await;
+    let live = view.guests[&GuestId(103)].last_value().and_then(|guest| guest.live.clone());
     assert_eq!(live.and_then(|live| live.lock).as_deref(), Some("backup"));
-    // No member lists it, as far as they answer: two of them do not.
-    let unknown = why(&view.guests[&GuestId(4242)]);
-    assert!(!matches!(unknown, Trouble::NoTrace(_)), "{unknown:?}");
+    // Two members do not respond, so the guest must not count as gone although none of the others lists it.
+    let unknown = expect_unknown(&view.guests[&GuestId(4242)]);
+    assert!(!matches!(unknown, PortError::NotFound(_)), "{unknown:?}");
 }
 
 #[tokio::test]
 async fn a_locked_guest_is_read_from_its_configuration_alone() {
-    let script = healthy().on("GET /nodes/pve1/qemu/103/migrate", Reply::Error(500, "VM is locked (backup)"));
-    let (_, view) = look(script, ["pve1"]).await;
-    let guest = view.guests[&GuestId(103)].any_age().expect("seen");
+    let script = healthy_cluster()
+        .with_reply("GET /nodes/pve1/qemu/103/migrate", ScriptedReply::Error(500, "VM is locked (backup)"));
+    let (_, view) = poll_scripted(script, ["pve1"]).await;
+    let guest = view.guests[&GuestId(103)].last_value().expect("seen");
     assert!(guest.local_disks.contains_key("local:103/vm-103-disk-0.qcow2") && guest.refused.is_empty());
 }
 
-fn order() -> Migration {
-    Migration {
+fn live_migration() -> MigrationRequest {
+    MigrationRequest {
         guest: GuestId(103),
         kind: GuestKind::Qemu,
         from: NodeName::from("pve1"),
         to: NodeName::from("pve2"),
-        how: How::Live,
+        how: MoveMethod::Live,
         avoid: NodeName::from("pve1"),
     }
 }
 
-const POST: &str = "POST /nodes/pve1/qemu/103/migrate";
-const TASK: &str = "UPID:pve1:0000012B:00043B30:6B022382:qmigrate:103:pitlane@pve!ctl:";
+const MIGRATE_CALL: &str = "POST /nodes/pve1/qemu/103/migrate";
+const TASK_UPID: &str = "UPID:pve1:0000012B:00043B30:6B022382:qmigrate:103:pitlane@pve!ctl:";
 
-async fn migrate(script: Script, order: &Migration) -> (Arc<Script>, Result<String, Trouble>) {
+async fn migrate_scripted(
+    script: ScriptedCluster,
+    order: &MigrationRequest,
+) -> (Arc<ScriptedCluster>, Result<String, PortError>) {
     let script = Arc::new(script);
-    let result = proxmox(&script).migrate(order).await.map(|upid| upid.0);
+    let result = scripted_adapter(&script).migrate(order).await.map(|upid| upid.0);
     (script, result)
 }
 
 #[tokio::test]
 async fn a_migration_is_ordered_once_and_not_through_the_node_it_leaves() {
-    let (script, result) = migrate(healthy().on(POST, Reply::Data(json!(TASK))), &order()).await;
-    assert_eq!(result, Ok(TASK.to_owned()));
-    let posts: Vec<String> = script.asked().into_iter().filter(|line| line.contains("POST")).collect();
-    assert_eq!(posts, [format!("pve2: {POST} target=pve2&online=1&with-conntrack-state=1")]);
+    let (script, result) = migrate_scripted(
+        healthy_cluster().with_reply(MIGRATE_CALL, ScriptedReply::Data(json!(TASK_UPID))),
+        &live_migration(),
+    )
+    .await;
+    assert_eq!(result, Ok(TASK_UPID.to_owned()));
+    let posts: Vec<String> = script.logged_requests().into_iter().filter(|line| line.contains("POST")).collect();
+    assert_eq!(posts, [format!("pve2: {MIGRATE_CALL} target=pve2&online=1&with-conntrack-state=1")]);
 }
 
 #[tokio::test]
 async fn an_older_target_is_not_asked_for_what_it_does_not_know() {
-    let old = Reply::Data(json!({"version": "8.4.14", "release": "8.4"}));
-    let script = healthy().on(POST, Reply::Data(json!(TASK))).on("GET /nodes/pve2/version", old);
-    let (script, _) = migrate(script, &order()).await;
-    assert!(script.asked().iter().all(|line| !line.contains("conntrack")), "{:?}", script.asked());
+    let old = ScriptedReply::Data(json!({"version": "8.4.14", "release": "8.4"}));
+    let script = healthy_cluster()
+        .with_reply(MIGRATE_CALL, ScriptedReply::Data(json!(TASK_UPID)))
+        .with_reply("GET /nodes/pve2/version", old);
+    let (script, _) = migrate_scripted(script, &live_migration()).await;
+    assert!(script.logged_requests().iter().all(|line| !line.contains("conntrack")), "{:?}", script.logged_requests());
 }
 
-/// The proxy gave up, the connection broke, nothing came: in each case the task is looked for, and the order is not repeated.
+/// After a proxy error, a broken connection or a timeout, the adapter searches for the task and does not repeat the
+/// request.
 #[tokio::test]
-async fn an_order_whose_answer_was_lost_is_found_by_its_task() {
-    let row = json!([{"upid": TASK, "node": "pve1", "type": "qmigrate", "id": "103", "status": "RUNNING"}]);
+async fn a_migration_whose_response_was_lost_is_found_by_its_task() {
+    let row = json!([{"upid": TASK_UPID, "node": "pve1", "type": "qmigrate", "id": "103", "status": "RUNNING"}]);
     for lost in [
-        Reply::Error(596, "Connection timed out"),
-        Reply::Error(595, "No route to host"),
-        Reply::Closed,
-        Reply::Silent,
+        ScriptedReply::Error(596, "Connection timed out"),
+        ScriptedReply::Error(595, "No route to host"),
+        ScriptedReply::Closed,
+        ScriptedReply::Silent,
     ] {
-        let script = healthy().on(POST, lost).on("GET /nodes/pve1/tasks", Reply::Data(row.clone()));
-        let (script, result) = migrate(script, &order()).await;
-        assert_eq!((result, script.count("POST")), (Ok(TASK.to_owned()), 1));
+        let script = healthy_cluster()
+            .with_reply(MIGRATE_CALL, lost)
+            .with_reply("GET /nodes/pve1/tasks", ScriptedReply::Data(row.clone()));
+        let (script, result) = migrate_scripted(script, &live_migration()).await;
+        assert_eq!((result, script.count_requests("POST")), (Ok(TASK_UPID.to_owned()), 1));
     }
 }
 
 #[tokio::test]
-async fn an_order_that_left_no_trace_is_unknown_and_not_repeated() {
+async fn a_migration_without_response_or_task_is_unknown_and_not_repeated() {
     let old = "UPID:pve1:0000012B:00043B30:6B020000:qmigrate:103:pitlane@pve!ctl:";
     let foreign = "UPID:pve1:0000012B:00043B30:6B022382:qmigrate:103:root@pam:";
     for trace in [json!([]), json!([{"upid": old}]), json!([{"upid": foreign}])] {
-        let script =
-            healthy().on(POST, Reply::Error(596, "x")).on("GET /nodes/pve1/tasks", Reply::Data(trace));
-        let (script, result) = migrate(script, &order()).await;
-        assert!(matches!(result, Err(Trouble::TooSlow(_))), "{result:?}");
-        assert_eq!(script.count("POST"), 1);
+        let script = healthy_cluster()
+            .with_reply(MIGRATE_CALL, ScriptedReply::Error(596, "x"))
+            .with_reply("GET /nodes/pve1/tasks", ScriptedReply::Data(trace));
+        let (script, result) = migrate_scripted(script, &live_migration()).await;
+        assert!(matches!(result, Err(PortError::TooSlow(_))), "{result:?}");
+        assert_eq!(script.count_requests("POST"), 1);
     }
 }
 
 #[tokio::test]
-async fn an_order_moves_to_the_next_member_only_when_it_was_certainly_not_sent() {
-    let script = healthy().on(POST, Reply::Data(json!(TASK))).via("pve2", POST, Reply::NoConnection);
-    let (script, result) = migrate(script, &order()).await;
-    assert_eq!((result, script.count("POST")), (Ok(TASK.to_owned()), 2));
-    let (script, result) = migrate(healthy().on("POST *", Reply::NoConnection), &order()).await;
-    assert!(matches!(result, Err(Trouble::Unreachable(_))), "{result:?}");
-    assert_eq!(script.count("POST"), 2, "pve2 and pve3, never pve1");
+async fn a_write_goes_to_the_next_member_only_if_it_was_certainly_not_sent() {
+    let script = healthy_cluster().with_reply(MIGRATE_CALL, ScriptedReply::Data(json!(TASK_UPID))).with_member_reply(
+        "pve2",
+        MIGRATE_CALL,
+        ScriptedReply::NoConnection,
+    );
+    let (script, result) = migrate_scripted(script, &live_migration()).await;
+    assert_eq!((result, script.count_requests("POST")), (Ok(TASK_UPID.to_owned()), 2));
+    let (script, result) =
+        migrate_scripted(healthy_cluster().with_reply("POST *", ScriptedReply::NoConnection), &live_migration()).await;
+    assert!(matches!(result, Err(PortError::Unreachable(_))), "{result:?}");
+    assert_eq!(script.count_requests("POST"), 2, "pve2 and pve3, never pve1");
 }
 
 #[tokio::test]
-async fn what_forbids_the_move_is_found_before_the_order() {
-    let blocked =
-        json!({"running": 1, "not_allowed_nodes": {"pve2": {"unavailable_storages": ["fast"]}, "pve3": {}}});
+async fn failed_preconditions_prevent_the_migration_request() {
+    let blocked = json!({"running": 1, "not_allowed_nodes": {"pve2": {"unavailable_storages": ["fast"]}, "pve3": {}}});
     let cases = [
-        (Reply::Data(blocked), "fast"),
-        (Reply::Error(500, "VM is locked (backup)"), "locked (backup)"),
-        (Reply::Error(500, "cluster not ready - no quorum?"), "no quorum"),
+        (ScriptedReply::Data(blocked), "fast"),
+        (ScriptedReply::Error(500, "VM is locked (backup)"), "locked (backup)"),
+        (ScriptedReply::Error(500, "cluster not ready - no quorum?"), "no quorum"),
     ];
     for (reply, text) in cases {
-        let (script, result) =
-            migrate(healthy().on("GET /nodes/pve1/qemu/103/migrate", reply), &order()).await;
-        assert!(matches!(&result, Err(Trouble::Refused(why)) if why.contains(text)), "{result:?}");
-        assert_eq!(script.count("POST"), 0);
+        let (script, result) = migrate_scripted(
+            healthy_cluster().with_reply("GET /nodes/pve1/qemu/103/migrate", reply),
+            &live_migration(),
+        )
+        .await;
+        assert!(matches!(&result, Err(PortError::Refused(why)) if why.contains(text)), "{result:?}");
+        assert_eq!(script.count_requests("POST"), 0);
     }
 }
 
 #[tokio::test]
-async fn a_silent_check_before_the_order_does_not_sound_like_an_order() {
-    let (script, result) =
-        migrate(healthy().on("GET /nodes/pve1/qemu/103/migrate", Reply::Silent), &order()).await;
-    assert!(matches!(result, Err(Trouble::Unreachable(_))), "{result:?}");
-    assert_eq!(script.count("POST"), 0);
+async fn a_timeout_of_the_preconditions_is_not_an_unknown_outcome() {
+    let (script, result) = migrate_scripted(
+        healthy_cluster().with_reply("GET /nodes/pve1/qemu/103/migrate", ScriptedReply::Silent),
+        &live_migration(),
+    )
+    .await;
+    assert!(matches!(result, Err(PortError::Unreachable(_))), "{result:?}");
+    assert_eq!(script.count_requests("POST"), 0);
 }
 
 #[tokio::test]
 async fn a_container_moves_with_a_restart_and_never_live() {
-    let mut order = Migration { guest: GuestId(200), kind: GuestKind::Lxc, how: How::Restart, ..order() };
+    let mut order =
+        MigrationRequest { guest: GuestId(200), kind: GuestKind::Lxc, how: MoveMethod::Restart, ..live_migration() };
     let task = "UPID:pve1:0000012B:00043B30:6B022382:vzmigrate:200:pitlane@pve!ctl:";
     let post = "POST /nodes/pve1/lxc/200/migrate";
-    let (script, result) = migrate(healthy().on(post, Reply::Data(json!(task))), &order).await;
+    let (script, result) =
+        migrate_scripted(healthy_cluster().with_reply(post, ScriptedReply::Data(json!(task))), &order).await;
     assert_eq!(result, Ok(task.to_owned()));
-    assert!(script.asked().contains(&format!("pve2: {post} target=pve2&restart=1&timeout=180")));
-    order.how = How::Live;
-    let (script, result) = migrate(healthy(), &order).await;
-    assert!(matches!(result, Err(Trouble::Refused(_))));
-    assert_eq!(script.count("POST"), 0);
+    assert!(script.logged_requests().contains(&format!("pve2: {post} target=pve2&restart=1&timeout=180")));
+    order.how = MoveMethod::Live;
+    let (script, result) = migrate_scripted(healthy_cluster(), &order).await;
+    assert!(matches!(result, Err(PortError::Refused(_))));
+    assert_eq!(script.count_requests("POST"), 0);
 }
 
 #[tokio::test]
@@ -429,11 +496,11 @@ async fn start_resumes_what_is_paused_and_leaves_alone_what_runs() {
         ("get-qemu-status-current-agent", None),
     ];
     for (state, expected) in cases {
-        let script = healthy().on("GET /nodes/pve3/qemu/107/status/current", recorded(state));
-        let script = Arc::new(script.on("POST *", Reply::Data(json!(TASK))));
+        let script = healthy_cluster().with_reply("GET /nodes/pve3/qemu/107/status/current", recorded_reply(state));
+        let script = Arc::new(script.with_reply("POST *", ScriptedReply::Data(json!(TASK_UPID))));
         let (guest, on, avoid) = (GuestId(107), NodeName::from("pve3"), NodeName::from("pve1"));
-        proxmox(&script).start(guest, GuestKind::Qemu, &on, &avoid).await.expect("accepted");
-        let posts: Vec<String> = script.asked().into_iter().filter(|line| line.contains("POST")).collect();
+        scripted_adapter(&script).start_guest(guest, GuestKind::Qemu, &on, &avoid).await.expect("accepted");
+        let posts: Vec<String> = script.logged_requests().into_iter().filter(|line| line.contains("POST")).collect();
         let expected: Vec<String> =
             expected.iter().map(|word| format!("pve2: POST /nodes/pve3/qemu/107/status/{word}")).collect();
         assert_eq!(posts, expected, "{state}");
@@ -441,18 +508,18 @@ async fn start_resumes_what_is_paused_and_leaves_alone_what_runs() {
 }
 
 #[tokio::test]
-async fn a_task_that_is_gone_is_cancelled_well_enough() {
+async fn a_task_is_cancelled_only_on_its_own_node_and_refusals_are_reported() {
     let delete = "DELETE /nodes/pve1/tasks/*";
     let avoid = NodeName::from("pve3");
     for (reply, good) in [
-        (Reply::Data(json!(null)), true),
-        (Reply::Error(403, "Permission check failed (/nodes/pve1, Sys.Modify)"), false),
+        (ScriptedReply::Data(json!(null)), true),
+        (ScriptedReply::Error(403, "Permission check failed (/nodes/pve1, Sys.Modify)"), false),
     ] {
-        let script = Arc::new(healthy().on(delete, reply));
-        let result = proxmox(&script).cancel(&NodeName::from("pve1"), &TASK.into(), &avoid).await;
+        let script = Arc::new(healthy_cluster().with_reply(delete, reply));
+        let result = scripted_adapter(&script).cancel_task(&NodeName::from("pve1"), &TASK_UPID.into(), &avoid).await;
         assert_eq!(result.is_ok(), good, "{result:?}");
     }
-    let script = Arc::new(healthy());
-    let wrong = proxmox(&script).cancel(&NodeName::from("pve2"), &TASK.into(), &avoid).await;
-    assert!(wrong.is_err() && script.asked().is_empty(), "a task is never sought on another node");
+    let script = Arc::new(healthy_cluster());
+    let wrong = scripted_adapter(&script).cancel_task(&NodeName::from("pve2"), &TASK_UPID.into(), &avoid).await;
+    assert!(wrong.is_err() && script.logged_requests().is_empty(), "a task is never sought on another node");
 }

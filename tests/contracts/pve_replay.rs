@@ -1,4 +1,4 @@
-//! Puts one recorded answer into the client, by the call that the recorded path stands for.
+//! Replays one recorded response through the client, using the call that matches the recorded path.
 
 use std::sync::Arc;
 
@@ -7,105 +7,102 @@ use bytes::Bytes;
 use http::{Method, Request, Response, StatusCode};
 use hyper::ext::ReasonPhrase;
 use pitlane::adapters::pve::{
-    ApiToken, Call, Client, Endpoint, HttpTransport, Limits, Route, TransportError, Upid,
-    calls::{self, GuestAt, GuestKind},
+    ApiToken, HttpTransport, MemberRoute, ParsedUpid, PveCall, PveCallLimits, PveClient, PveEndpoint, TransportError,
+    calls::{self, GuestKind, GuestOnNode},
 };
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::contracts::pve_told::{Tell, error};
+use crate::contracts::pve_summaries::{OneLineSummary, describe_error};
 
-/// What was asked and what came back.
-pub struct Exchange {
+/// A recorded request with its response.
+pub struct RecordedExchange {
     pub method: Method,
-    /// As recorded, with `/api2/json`; a query is ignored.
+    /// The path as recorded, including `/api2/json`. Any query is ignored.
     pub path: String,
     pub status: u16,
     pub reason: String,
     pub body: Bytes,
 }
 
-/// The table's word for what the client makes of it, `ok …` or the class of the error.
-pub fn replay(exchange: &Exchange) -> String {
+/// Returns the client's result as the table spells it: `ok …`, or the class of the error.
+pub fn replay_exchange(exchange: &RecordedExchange) -> String {
     let path = exchange.path.split('?').next().unwrap_or_default();
-    let segments: Vec<String> =
-        path.trim_start_matches("/api2/json").split('/').skip(1).map(decode).collect();
+    let segments: Vec<String> = path.trim_start_matches("/api2/json").split('/').skip(1).map(percent_decode).collect();
     let segments: Vec<&str> = segments.iter().map(String::as_str).collect();
     match (exchange.method.as_str(), segments.as_slice()) {
-        ("GET", segments) => read(exchange, segments),
+        ("GET", segments) => replay_read(exchange, segments),
         (_, ["nodes", node, kind @ ("qemu" | "lxc"), vmid, rest @ ..]) => {
-            guest_order(exchange, node, kind, vmid, rest, &segments)
+            replay_guest_write(exchange, node, kind, vmid, rest, &segments)
         }
         ("DELETE", ["nodes", _, "tasks", upid]) => {
-            ask(exchange, calls::cancel_task(&upid.parse().expect("recorded names of tasks are valid")))
+            run_recorded_call(exchange, calls::cancel_task(&upid.parse().expect("recorded names of tasks are valid")))
         }
-        _ => raw(exchange, &segments),
+        _ => replay_unused_path(exchange, &segments),
     }
 }
 
-fn read(exchange: &Exchange, segments: &[&str]) -> String {
+fn replay_read(exchange: &RecordedExchange, segments: &[&str]) -> String {
     match segments {
-        ["version"] => ask(exchange, calls::version()),
-        ["storage"] => ask(exchange, calls::storages()),
-        ["access", "permissions"] => ask(exchange, calls::permissions()),
-        ["cluster", rest @ ..] => read_cluster(exchange, rest, segments),
-        ["nodes", node, kind @ ("qemu" | "lxc"), rest @ ..] => {
-            read_guest(exchange, node, kind, rest, segments)
-        }
-        ["nodes", node, rest @ ..] => read_node(exchange, node, rest, segments),
-        _ => raw(exchange, segments),
+        ["version"] => run_recorded_call(exchange, calls::version()),
+        ["storage"] => run_recorded_call(exchange, calls::storages()),
+        ["access", "permissions"] => run_recorded_call(exchange, calls::permissions()),
+        ["cluster", rest @ ..] => replay_cluster_read(exchange, rest, segments),
+        ["nodes", node, kind @ ("qemu" | "lxc"), rest @ ..] => replay_guest_read(exchange, node, kind, rest, segments),
+        ["nodes", node, rest @ ..] => replay_node_read(exchange, node, rest, segments),
+        _ => replay_unused_path(exchange, segments),
     }
 }
 
-fn read_cluster(exchange: &Exchange, rest: &[&str], segments: &[&str]) -> String {
+fn replay_cluster_read(exchange: &RecordedExchange, rest: &[&str], segments: &[&str]) -> String {
     match rest {
-        ["status"] => ask(exchange, calls::cluster_status()),
-        ["resources"] => ask(exchange, calls::cluster_resources()),
-        ["config", "nodes"] => ask(exchange, calls::cluster_members()),
-        ["backup"] => ask(exchange, calls::backup_jobs()),
-        ["options"] => ask(exchange, calls::cluster_options()),
-        ["ha", "status", "manager_status"] => ask(exchange, calls::ha_manager_status()),
-        ["ha", "resources"] => ask(exchange, calls::ha_resources()),
-        ["ha", "rules"] => ask(exchange, calls::ha_rules()),
-        ["ha", "groups"] => ask(exchange, calls::ha_groups()),
-        ["ceph", "status"] => ask(exchange, calls::ceph_status()),
-        _ => raw(exchange, segments),
+        ["status"] => run_recorded_call(exchange, calls::cluster_status()),
+        ["resources"] => run_recorded_call(exchange, calls::cluster_resources()),
+        ["config", "nodes"] => run_recorded_call(exchange, calls::cluster_members()),
+        ["backup"] => run_recorded_call(exchange, calls::backup_jobs()),
+        ["options"] => run_recorded_call(exchange, calls::cluster_options()),
+        ["ha", "status", "manager_status"] => run_recorded_call(exchange, calls::ha_manager_status()),
+        ["ha", "resources"] => run_recorded_call(exchange, calls::ha_resources()),
+        ["ha", "rules"] => run_recorded_call(exchange, calls::ha_rules()),
+        ["ha", "groups"] => run_recorded_call(exchange, calls::ha_groups()),
+        ["ceph", "status"] => run_recorded_call(exchange, calls::ceph_status()),
+        _ => replay_unused_path(exchange, segments),
     }
 }
 
-fn read_node(exchange: &Exchange, node: &str, rest: &[&str], segments: &[&str]) -> String {
+fn replay_node_read(exchange: &RecordedExchange, node: &str, rest: &[&str], segments: &[&str]) -> String {
     match rest {
-        ["status"] => ask(exchange, calls::node_status(node)),
-        ["version"] => ask(exchange, calls::node_version(node)),
-        ["time"] => ask(exchange, calls::node_time(node)),
-        ["services"] => ask(exchange, calls::node_services(node)),
-        ["replication"] => ask(exchange, calls::replication_jobs(node)),
-        ["storage", storage, "content"] => ask(exchange, calls::backups(node, storage)),
-        ["tasks"] => ask(exchange, calls::tasks(node, &calls::TaskFilter::default())),
-        ["tasks", upid, "log"] => match upid.parse::<Upid>() {
-            // A task is asked where it ran; one recording asks elsewhere, which our calls cannot do.
-            Ok(upid) if upid.node == node => ask(exchange, calls::task_log(&upid, 0, 50)),
-            _ => raw(exchange, segments),
+        ["status"] => run_recorded_call(exchange, calls::node_status(node)),
+        ["version"] => run_recorded_call(exchange, calls::node_version(node)),
+        ["time"] => run_recorded_call(exchange, calls::node_time(node)),
+        ["services"] => run_recorded_call(exchange, calls::node_services(node)),
+        ["replication"] => run_recorded_call(exchange, calls::replication_jobs(node)),
+        ["storage", storage, "content"] => run_recorded_call(exchange, calls::backups(node, storage)),
+        ["tasks"] => run_recorded_call(exchange, calls::tasks(node, &calls::TaskFilter::default())),
+        ["tasks", upid, "log"] => match upid.parse::<ParsedUpid>() {
+            // pitlane asks for a task only on the node where it ran, but one recording asks another node.
+            Ok(upid) if upid.node == node => run_recorded_call(exchange, calls::task_log(&upid, 0, 50)),
+            _ => replay_unused_path(exchange, segments),
         },
-        _ => raw(exchange, segments),
+        _ => replay_unused_path(exchange, segments),
     }
 }
 
-fn read_guest(exchange: &Exchange, node: &str, kind: &str, rest: &[&str], segments: &[&str]) -> String {
+fn replay_guest_read(exchange: &RecordedExchange, node: &str, kind: &str, rest: &[&str], segments: &[&str]) -> String {
     let kind = if kind == "qemu" { GuestKind::Qemu } else { GuestKind::Lxc };
-    let [vmid, rest @ ..] = rest else { return ask(exchange, calls::guests(node, kind)) };
-    let Ok(vmid) = vmid.parse() else { return raw(exchange, segments) };
-    let at = GuestAt { node, kind, vmid };
+    let [vmid, rest @ ..] = rest else { return run_recorded_call(exchange, calls::guests(node, kind)) };
+    let Ok(vmid) = vmid.parse() else { return replay_unused_path(exchange, segments) };
+    let at = GuestOnNode { node, kind, vmid };
     match rest {
-        ["config"] => ask(exchange, calls::guest_config(at)),
-        ["status", "current"] => ask(exchange, calls::guest_current(at)),
-        ["migrate"] => ask(exchange, calls::preconditions(at)),
-        _ => raw(exchange, segments),
+        ["config"] => run_recorded_call(exchange, calls::guest_config(at)),
+        ["status", "current"] => run_recorded_call(exchange, calls::guest_current(at)),
+        ["migrate"] => run_recorded_call(exchange, calls::preconditions(at)),
+        _ => replay_unused_path(exchange, segments),
     }
 }
 
-fn guest_order(
-    exchange: &Exchange,
+fn replay_guest_write(
+    exchange: &RecordedExchange,
     node: &str,
     kind: &str,
     vmid: &str,
@@ -113,55 +110,59 @@ fn guest_order(
     segments: &[&str],
 ) -> String {
     let qemu = kind == "qemu";
-    let Ok(vmid) = vmid.parse() else { return raw(exchange, segments) };
-    let at = GuestAt { node, kind: if qemu { GuestKind::Qemu } else { GuestKind::Lxc }, vmid };
+    let Ok(vmid) = vmid.parse() else { return replay_unused_path(exchange, segments) };
+    let at = GuestOnNode { node, kind: if qemu { GuestKind::Qemu } else { GuestKind::Lxc }, vmid };
     match rest {
-        ["migrate"] if qemu => ask(exchange, calls::migrate_qemu(node, vmid, &calls::QemuMove::default())),
-        ["migrate"] => ask(exchange, calls::migrate_lxc(node, vmid, &calls::LxcMove::default())),
-        ["status", "start"] => ask(exchange, calls::start(at)),
-        ["status", "resume"] => ask(exchange, calls::resume(at)),
-        ["status", "shutdown"] => ask(exchange, calls::shutdown(at, 60)),
-        _ => raw(exchange, segments),
+        ["migrate"] if qemu => {
+            run_recorded_call(exchange, calls::migrate_qemu(node, vmid, &calls::QemuMigrationOptions::default()))
+        }
+        ["migrate"] => {
+            run_recorded_call(exchange, calls::migrate_lxc(node, vmid, &calls::LxcMigrationOptions::default()))
+        }
+        ["status", "start"] => run_recorded_call(exchange, calls::start(at)),
+        ["status", "resume"] => run_recorded_call(exchange, calls::resume(at)),
+        ["status", "shutdown"] => run_recorded_call(exchange, calls::shutdown(at, 60)),
+        _ => replay_unused_path(exchange, segments),
     }
 }
 
-/// A path pitlane never asks: its envelope and its errors are read all the same.
-fn raw(exchange: &Exchange, segments: &[&str]) -> String {
-    ask(exchange, Call::<Value>::new(exchange.method.clone(), segments))
+/// Replays a path that pitlane never calls, to check that its envelope and errors are still parsed.
+fn replay_unused_path(exchange: &RecordedExchange, segments: &[&str]) -> String {
+    run_recorded_call(exchange, PveCall::<Value>::new(exchange.method.clone(), segments))
 }
 
-fn ask<T: DeserializeOwned + Tell>(exchange: &Exchange, call: Call<T>) -> String {
+fn run_recorded_call<T: DeserializeOwned + OneLineSummary>(exchange: &RecordedExchange, call: PveCall<T>) -> String {
     assert_eq!(
-        decode(&call.path),
-        decode(exchange.path["/api2/json".len()..].split('?').next().unwrap_or(""))
+        percent_decode(&call.path),
+        percent_decode(exchange.path["/api2/json".len()..].split('?').next().unwrap_or(""))
     );
     assert_eq!(call.method, exchange.method);
-    let endpoint = Endpoint::new("asked", "https://recorded");
-    let transport = Arc::new(Recorded { response: exchange.response() });
-    let client = Client::new(vec![endpoint], transport, ApiToken::new("a@b!c", "secret"), Limits::default());
+    let endpoint = PveEndpoint::new("asked", "https://recorded");
+    let transport = Arc::new(RecordedTransport { response: exchange.http_response() });
+    let client = PveClient::new(vec![endpoint], transport, ApiToken::new("a@b!c", "secret"), PveCallLimits::default());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime");
-    match runtime.block_on(client.run(&call, &Route::default())) {
+    match runtime.block_on(client.send_call(&call, &MemberRoute::default())) {
         Ok(answer) => {
             let total = answer.total.map(|total| format!(" total={total}")).unwrap_or_default();
-            format!("ok {}{total}", answer.value.tell())
+            format!("ok {}{total}", answer.value.summary_line())
         }
-        Err(e) => error(&e),
+        Err(e) => describe_error(&e),
     }
 }
 
-struct Recorded {
+struct RecordedTransport {
     response: Response<Bytes>,
 }
 
 #[async_trait]
-impl HttpTransport for Recorded {
-    async fn call(&self, _: &Endpoint, _: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
+impl HttpTransport for RecordedTransport {
+    async fn send_request(&self, _: &PveEndpoint, _: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
         Ok(self.response.clone())
     }
 }
 
-impl Exchange {
-    fn response(&self) -> Response<Bytes> {
+impl RecordedExchange {
+    fn http_response(&self) -> Response<Bytes> {
         let mut response = Response::new(self.body.clone());
         *response.status_mut() = StatusCode::from_u16(self.status).expect("a recorded status");
         let reason = ReasonPhrase::try_from(self.reason.as_bytes()).expect("a recorded reason");
@@ -170,7 +171,7 @@ impl Exchange {
     }
 }
 
-fn decode(text: &str) -> String {
+fn percent_decode(text: &str) -> String {
     let mut bytes = Vec::new();
     let mut rest = text.as_bytes();
     while let [first, tail @ ..] = rest {

@@ -1,19 +1,19 @@
-//! Every call of pitlane fits Proxmox's published schema: the path exists, every parameter is known, every required one is there,
-//! and a token may make it.
+//! Checks every call that pitlane makes against Proxmox's published schema: the path exists, all parameters are known,
+//! the required ones are present, and a token may make the call.
 
 use std::{collections::BTreeSet, fs, path::PathBuf};
 
-use pitlane::adapters::pve::statement::{Newest, Plain, all, needs};
+use pitlane::adapters::pve::call_list::{PveMajorVersion, UntypedCall, example_calls, required_privilege};
 use serde_json::Value;
 
-fn methods() -> Vec<Value> {
+fn schema_methods() -> Vec<Value> {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/data/pve/schema.json");
     let mut schema: Value = serde_json::from_slice(&fs::read(path).expect("the schema")).expect("JSON");
     serde_json::from_value(schema["methods"].take()).expect("a list of methods")
 }
 
-/// The method of the schema that `call` is, and the names its path binds.
-fn find<'a>(methods: &'a [Value], call: &Plain) -> Option<(&'a Value, BTreeSet<String>)> {
+/// Returns the schema's method for `call`, and the names of its path parameters.
+fn find_method<'a>(methods: &'a [Value], call: &UntypedCall) -> Option<(&'a Value, BTreeSet<String>)> {
     let segments: Vec<&str> = call.path.split('/').collect();
     let matching = methods.iter().filter(|m| m["method"] == call.method.as_str()).filter_map(|method| {
         let template: Vec<&str> = method["path"].as_str()?.split('/').collect();
@@ -25,13 +25,13 @@ fn find<'a>(methods: &'a [Value], call: &Plain) -> Option<(&'a Value, BTreeSet<S
             });
         fits.then_some((method, bound))
     });
-    // A literal path wins over one with a placeholder at the same place.
+    // A literal path takes precedence over one with a placeholder in the same position.
     matching.min_by_key(|(_, bound)| bound.len())
 }
 
-fn mistakes(methods: &[Value], call: &Plain) -> Vec<String> {
+fn schema_violations(methods: &[Value], call: &UntypedCall) -> Vec<String> {
     let at = format!("{} {}", call.method, call.path);
-    let Some((method, bound)) = find(methods, call) else { return vec![format!("{at}: no such call")] };
+    let Some((method, bound)) = find_method(methods, call) else { return vec![format!("{at}: no such call")] };
     let mut mistakes = Vec::new();
     if method["allowtoken"] == false {
         mistakes.push(format!("{at}: not for tokens"));
@@ -40,9 +40,7 @@ fn mistakes(methods: &[Value], call: &Plain) -> Vec<String> {
     for (name, value) in &call.parameters {
         match known.iter().find(|p| p["name"] == *name) {
             None => mistakes.push(format!("{at}: unknown parameter {name}")),
-            Some(parameter) => {
-                mistakes.extend(bad_value(parameter, value).map(|why| format!("{at}: {name} {why}")))
-            }
+            Some(parameter) => mistakes.extend(value_error(parameter, value).map(|why| format!("{at}: {name} {why}"))),
         }
     }
     for parameter in known.iter().filter(|p| p["optional"] != true) {
@@ -54,7 +52,7 @@ fn mistakes(methods: &[Value], call: &Plain) -> Vec<String> {
     mistakes
 }
 
-fn bad_value(parameter: &Value, value: &str) -> Option<String> {
+fn value_error(parameter: &Value, value: &str) -> Option<String> {
     let allowed = parameter["enum"].as_array();
     if allowed.is_some_and(|allowed| !allowed.iter().any(|word| word == value)) {
         return Some(format!("may not be {value:?}"));
@@ -69,41 +67,37 @@ fn bad_value(parameter: &Value, value: &str) -> Option<String> {
 
 #[test]
 fn every_call_fits_the_schema() {
-    let methods = methods();
-    let mistakes: Vec<String> = all(Newest::Nine).iter().flat_map(|call| mistakes(&methods, call)).collect();
+    let methods = schema_methods();
+    let mistakes: Vec<String> =
+        example_calls(PveMajorVersion::Nine).iter().flat_map(|call| schema_violations(&methods, call)).collect();
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
-/// A node of 8.4 refuses a whole call for one word it does not know.
+/// A node on 8.4 refuses a whole call if it does not know one of its parameters.
 #[test]
-fn what_an_older_node_is_sent_existed_there() {
-    let methods = methods();
-    for call in all(Newest::Eight) {
-        let (method, _) = find(&methods, &call).expect("checked above");
+fn calls_to_a_version_8_node_use_only_what_it_supports() {
+    let methods = schema_methods();
+    for call in example_calls(PveMajorVersion::Eight) {
+        let (method, _) = find_method(&methods, &call).expect("checked above");
         let at = format!("{} {}", call.method, call.path);
         assert_ne!(method["v84"], "absent", "{at} is new in 9");
-        let new: Vec<&str> = method["v84"]["params_only_9"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter_map(Value::as_str)
-            .collect();
-        let sent: Vec<&str> =
-            call.parameters.iter().map(|(name, _)| *name).filter(|name| new.contains(name)).collect();
+        let new: Vec<&str> =
+            method["v84"]["params_only_9"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        let sent: Vec<&str> = call.parameters.iter().map(|(name, _)| *name).filter(|name| new.contains(name)).collect();
         assert!(sent.is_empty(), "{at}: {sent:?} are new in 9");
     }
 }
 
-/// Where the schema names one right on one path, the published list names the same.
+/// Where the schema requires exactly one privilege on one path, pitlane's published list must name the same.
 #[test]
-fn the_rights_that_are_published_are_the_schemas() {
-    let methods = methods();
+fn published_privileges_match_the_schema() {
+    let methods = schema_methods();
     let mut compared = 0;
-    for call in all(Newest::Nine) {
-        let (method, _) = find(&methods, &call).expect("checked above");
+    for call in example_calls(PveMajorVersion::Nine) {
+        let (method, _) = find_method(&methods, &call).expect("checked above");
         let permissions = &method["permissions"];
         let check = &permissions["check"];
-        // Several rights of which any will do, and calls that answer everybody, are told in words.
+        // Skip calls that accept any of several privileges, or any user. The published list describes those in prose.
         let (Some(path), Some([right])) = (check[1].as_str(), check[2].as_array().map(Vec::as_slice)) else {
             continue;
         };
@@ -112,33 +106,28 @@ fn the_rights_that_are_published_are_the_schemas() {
         }
         let path = path.replace("{node}", "NODE").replace("{vmid}", "VMID");
         let wanted = format!("{} on {path}", right.as_str().expect("a right"));
-        assert_eq!(needs(call.name), wanted, "{}", call.name);
+        assert_eq!(required_privilege(call.name), wanted, "{}", call.name);
         compared += 1;
     }
     assert!(compared > 20);
 }
 
-/// The check must be able to fail.
+/// Proves that the schema check can fail.
 #[test]
 fn wrong_calls_are_found() {
-    let methods = methods();
+    let methods = schema_methods();
     let call = |method: &str, path: &str, parameters: &[(&'static str, &str)]| {
         let parameters = parameters.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
-        mistakes(&methods, &Plain { name: "", method: method.to_owned(), path: path.to_owned(), parameters })
-            .len()
+        schema_violations(
+            &methods,
+            &UntypedCall { name: "", method: method.to_owned(), path: path.to_owned(), parameters },
+        )
+        .len()
     };
     assert_eq!(call("GET", "/cluster/nonsense", &[]), 1, "no such path");
     assert_eq!(call("DELETE", "/cluster/status", &[]), 1, "no such method");
     assert_eq!(call("POST", "/nodes/a/qemu/100/migrate", &[]), 1, "no target");
-    assert_eq!(
-        call("POST", "/nodes/a/qemu/100/migrate", &[("target", "b"), ("bogus", "1")]),
-        1,
-        "unknown word"
-    );
-    assert_eq!(
-        call("POST", "/nodes/a/qemu/100/migrate", &[("target", "b"), ("online", "yes")]),
-        1,
-        "no boolean"
-    );
+    assert_eq!(call("POST", "/nodes/a/qemu/100/migrate", &[("target", "b"), ("bogus", "1")]), 1, "unknown word");
+    assert_eq!(call("POST", "/nodes/a/qemu/100/migrate", &[("target", "b"), ("online", "yes")]), 1, "no boolean");
     assert_eq!(call("POST", "/nodes/a/status", &[("command", "explode")]), 1, "not in the list");
 }

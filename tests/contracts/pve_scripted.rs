@@ -1,4 +1,4 @@
-//! A cluster of three members that answers from recordings, and can be told to misbehave.
+//! A fake three-member cluster that responds from recordings, and can be scripted to misbehave.
 
 use std::{
     fs,
@@ -11,9 +11,11 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use http::{Request, Response, StatusCode};
 use hyper::ext::ReasonPhrase;
-use pitlane::net::http::Failure;
+use pitlane::net::http::HttpCallError;
 use pitlane::{
-    adapters::pve::{ApiToken, Endpoint, HttpTransport, Member, Proxmox, Settings, TransportError, Trust},
+    adapters::pve::{
+        ApiToken, HttpTransport, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveEndpoint, TlsTrust, TransportError,
+    },
     model::{ids::NodeName, time::Time},
     ports::Clock,
 };
@@ -21,61 +23,61 @@ use serde_json::{Value, json};
 
 /// How one request is answered.
 #[derive(Clone)]
-pub enum Reply {
+pub enum ScriptedReply {
     Data(Value),
-    /// A part of a longer list.
+    /// One page of a list, with the list's total length.
     Page(Value, u64),
     Error(u16, &'static str),
-    /// No connection; the request was not sent.
+    /// The connection fails, so the request is never sent.
     NoConnection,
-    /// The connection ends before the answer.
+    /// The connection closes before the response.
     Closed,
     Silent,
-    /// The data comes after this time.
+    /// The data is sent after this delay.
     Slow(Duration, Value),
 }
 
-struct Rule {
-    /// Only when this member is asked.
+struct ScriptRule {
+    /// If set, the rule applies only to requests sent to this member.
     via: Option<&'static str>,
-    /// `GET /cluster/status`; a `*` at the end matches any rest.
+    /// The method and path, such as `GET /cluster/status`. A trailing `*` matches anything.
     call: String,
-    reply: Reply,
+    reply: ScriptedReply,
 }
 
-/// Later rules win over earlier ones.
+/// A transport that responds according to a list of rules. Later rules override earlier ones.
 #[derive(Default)]
-pub struct Script {
-    rules: Vec<Rule>,
-    /// `pve1: GET /cluster/status` and, for orders, the form.
+pub struct ScriptedCluster {
+    rules: Vec<ScriptRule>,
+    /// One line per request, such as `pve1: GET /cluster/status`, followed by the form data of a write.
     pub log: Mutex<Vec<String>>,
 }
 
-impl Script {
-    pub fn on(mut self, call: &str, reply: Reply) -> Script {
-        self.rules.push(Rule { via: None, call: call.to_owned(), reply });
+impl ScriptedCluster {
+    pub fn with_reply(mut self, call: &str, reply: ScriptedReply) -> ScriptedCluster {
+        self.rules.push(ScriptRule { via: None, call: call.to_owned(), reply });
         self
     }
 
-    pub fn via(mut self, member: &'static str, call: &str, reply: Reply) -> Script {
-        self.rules.push(Rule { via: Some(member), call: call.to_owned(), reply });
+    pub fn with_member_reply(mut self, member: &'static str, call: &str, reply: ScriptedReply) -> ScriptedCluster {
+        self.rules.push(ScriptRule { via: Some(member), call: call.to_owned(), reply });
         self
     }
 
-    pub fn asked(&self) -> Vec<String> {
+    pub fn logged_requests(&self) -> Vec<String> {
         self.log.lock().expect("no test panics while holding it").clone()
     }
 
-    /// Requests that begin so, without the member.
-    pub fn count(&self, call: &str) -> usize {
-        self.asked()
+    /// Counts the requests to any member whose method and path start with `call`.
+    pub fn count_requests(&self, call: &str) -> usize {
+        self.logged_requests()
             .iter()
             .filter(|line| line.split_once(": ").is_some_and(|(_, c)| c.starts_with(call)))
             .count()
     }
 
-    fn reply(&self, member: &str, call: &str) -> Reply {
-        let fits = |rule: &&Rule| {
+    fn find_reply(&self, member: &str, call: &str) -> ScriptedReply {
+        let fits = |rule: &&ScriptRule| {
             let path = match rule.call.strip_suffix('*') {
                 Some(prefix) => call.starts_with(prefix),
                 None => call == rule.call,
@@ -86,15 +88,15 @@ impl Script {
             .iter()
             .rev()
             .find(fits)
-            .map_or(Reply::Error(501, "not in the script"), |rule| rule.reply.clone())
+            .map_or(ScriptedReply::Error(501, "not in the script"), |rule| rule.reply.clone())
     }
 }
 
 #[async_trait]
-impl HttpTransport for Script {
-    async fn call(
+impl HttpTransport for ScriptedCluster {
+    async fn send_request(
         &self,
-        endpoint: &Endpoint,
+        endpoint: &PveEndpoint,
         request: Request<Bytes>,
     ) -> Result<Response<Bytes>, TransportError> {
         let path = request.uri().path().trim_start_matches("/api2/json").to_owned();
@@ -103,26 +105,26 @@ impl HttpTransport for Script {
         let line = format!("{}: {call} {form}", endpoint.node).trim_end().to_owned();
         self.log.lock().expect("no test panics while holding it").push(line);
         let node = endpoint.node.clone();
-        match self.reply(&endpoint.node, &call) {
-            Reply::Data(data) => Ok(response(200, "OK", &json!({ "data": data }).to_string())),
-            Reply::Page(data, total) => {
-                Ok(response(200, "OK", &json!({ "data": data, "total": total }).to_string()))
+        match self.find_reply(&endpoint.node, &call) {
+            ScriptedReply::Data(data) => Ok(http_response(200, "OK", &json!({ "data": data }).to_string())),
+            ScriptedReply::Page(data, total) => {
+                Ok(http_response(200, "OK", &json!({ "data": data, "total": total }).to_string()))
             }
-            Reply::Error(status, reason) => Ok(response(status, reason, "")),
-            Reply::NoConnection => {
-                Err(TransportError { node, failure: Failure::NoConnection("refused".into()) })
+            ScriptedReply::Error(status, reason) => Ok(http_response(status, reason, "")),
+            ScriptedReply::NoConnection => {
+                Err(TransportError { node, failure: HttpCallError::NoConnection("refused".into()) })
             }
-            Reply::Closed => Err(TransportError { node, failure: Failure::Closed("reset".into()) }),
-            Reply::Slow(takes, data) => {
+            ScriptedReply::Closed => Err(TransportError { node, failure: HttpCallError::Closed("reset".into()) }),
+            ScriptedReply::Slow(takes, data) => {
                 tokio::time::sleep(takes).await;
-                Ok(response(200, "OK", &json!({ "data": data }).to_string()))
+                Ok(http_response(200, "OK", &json!({ "data": data }).to_string()))
             }
-            Reply::Silent => std::future::pending().await,
+            ScriptedReply::Silent => std::future::pending().await,
         }
     }
 }
 
-fn response(status: u16, reason: &str, body: &str) -> Response<Bytes> {
+fn http_response(status: u16, reason: &str, body: &str) -> Response<Bytes> {
     let mut response = Response::new(Bytes::from(body.to_owned()));
     *response.status_mut() = StatusCode::from_u16(status).expect("a status");
     let reason = ReasonPhrase::try_from(reason.as_bytes()).expect("a reason");
@@ -130,89 +132,88 @@ fn response(status: u16, reason: &str, body: &str) -> Response<Bytes> {
     response
 }
 
-/// The data of a recorded answer.
-pub fn recorded(name: &str) -> Reply {
-    let path =
-        PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/data/pve/recordings/{name}.json"));
+/// Returns the data of a recorded response as a reply.
+pub fn recorded_reply(name: &str) -> ScriptedReply {
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/data/pve/recordings/{name}.json"));
     let recording: Value = serde_json::from_slice(&fs::read(path).expect("a recording")).expect("JSON");
-    Reply::Data(recording["response"]["body"]["data"].clone())
+    ScriptedReply::Data(recording["response"]["body"]["data"].clone())
 }
 
-/// No recording asks pve3: its view is the others', but for who is local.
-fn asked_of_pve3() -> Reply {
-    let Reply::Data(mut rows) = recorded("get-cluster-status-3nodes") else {
+/// No recording queries pve3, so its cluster status is another member's, with the `local` flag changed.
+fn cluster_status_of_pve3() -> ScriptedReply {
+    let ScriptedReply::Data(mut rows) = recorded_reply("get-cluster-status-3nodes") else {
         unreachable!("a recorded success")
     };
     for row in rows.as_array_mut().expect("rows") {
         row["local"] = json!(i32::from(row["name"] == "pve3"));
     }
-    Reply::Data(rows)
+    ScriptedReply::Data(rows)
 }
 
-/// Three members, all well; pve1 has 101 (HA), 103 (local disk), 104 (USB), 105 (template).
-pub fn healthy() -> Script {
+/// Returns three healthy members. pve1 has guests 101 (HA), 103 (local disk), 104 (USB) and 105 (template).
+pub fn healthy_cluster() -> ScriptedCluster {
     let services = json!([
         {"service": "corosync", "active-state": "active", "state": "running", "unit-state": "enabled"},
         {"service": "chrony", "active-state": "failed", "state": "dead", "unit-state": "enabled"},
         {"service": "syslog", "active-state": "inactive", "state": "dead", "unit-state": "not-found"},
     ]);
     let shared = json!({"scsi0": "shared:102/vm-102-disk-0.qcow2,size=1G", "onboot": 1});
-    Script::default()
-        .on("GET /cluster/status", recorded("get-cluster-status-3nodes"))
-        .via("pve2", "GET /cluster/status", recorded("get-cluster-status-3nodes-via-pve2"))
-        .via("pve3", "GET /cluster/status", asked_of_pve3())
-        .on("GET /cluster/resources", recorded("get-cluster-resources"))
-        .on("GET /cluster/ha/status/manager_status", recorded("get-ha-manager-status-active"))
-        .on("GET /cluster/ha/resources", recorded("get-ha-resources"))
-        .on("GET /cluster/ha/rules", recorded("get-ha-rules-empty"))
-        .on(
+    ScriptedCluster::default()
+        .with_reply("GET /cluster/status", recorded_reply("get-cluster-status-3nodes"))
+        .with_member_reply("pve2", "GET /cluster/status", recorded_reply("get-cluster-status-3nodes-via-pve2"))
+        .with_member_reply("pve3", "GET /cluster/status", cluster_status_of_pve3())
+        .with_reply("GET /cluster/resources", recorded_reply("get-cluster-resources"))
+        .with_reply("GET /cluster/ha/status/manager_status", recorded_reply("get-ha-manager-status-active"))
+        .with_reply("GET /cluster/ha/resources", recorded_reply("get-ha-resources"))
+        .with_reply("GET /cluster/ha/rules", recorded_reply("get-ha-rules-empty"))
+        .with_reply(
             "GET /cluster/ha/groups",
-            Reply::Error(500, "cannot index groups: ha groups have been migrated to rules"),
+            ScriptedReply::Error(500, "cannot index groups: ha groups have been migrated to rules"),
         )
-        .on("GET /cluster/options", recorded("get-cluster-options"))
-        .on("GET /cluster/config/nodes", recorded("get-cluster-config-nodes"))
-        .on("GET /cluster/config/qdevice", Reply::Data(json!({})))
-        .on("GET /access/permissions", recorded("get-access-permissions"))
-        .on("GET /nodes/pve1/qemu", recorded("get-nodes-qemu-full"))
-        .on("GET /nodes/pve1/lxc", recorded("get-nodes-lxc"))
-        .on("GET /nodes/pve1/tasks", recorded("get-nodes-tasks-after-reboot"))
-        .on("GET /nodes/pve1/services", Reply::Data(services))
-        .on("GET /nodes/pve1/time", recorded("get-nodes-time"))
-        .on("GET /nodes/pve1/version", recorded("get-version"))
-        .on("GET /nodes/pve2/version", recorded("get-version"))
-        .on("GET /nodes/pve1/qemu/*", Reply::Data(shared))
-        .on("GET /nodes/pve1/qemu/101/migrate", recorded("get-qemu-migrate-preconditions-ha-strict"))
-        .on("GET /nodes/pve1/qemu/102/migrate", recorded("get-qemu-migrate-preconditions-stopped"))
-        .on("GET /nodes/pve1/qemu/103/migrate", recorded("get-qemu-migrate-preconditions"))
-        .on("GET /nodes/pve1/qemu/104/migrate", recorded("get-qemu-migrate-preconditions-localresource"))
-        .on("GET /nodes/pve1/qemu/105/migrate", recorded("get-qemu-migrate-preconditions-stopped"))
-        .on("GET /nodes/pve1/qemu/103/config", recorded("get-qemu-config-103"))
-        .on("GET /nodes/pve1/replication", recorded("get-nodes-replication"))
-        .on("GET /nodes/pve1/lxc/200/config", recorded("get-nodes-lxc-config"))
-        .on("GET /nodes/pve1/lxc/200/migrate", recorded("get-nodes-lxc-migrate"))
+        .with_reply("GET /cluster/options", recorded_reply("get-cluster-options"))
+        .with_reply("GET /cluster/config/nodes", recorded_reply("get-cluster-config-nodes"))
+        .with_reply("GET /cluster/config/qdevice", ScriptedReply::Data(json!({})))
+        .with_reply("GET /access/permissions", recorded_reply("get-access-permissions"))
+        .with_reply("GET /nodes/pve1/qemu", recorded_reply("get-nodes-qemu-full"))
+        .with_reply("GET /nodes/pve1/lxc", recorded_reply("get-nodes-lxc"))
+        .with_reply("GET /nodes/pve1/tasks", recorded_reply("get-nodes-tasks-after-reboot"))
+        .with_reply("GET /nodes/pve1/services", ScriptedReply::Data(services))
+        .with_reply("GET /nodes/pve1/time", recorded_reply("get-nodes-time"))
+        .with_reply("GET /nodes/pve1/version", recorded_reply("get-version"))
+        .with_reply("GET /nodes/pve2/version", recorded_reply("get-version"))
+        .with_reply("GET /nodes/pve1/qemu/*", ScriptedReply::Data(shared))
+        .with_reply("GET /nodes/pve1/qemu/101/migrate", recorded_reply("get-qemu-migrate-preconditions-ha-strict"))
+        .with_reply("GET /nodes/pve1/qemu/102/migrate", recorded_reply("get-qemu-migrate-preconditions-stopped"))
+        .with_reply("GET /nodes/pve1/qemu/103/migrate", recorded_reply("get-qemu-migrate-preconditions"))
+        .with_reply("GET /nodes/pve1/qemu/104/migrate", recorded_reply("get-qemu-migrate-preconditions-localresource"))
+        .with_reply("GET /nodes/pve1/qemu/105/migrate", recorded_reply("get-qemu-migrate-preconditions-stopped"))
+        .with_reply("GET /nodes/pve1/qemu/103/config", recorded_reply("get-qemu-config-103"))
+        .with_reply("GET /nodes/pve1/replication", recorded_reply("get-nodes-replication"))
+        .with_reply("GET /nodes/pve1/lxc/200/config", recorded_reply("get-nodes-lxc-config"))
+        .with_reply("GET /nodes/pve1/lxc/200/migrate", recorded_reply("get-nodes-lxc-migrate"))
 }
 
-/// The port over the script, with little patience.
-pub fn proxmox(script: &Arc<Script>) -> Proxmox {
-    let member = |name: &str| Member {
+/// Returns the Proxmox adapter on top of `script`, with short timeouts.
+pub fn scripted_adapter(script: &Arc<ScriptedCluster>) -> ProxmoxAdapter {
+    let member = |name: &str| ProxmoxMember {
         node: NodeName::from(name),
         url: format!("https://{name}:8006"),
-        trust: Trust::System,
+        trust: TlsTrust::System,
     };
     let members = ["pve1", "pve2", "pve3"].map(member).to_vec();
-    let mut settings = Settings::new(members, ApiToken::new("pitlane@pve!ctl", "secret"));
-    settings.look_within = Duration::from_secs(1);
+    let mut settings = ProxmoxOptions::new(members, ApiToken::new("pitlane@pve!ctl", "secret"));
+    settings.observation_timeout = Duration::from_secs(1);
     settings.limits.deadline = Duration::from_millis(800);
-    Proxmox::through(script.clone(), settings, Arc::new(Noon))
+    ProxmoxAdapter::with_transport(script.clone(), settings, Arc::new(RecordingClock))
 }
 
-/// Two minutes after the time recorded in `get-nodes-time`.
-pub struct Noon;
+/// A clock fixed at two minutes after the time recorded in `get-nodes-time`.
+pub struct RecordingClock;
 
-pub const NOON: i64 = 1_795_302_273;
+pub const RECORDING_NOW_SECS: i64 = 1_795_302_273;
 
-impl Clock for Noon {
+impl Clock for RecordingClock {
     fn now(&self) -> Time {
-        Time::from_second(NOON).expect("a valid instant")
+        Time::from_second(RECORDING_NOW_SECS).expect("a valid instant")
     }
 }

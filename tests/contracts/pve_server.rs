@@ -1,4 +1,4 @@
-//! A server on loopback that speaks TLS and says exactly the bytes it is told to: proxies and old Perl code say things that
+//! A loopback TLS server that sends exactly the bytes it is given, because proxies and old Perl code send things that
 //! no well-behaved library would.
 
 use std::sync::{
@@ -6,7 +6,7 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering::SeqCst},
 };
 
-use pitlane::adapters::pve::Fingerprint;
+use pitlane::adapters::pve::CertificateFingerprint;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use rustls::{
     ServerConfig,
@@ -23,71 +23,73 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
 /// What the server does with one request.
 #[derive(Clone)]
-pub enum Act {
-    /// These bytes, and the connection stays open.
-    Say(String),
-    /// These bytes, and the end of the connection.
-    SayAndClose(String),
+pub enum RawServerAction {
+    /// Sends these bytes and keeps the connection open.
+    Respond(String),
+    /// Sends these bytes and closes the connection.
+    RespondAndClose(String),
     Close,
-    /// Nothing, until the client goes away.
-    Silence,
-    /// A body that does not end, after this head.
+    /// Sends nothing, and waits until the client disconnects.
+    Hang,
+    /// Sends these headers, followed by an endless body.
     Flood(String),
-    /// Waits for a permit of [`Server::gate`], then answers.
+    /// Waits for a permit of [`RawTlsServer::gate`], then responds.
     Gated(String),
 }
 
-type Script = dyn Fn(&Seen) -> Act + Send + Sync;
+type RawServerScript = dyn Fn(&RawRequest) -> RawServerAction + Send + Sync;
 
-/// One request, as it arrived.
+/// One request that the server received.
 #[derive(Clone, Debug)]
-pub struct Seen {
-    /// The first line and the headers.
+pub struct RawRequest {
+    /// The request line and the headers.
     pub head: String,
-    /// Counted from 0.
+    /// The index of the request's connection, from 0.
     pub connection: usize,
-    /// Counted from 0 on its connection.
+    /// The index of the request on its connection, from 0.
     pub number: usize,
 }
 
-pub struct Server {
+pub struct RawTlsServer {
     pub url: String,
-    pub fingerprint: Fingerprint,
+    pub fingerprint: CertificateFingerprint,
     /// PEM of the authority that signed the server's certificate.
     pub authority: String,
     pub gate: Arc<Semaphore>,
-    state: Arc<State>,
+    state: Arc<RawServerState>,
     accepting: JoinHandle<()>,
 }
 
-struct State {
-    script: Box<Script>,
-    seen: Mutex<Vec<Seen>>,
-    now: AtomicUsize,
-    most: AtomicUsize,
-    flooded: AtomicUsize,
+struct RawServerState {
+    script: Box<RawServerScript>,
+    requests: Mutex<Vec<RawRequest>>,
+    in_flight: AtomicUsize,
+    in_flight_peak: AtomicUsize,
+    flooded_bytes: AtomicUsize,
     gate: Arc<Semaphore>,
 }
 
-impl Drop for Server {
+impl Drop for RawTlsServer {
     fn drop(&mut self) {
         self.accepting.abort();
     }
 }
 
-impl Server {
-    pub async fn start(script: impl Fn(&Seen) -> Act + Send + Sync + 'static) -> Server {
-        Server::named("127.0.0.1:0", "127.0.0.1", script).await.expect("a free port")
+impl RawTlsServer {
+    pub async fn start_scripted(
+        script: impl Fn(&RawRequest) -> RawServerAction + Send + Sync + 'static,
+    ) -> RawTlsServer {
+        RawTlsServer::start_at("127.0.0.1:0", "127.0.0.1", script).await.expect("a free port")
     }
 
-    /// At this address, with a certificate for this name. The port may be taken.
-    pub async fn named(
+    /// Starts a server at `address` with a certificate for `name`. This fails if the port is in use.
+    pub async fn start_at(
         address: &str,
         name: &str,
-        script: impl Fn(&Seen) -> Act + Send + Sync + 'static,
-    ) -> std::io::Result<Server> {
-        let (authority, leaf, key) = certificates(name);
-        let fingerprint = Fingerprint::of(&leaf);
+        script: impl Fn(&RawRequest) -> RawServerAction + Send + Sync + 'static,
+    ) -> std::io::Result<RawTlsServer> {
+        let (authority, leaf, key) = generate_certificates(name);
+        let fingerprint = CertificateFingerprint::from_certificate(&leaf);
         let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
             .expect("ring speaks TLS 1.2 and 1.3")
@@ -97,54 +99,51 @@ impl Server {
         let listener = TcpListener::bind(address).await?;
         let url = format!("https://{}", listener.local_addr().expect("bound"));
         let gate = Arc::new(Semaphore::new(0));
-        let state = Arc::new(State {
+        let state = Arc::new(RawServerState {
             script: Box::new(script),
-            seen: Mutex::default(),
-            now: AtomicUsize::new(0),
-            most: AtomicUsize::new(0),
-            flooded: AtomicUsize::new(0),
+            requests: Mutex::default(),
+            in_flight: AtomicUsize::new(0),
+            in_flight_peak: AtomicUsize::new(0),
+            flooded_bytes: AtomicUsize::new(0),
             gate: gate.clone(),
         });
-        let accepting = tokio::spawn(accept(listener, TlsAcceptor::from(Arc::new(config)), state.clone()));
-        Ok(Server { url, fingerprint, authority, gate, state, accepting })
+        let accepting = tokio::spawn(accept_connections(listener, TlsAcceptor::from(Arc::new(config)), state.clone()));
+        Ok(RawTlsServer { url, fingerprint, authority, gate, state, accepting })
     }
 
-    /// Answers every request with these bytes.
-    pub async fn saying(bytes: &str) -> Server {
-        let act = Act::Say(bytes.to_owned());
-        Server::start(move |_| act.clone()).await
+    /// Starts a server that responds to every request with these bytes.
+    pub async fn start_responding(bytes: &str) -> RawTlsServer {
+        let action = RawServerAction::Respond(bytes.to_owned());
+        RawTlsServer::start_scripted(move |_| action.clone()).await
     }
 
-    /// When this returns nobody listens any more.
+    /// Stops the server. The port is closed when this returns.
     pub async fn stop(&mut self) {
         self.accepting.abort();
         let _ = (&mut self.accepting).await;
     }
 
-    pub fn seen(&self) -> Vec<Seen> {
-        self.state.seen.lock().expect("no panic while held").clone()
+    pub fn received_requests(&self) -> Vec<RawRequest> {
+        self.state.requests.lock().expect("no panic while held").clone()
     }
 
-    /// Requests being answered at this moment, and the most there ever were.
+    /// Returns the number of requests in progress, and the highest it has been.
     pub fn in_flight(&self) -> (usize, usize) {
-        (self.state.now.load(SeqCst), self.state.most.load(SeqCst))
+        (self.state.in_flight.load(SeqCst), self.state.in_flight_peak.load(SeqCst))
     }
 
-    /// Bytes of a flood that the client took.
-    pub fn flooded(&self) -> usize {
-        self.state.flooded.load(SeqCst)
+    /// Returns how many bytes of an endless body the client has accepted.
+    pub fn flooded_bytes(&self) -> usize {
+        self.state.flooded_bytes.load(SeqCst)
     }
 }
 
-/// An answer as pveproxy writes it.
-pub fn answer(status: u16, reason: &str, body: &str) -> String {
-    format!(
-        "HTTP/1.1 {status} {reason}\r\nServer: pve-api-daemon/3.0\r\nContent-Length: {}\r\n\r\n{body}",
-        body.len()
-    )
+/// Formats a response as pveproxy writes it.
+pub fn pveproxy_response(status: u16, reason: &str, body: &str) -> String {
+    format!("HTTP/1.1 {status} {reason}\r\nServer: pve-api-daemon/3.0\r\nContent-Length: {}\r\n\r\n{body}", body.len())
 }
 
-fn certificates(name: &str) -> (String, CertificateDer<'static>, PrivateKeyDer<'static>) {
+fn generate_certificates(name: &str) -> (String, CertificateDer<'static>, PrivateKeyDer<'static>) {
     let authority_key = KeyPair::generate().expect("a key");
     let mut authority = CertificateParams::new(Vec::new()).expect("no names");
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -155,54 +154,61 @@ fn certificates(name: &str) -> (String, CertificateDer<'static>, PrivateKeyDer<'
     (pem, leaf.der().clone(), PrivateKeyDer::try_from(key.serialize_der()).expect("a key in PKCS 8"))
 }
 
-async fn accept(listener: TcpListener, tls: TlsAcceptor, state: Arc<State>) {
+async fn accept_connections(listener: TcpListener, tls: TlsAcceptor, state: Arc<RawServerState>) {
     for connection in 0.. {
         let Ok((stream, _)) = listener.accept().await else { return };
-        tokio::spawn(serve(stream, tls.clone(), state.clone(), connection));
+        tokio::spawn(serve_connection(stream, tls.clone(), state.clone(), connection));
     }
 }
 
-/// Ends when the client goes away or the script closes; the error has nobody to be told to.
-async fn serve(stream: TcpStream, tls: TlsAcceptor, state: Arc<State>, connection: usize) -> Option<()> {
+/// Serves one connection until the client disconnects or the script closes it. Errors are ignored.
+async fn serve_connection(
+    stream: TcpStream,
+    tls: TlsAcceptor,
+    state: Arc<RawServerState>,
+    connection: usize,
+) -> Option<()> {
     let mut stream = tls.accept(stream).await.ok()?;
     for number in 0.. {
         let head = read_request(&mut stream).await?;
-        let seen = Seen { head, connection, number };
-        let act = (state.script)(&seen);
-        state.seen.lock().expect("no panic while held").push(seen);
-        state.most.fetch_max(state.now.fetch_add(1, SeqCst) + 1, SeqCst);
-        let goes_on = perform(&mut stream, &act, &state).await;
-        state.now.fetch_sub(1, SeqCst);
-        if !goes_on {
-            // Without TLS's own farewell, as a crashed worker would.
+        let seen = RawRequest { head, connection, number };
+        let action = (state.script)(&seen);
+        state.requests.lock().expect("no panic while held").push(seen);
+        state.in_flight_peak.fetch_max(state.in_flight.fetch_add(1, SeqCst) + 1, SeqCst);
+        let stays_open = perform_action(&mut stream, &action, &state).await;
+        state.in_flight.fetch_sub(1, SeqCst);
+        if !stays_open {
+            // Close without a TLS close_notify, as a crashed worker would.
             return None;
         }
     }
     None
 }
 
-async fn perform(stream: &mut TlsStream<TcpStream>, act: &Act, state: &State) -> bool {
-    match act {
-        Act::Say(bytes) => stream.write_all(bytes.as_bytes()).await.is_ok() && stream.flush().await.is_ok(),
-        Act::SayAndClose(bytes) => {
+async fn perform_action(stream: &mut TlsStream<TcpStream>, action: &RawServerAction, state: &RawServerState) -> bool {
+    match action {
+        RawServerAction::Respond(bytes) => {
+            stream.write_all(bytes.as_bytes()).await.is_ok() && stream.flush().await.is_ok()
+        }
+        RawServerAction::RespondAndClose(bytes) => {
             let _ = stream.write_all(bytes.as_bytes()).await;
             let _ = stream.flush().await;
             false
         }
-        Act::Close => false,
-        Act::Silence => {
+        RawServerAction::Close => false,
+        RawServerAction::Hang => {
             let _ = stream.read_u8().await;
             false
         }
-        Act::Flood(head) => {
+        RawServerAction::Flood(head) => {
             let mut open = stream.write_all(head.as_bytes()).await.is_ok();
             while open {
                 open = stream.write_all(&[b' '; 4096]).await.is_ok();
-                state.flooded.fetch_add(4096, SeqCst);
+                state.flooded_bytes.fetch_add(4096, SeqCst);
             }
             false
         }
-        Act::Gated(bytes) => {
+        RawServerAction::Gated(bytes) => {
             let permit = state.gate.acquire().await.expect("never closed");
             permit.forget();
             stream.write_all(bytes.as_bytes()).await.is_ok() && stream.flush().await.is_ok()
@@ -210,16 +216,14 @@ async fn perform(stream: &mut TlsStream<TcpStream>, act: &Act, state: &State) ->
     }
 }
 
-/// The head; a body of known length is read and dropped.
+/// Returns the request line and headers. A body of known length is read and discarded.
 async fn read_request(stream: &mut TlsStream<TcpStream>) -> Option<String> {
     let mut bytes = Vec::new();
     while !bytes.ends_with(b"\r\n\r\n") {
         bytes.push(stream.read_u8().await.ok()?);
     }
     let head = String::from_utf8(bytes).ok()?;
-    let length = head
-        .lines()
-        .find_map(|line| line.to_lowercase().strip_prefix("content-length:")?.trim().parse().ok());
+    let length = head.lines().find_map(|line| line.to_lowercase().strip_prefix("content-length:")?.trim().parse().ok());
     let mut body = vec![0; length.unwrap_or(0)];
     stream.read_exact(&mut body).await.ok()?;
     Some(head)

@@ -1,5 +1,5 @@
-//! What a genuine Proxmox VE 9.2.11 answered about guests that a node cannot run (`tests/data/pve/refusals`). The adapter reads
-//! these answers, and the simulation refuses in the same words.
+//! Tests with the responses of a real Proxmox VE 9.2.11 about guests that a node cannot run
+//! (`tests/data/pve/refusals`). The adapter must parse them, and the simulation must refuse with the same messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,73 +7,67 @@ use std::sync::Arc;
 use pitlane::adapters::pve::{detail, wire};
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::{GuestDetail, GuestKind};
-use pitlane::ports::Pve;
+use pitlane::ports::PvePort;
 use serde_json::{Value, json};
 
-use crate::contracts::pve_scripted::{Reply, healthy, proxmox, recorded};
-use crate::stories::{script, setting::setting};
+use crate::contracts::pve_scripted::{ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter};
+use crate::stories::{script, setup::build_cluster_and_rules};
 
-fn data(name: &str) -> Value {
-    let Reply::Data(data) = recorded(&format!("../refusals/{name}")) else {
+fn recorded_data(name: &str) -> Value {
+    let ScriptedReply::Data(data) = recorded_reply(&format!("../refusals/{name}")) else {
         unreachable!("a recorded success")
     };
     data
 }
 
-fn guest(config: Value, preconditions: &str) -> GuestDetail {
-    let config: wire::GuestConfig = serde_json::from_value(config).expect("a configuration");
-    let preconditions: wire::Preconditions =
-        serde_json::from_value(data(preconditions)).expect("preconditions");
-    detail::guest(GuestKind::Qemu, None, &config, Some(&preconditions), &BTreeMap::new())
+fn guest_detail(config: Value, preconditions: &str) -> GuestDetail {
+    let config: wire::RawGuestConfig = serde_json::from_value(config).expect("a configuration");
+    let preconditions: wire::PreconditionsResponse =
+        serde_json::from_value(recorded_data(preconditions)).expect("preconditions");
+    detail::guest_detail(GuestKind::Qemu, None, &config, Some(&preconditions), &BTreeMap::new())
 }
 
 #[tokio::test]
 async fn only_the_node_itself_says_at_once_that_its_storage_is_down() {
-    let rows = data("storage-down-resources");
+    let rows = recorded_data("storage-down-resources");
     let listed = rows.as_array().expect("rows").iter().find(|row| row["id"] == "storage/pve3/shared");
     assert_eq!(listed.expect("the storage's row")["status"], "available");
-    assert!(guest(json!({}), "storage-down-vm-preconditions").refused.is_empty(), "Proxmox allows the node");
+    assert!(guest_detail(json!({}), "storage-down-vm-preconditions").refused.is_empty(), "Proxmox allows the node");
 
-    let script =
-        Arc::new(healthy().on("GET /nodes/pve3/storage", Reply::Data(data("storage-down-node-storage"))));
-    let down = proxmox(&script).storages_down(&"pve3".into(), &BTreeSet::new()).await;
+    let script = Arc::new(
+        healthy_cluster()
+            .with_reply("GET /nodes/pve3/storage", ScriptedReply::Data(recorded_data("storage-down-node-storage"))),
+    );
+    let down = scripted_adapter(&script).read_inactive_storages(&"pve3".into(), &BTreeSet::new()).await;
     assert_eq!(down, Ok(["shared".to_owned()].into()));
 }
 
 #[test]
 fn the_preconditions_name_the_nodes_of_a_mapping_and_not_the_owner_of_a_volume() {
-    let mapped = guest(json!({"usb0": "mapping=dongle"}), "mapping-usb-running-preconditions");
+    let mapped = guest_detail(json!({"usb0": "mapping=dongle"}), "mapping-usb-running-preconditions");
     assert_eq!(mapped.requirements.mappings["usb0"].missing_on, Some([NodeName::from("pve3")].into()));
 
-    let foreign = guest(json!({}), "foreign-volume-preconditions");
+    let foreign = guest_detail(json!({}), "foreign-volume-preconditions");
     assert!(foreign.refused.is_empty() && foreign.local_disks.contains_key("local:9999/vm-9999-disk-0.raw"));
 }
 
 #[test]
-fn the_simulation_refuses_in_the_recorded_words() {
-    for (recording, lines, words) in [
+fn the_simulation_refuses_with_the_recorded_messages() {
+    for (recording, lines, message) in [
         (
             "vcpus-migrate-task-log",
             "give 101 sockets 1 cores 4\nnode pve2 threads 2",
             "MAX 2 vcpus allowed per VM on this node",
         ),
         ("foreign-volume-migrate-task-log", "give 101 volume-of 9999", "owned by other VM (owner = VM 9999)"),
-        (
-            "cicustom-start-task-status",
-            "give 101 cicustom on pve1",
-            "volume 'local:snippets/user.yaml' does not exist",
-        ),
-        (
-            "hookscript-start-task-status",
-            "give 101 hookscript on pve1",
-            "on pre-start: script 'local:snippets/hook.",
-        ),
+        ("cicustom-start-task-status", "give 101 cicustom on pve1", "volume 'local:snippets/user.yaml' does not exist"),
+        ("hookscript-start-task-status", "give 101 hookscript on pve1", "on pre-start: script 'local:snippets/hook."),
     ] {
-        assert!(data(recording).to_string().contains(words), "{recording}");
-        let script = script::parse(&format!("nodes 3\nvm 101 on pve1\n{lines}")).expect("a script");
+        assert!(recorded_data(recording).to_string().contains(message), "{recording}");
+        let script = script::parse_story_script(&format!("nodes 3\nvm 101 on pve1\n{lines}")).expect("a script");
         let (world, guest, target) =
-            (setting(&script).expect("a setting").0, GuestId(101), NodeName::from("pve2"));
+            (build_cluster_and_rules(&script).expect("a setting").0, GuestId(101), NodeName::from("pve2"));
         let refusal = world.start_refusal(guest, &target).or_else(|| world.migration_refusal(guest, &target));
-        assert!(refusal.as_ref().is_some_and(|refusal| refusal.contains(words)), "{recording}: {refusal:?}");
+        assert!(refusal.as_ref().is_some_and(|refusal| refusal.contains(message)), "{recording}: {refusal:?}");
     }
 }

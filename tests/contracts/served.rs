@@ -1,4 +1,5 @@
-//! The webhook with its store, served: in this process, or in a child that can be killed and measured.
+//! Serves the alert webhook with its store, either in this process or in a child process that can be killed and
+//! measured.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -9,7 +10,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
-use pitlane::adapters::alertmanager::{Answer, Intake, Limits, Receiver, Tokens, router};
+use pitlane::adapters::alertmanager::{
+    IntakeLimits, IntakeOutcome, WebhookIntake, WebhookState, WebhookTokens, webhook_router,
+};
 use pitlane::adapters::store::{self, SqliteStore};
 use pitlane::model::access::{KnownToken, Role};
 use pitlane::model::time::Time;
@@ -19,88 +22,88 @@ use tokio::sync::Notify;
 
 pub const TOKEN: &str = "a token for tests";
 
-/// Known, but not to deliver alerts.
-pub const OPERATOR: &str = "an operator's token";
+/// A valid token whose role may not deliver alerts.
+pub const OPERATOR_TOKEN: &str = "an operator's token";
 
-/// Tells a child which state directory to serve.
-const DIR: &str = "PITLANE_TEST_SERVES";
+/// The environment variable that tells a child process which state directory to serve.
+const STATE_DIR_VAR: &str = "PITLANE_TEST_SERVES";
 
-/// No answer takes longer than this, on the slowest machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Longer than any response takes, even on the slowest machine.
+const GENEROUS_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The machine's clock.
-pub struct Wall;
+/// The system clock.
+pub struct TestWallClock;
 
-impl Clock for Wall {
+impl Clock for TestWallClock {
     fn now(&self) -> Time {
         Time::now()
     }
 }
 
-/// Serves this on a free port of loopback, and says where.
-pub async fn loopback(app: Router) -> SocketAddr {
+/// Serves `app` on a free loopback port and returns its address.
+pub async fn serve_on_loopback(app: Router) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = listener.local_addr().expect("bound");
     tokio::spawn(async move { axum::serve(listener, app).await });
     address
 }
 
-/// A webhook in this process.
-pub struct Served {
+/// A webhook that is served in this process.
+pub struct InProcessWebhook {
     pub address: SocketAddr,
     pub store: SqliteStore,
     pub wake: Arc<Notify>,
-    pub intake: Arc<Intake>,
-    /// Set when a delivery left alerts out.
+    pub intake: Arc<WebhookIntake>,
+    /// Set when a delivery omitted some alerts.
     pub missed: Arc<AtomicBool>,
-    /// What was answered, in order.
-    pub answers: Arc<Mutex<Vec<Answer>>>,
+    /// The webhook's responses, in order.
+    pub answers: Arc<Mutex<Vec<IntakeOutcome>>>,
 }
 
-pub async fn here(dir: &Path, limits: Limits) -> Served {
-    let store = store::open(dir, Arc::new(Wall)).expect("opens");
+pub async fn serve_in_process(dir: &Path, limits: IntakeLimits) -> InProcessWebhook {
+    let store = store::open_store(dir, Arc::new(TestWallClock)).expect("opens");
     let missed = Arc::new(AtomicBool::new(false));
-    let (wake, intake) = (Arc::new(Notify::new()), Arc::new(Intake::new(limits, Arc::clone(&missed))));
+    let (wake, intake) = (Arc::new(Notify::new()), Arc::new(WebhookIntake::new(limits, Arc::clone(&missed))));
     let answers = Arc::new(Mutex::new(Vec::new()));
-    let told = answers.clone();
-    let receiver = Receiver {
+    let recorded = answers.clone();
+    let receiver = WebhookState {
         store: Arc::new(store.clone()),
-        clock: Arc::new(Wall),
+        clock: Arc::new(TestWallClock),
         wake: wake.clone(),
         intake: intake.clone(),
-        tokens: Tokens::of(&[
-            known("another", Role::Alerts),
-            known(TOKEN, Role::Alerts),
-            known(OPERATOR, Role::Operate),
+        tokens: WebhookTokens::from_known_tokens(&[
+            known_token("another", Role::Alerts),
+            known_token(TOKEN, Role::Alerts),
+            known_token(OPERATOR_TOKEN, Role::Operate),
         ]),
-        on_answer: Arc::new(move |answer| told.lock().expect("whole").push(answer.clone())),
+        on_outcome: Arc::new(move |answer| recorded.lock().expect("whole").push(answer.clone())),
     };
-    let address = loopback(router(receiver)).await;
-    Served { address, store, wake, intake, missed, answers }
+    let address = serve_on_loopback(webhook_router(receiver)).await;
+    InProcessWebhook { address, store, wake, intake, missed, answers }
 }
 
-fn known(token: &str, role: Role) -> KnownToken {
+fn known_token(token: &str, role: Role) -> KnownToken {
     KnownToken { name: "test".into(), role, sha256: Sha256::digest(token).into(), clusters: None }
 }
 
-/// The same webhook in a child process: this very test program, told to run `test` only.
-pub struct InChild {
+/// The webhook in a child process, which is this test binary running a single test.
+pub struct ChildWebhook {
     child: Child,
     pub address: SocketAddr,
 }
 
-impl InChild {
-    /// `test` must begin with [`serve_if_child`].
-    pub fn start(test: &str, dir: &Path) -> Self {
+impl ChildWebhook {
+    /// Starts a child process that runs `test`, which must begin with [`serve_if_child`].
+    pub fn spawn_child(test: &str, dir: &Path) -> Self {
         let mut child = Command::new(std::env::current_exe().expect("this program has a path"))
             .args(["--exact", test, "--nocapture", "--test-threads=1"])
-            .env(DIR, dir)
+            .env(STATE_DIR_VAR, dir)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
             .expect("starts");
-        let said = BufReader::new(child.stdout.take().expect("piped"));
-        let address = said
+        let stdout = BufReader::new(child.stdout.take().expect("piped"));
+        let address = stdout
             .lines()
             .map_while(Result::ok)
             .find_map(|line| line.split_once("listening on ").and_then(|(_, text)| text.parse().ok()))
@@ -108,14 +111,14 @@ impl InChild {
         Self { child, address }
     }
 
-    /// SIGKILL, and gone when this returns.
+    /// Kills the child with SIGKILL and waits until it has ended.
     pub fn kill(mut self) {
         self.child.kill().expect("kills");
         self.child.wait().expect("ends");
     }
 
-    /// The most memory it ever had, in bytes.
-    pub fn peak(&self) -> usize {
+    /// Returns the child's peak resident memory.
+    pub fn peak_memory_bytes(&self) -> usize {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id())).expect("runs");
         let line = status.lines().find(|line| line.starts_with("VmHWM:")).expect("Linux tells");
         let kib: usize = line.split_whitespace().nth(1).and_then(|n| n.parse().ok()).expect("a number");
@@ -123,42 +126,43 @@ impl InChild {
     }
 }
 
-/// In the child: serves until killed, or until the parent is gone. Elsewhere it does nothing.
+/// In the child process, serves the webhook until the child is killed or its parent ends. In any other process, does
+/// nothing.
 pub fn serve_if_child() {
-    let Some(dir) = std::env::var_os(DIR).map(PathBuf::from) else { return };
+    let Some(dir) = std::env::var_os(STATE_DIR_VAR).map(PathBuf::from) else { return };
     let runtime = tokio::runtime::Runtime::new().expect("starts");
-    let served = runtime.block_on(here(&dir, Limits::default()));
+    let served = runtime.block_on(serve_in_process(&dir, IntakeLimits::default()));
     println!("listening on {}", served.address);
-    // Ends when the parent does, however that ends: nothing is ever written to it.
+    // The parent never writes to this pipe, so the read returns only when the parent ends, for whatever reason.
     let _ = std::io::stdin().read(&mut [0]);
     std::process::exit(0);
 }
 
-/// One connection, spoken plainly, so that a test can stop in the middle of a request.
-pub struct Caller(TcpStream);
+/// A raw HTTP connection, so that a test can stop in the middle of a request.
+pub struct RawHttpClient(TcpStream);
 
-impl Caller {
-    pub fn to(address: SocketAddr) -> std::io::Result<Self> {
+impl RawHttpClient {
+    pub fn connect_to(address: SocketAddr) -> std::io::Result<Self> {
         let stream = TcpStream::connect(address)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
-        stream.set_write_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(GENEROUS_TIMEOUT))?;
+        stream.set_write_timeout(Some(GENEROUS_TIMEOUT))?;
         Ok(Self(stream))
     }
 
-    /// The head of a delivery; `framing` is its Content-Length or Transfer-Encoding line.
-    pub fn head(&mut self, token: Option<&str>, framing: &str) -> std::io::Result<()> {
+    /// Sends a delivery's request line and headers. `framing` is its Content-Length or Transfer-Encoding line.
+    pub fn send_headers(&mut self, token: Option<&str>, framing: &str) -> std::io::Result<()> {
         let auth = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
         let head = format!("POST /alerts/alertmanager HTTP/1.1\r\nHost: here\r\n{auth}{framing}\r\n\r\n");
         self.0.write_all(head.as_bytes())
     }
 
-    pub fn send(&mut self, bytes: &[u8]) -> std::io::Result<()> {
+    pub fn send_bytes(&mut self, bytes: &[u8]) -> std::io::Result<()> {
         self.0.write_all(bytes)
     }
 
-    /// The answer's status.
-    pub fn status(&mut self) -> std::io::Result<u16> {
+    /// Reads a response and returns its status.
+    pub fn read_status(&mut self) -> std::io::Result<u16> {
         let mut answer = BufReader::new(&self.0);
         let mut line = String::new();
         answer.read_line(&mut line)?;
@@ -177,18 +181,18 @@ impl Caller {
         status.ok_or_else(|| std::io::Error::other("no answer"))
     }
 
-    /// A whole delivery; the connection can be used again.
-    pub fn deliver(&mut self, body: &[u8]) -> std::io::Result<u16> {
-        self.head(Some(TOKEN), &format!("Content-Length: {}", body.len()))?;
-        self.send(body)?;
-        self.status()
+    /// Sends a complete delivery and returns the status. The connection can be reused.
+    pub fn deliver_body(&mut self, body: &[u8]) -> std::io::Result<u16> {
+        self.send_headers(Some(TOKEN), &format!("Content-Length: {}", body.len()))?;
+        self.send_bytes(body)?;
+        self.read_status()
     }
 }
 
-/// One delivery in a thread of its own, so that it may be called from async tests.
-pub async fn deliver(address: SocketAddr, body: impl Into<Vec<u8>>) -> u16 {
+/// Sends one delivery from a blocking thread, so that async tests can call this.
+pub async fn deliver_alerts(address: SocketAddr, body: impl Into<Vec<u8>>) -> u16 {
     let body = body.into();
-    tokio::task::spawn_blocking(move || Caller::to(address)?.deliver(&body))
+    tokio::task::spawn_blocking(move || RawHttpClient::connect_to(address)?.deliver_body(&body))
         .await
         .expect("does not panic")
         .expect("an answer")

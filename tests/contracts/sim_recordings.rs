@@ -1,40 +1,36 @@
-//! Api two against the recordings of the real cluster: the same members, of the same types, the same errors in the same
-//! words. What differs is listed here with its reason; a difference that has gone must leave the list.
+//! Compares the simulated Proxmox API with recordings of a real cluster: JSON fields, their types and error messages
+//! must match. Each accepted difference is listed here with its reason, and must be removed from the list once it is
+//! gone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane::model::ids::GuestId;
-use pitlane::model::observed::Replica;
-use pitlane::sim::World;
-use pitlane::sim::world::{Guest, Run};
+use pitlane::model::observed::ReplicationJob;
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::{SimGuest, SimRunState};
 use serde_json::Value;
 
-use crate::contracts::sim_shape::{Classify, Shape};
-use crate::contracts::sim_world::{Lab, Recording, recorded_world, recordings};
+use crate::contracts::sim_shape::{ResponseShape, RowClassifier};
+use crate::contracts::sim_world::{ApiLab, PveRecording, load_recordings, recorded_cluster};
 
-/// Differences between the simulated API and the recordings, and why they are none of a client's business.
-const ARGUED: &[(&str, &str)] = &[
-    ("/nodes/{node}/lxc missing data[stopped].tags", TAGS),
-    ("/nodes/{node}/lxc/{vmid}/status/current missing data.tags", TAGS),
-    (
-        "/nodes/{node}/qemu extra data[stopped].lock",
-        "no locked guest was off when a node was asked for its list",
-    ),
-    (
-        "/nodes/{node}/ceph/status missing data.pgmap.unknown_pgs_ratio",
-        "recorded a minute after Ceph was made",
-    ),
-    ("/nodes/{node}/disks/list data[].osdid-list: array, seen as {\"null\"}", DISKS),
-    ("/nodes/{node}/disks/list data[].wearout: number, seen as {\"string\"}", DISKS),
+/// Accepted differences between the simulated API and the recordings, each with the reason why it does not affect a
+/// client.
+const ACCEPTED_DIFFERENCES: &[(&str, &str)] = &[
+    ("/nodes/{node}/lxc missing data[stopped].tags", TAGS_REASON),
+    ("/nodes/{node}/lxc/{vmid}/status/current missing data.tags", TAGS_REASON),
+    ("/nodes/{node}/qemu extra data[stopped].lock", "no locked guest was off when a node was asked for its list"),
+    ("/nodes/{node}/ceph/status missing data.pgmap.unknown_pgs_ratio", "recorded a minute after Ceph was made"),
+    ("/nodes/{node}/disks/list data[].osdid-list: array, seen as {\"null\"}", DISKS_REASON),
+    ("/nodes/{node}/disks/list data[].wearout: number, seen as {\"string\"}", DISKS_REASON),
     ("/storage missing data[].path", "directories have a path; most of the world's storages are RBD and LVM"),
     ("/storage extra data[].server", "the lab had no backup server; Proxmox's configuration names it so"),
 ];
-const DISKS: &str =
+const DISKS_REASON: &str =
     "recorded of a virtual disk without an OSD, which wears not; the world's disks are SSDs with OSDs";
-const TAGS: &str = "the world's guests have no tags";
+const TAGS_REASON: &str = "the world's guests have no tags";
 
-/// Paths with names in them, as one call.
-fn template(path: &str) -> String {
+/// Replaces the names and ids in a path with placeholders such as `{node}`, so that the result identifies the API call.
+fn path_template(path: &str) -> String {
     let mut parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
     if parts.first() == Some(&"nodes") && parts.len() > 1 {
         parts[1] = "{node}";
@@ -57,18 +53,18 @@ fn template(path: &str) -> String {
     format!("/{}", parts.join("/"))
 }
 
-/// Rows of one call that are of different kinds.
-fn classes(call: &str) -> Classify {
-    fn text<'a>(row: &'a Value, key: &str) -> &'a str {
+/// Returns the function that tells apart the kinds of row in the response to `call`.
+fn row_classifier(call: &str) -> RowClassifier {
+    fn str_field<'a>(row: &'a Value, key: &str) -> &'a str {
         row[key].as_str().unwrap_or_default()
     }
     match call {
-        "/cluster/resources" => |row| format!("{} {}", text(row, "type"), text(row, "status")),
-        "/cluster/status" | "/cluster/ha/status/current" => |row| text(row, "type").to_owned(),
-        "/nodes" | "/nodes/{node}/qemu" | "/nodes/{node}/lxc" => |row| text(row, "status").to_owned(),
+        "/cluster/resources" => |row| format!("{} {}", str_field(row, "type"), str_field(row, "status")),
+        "/cluster/status" | "/cluster/ha/status/current" => |row| str_field(row, "type").to_owned(),
+        "/nodes" | "/nodes/{node}/qemu" | "/nodes/{node}/lxc" => |row| str_field(row, "status").to_owned(),
         "/cluster/tasks" | "/nodes/{node}/tasks" => |row| {
             let runs = if row["status"] == "RUNNING" { "running" } else { "ended" };
-            let by = if text(row, "upid").contains('!') { "token" } else { "user" };
+            let by = if str_field(row, "upid").contains('!') { "token" } else { "user" };
             format!("{runs} by {by}")
         },
         _ => |row| match row["type"].as_str() {
@@ -79,30 +75,30 @@ fn classes(call: &str) -> Classify {
     }
 }
 
-/// Answers of one call that differ as a whole: a running guest has members that a stopped one has not.
-fn variant(call: &str, data: &Value) -> String {
+/// Names the variant of a response whose whole shape depends on state: a running guest has fields that a stopped one
+/// lacks.
+fn response_variant(call: &str, data: &Value) -> String {
     let word = |key: &str| data[key].as_str().unwrap_or_default().to_owned();
     match call {
-        "/nodes/{node}/qemu/{vmid}/status/current" | "/nodes/{node}/lxc/{vmid}/status/current" => {
-            word("status")
-        }
+        "/nodes/{node}/qemu/{vmid}/status/current" | "/nodes/{node}/lxc/{vmid}/status/current" => word("status"),
         "/nodes/{node}/tasks/{upid}/status" => {
             let by = if word("upid").contains('!') { "token" } else { "user" };
             format!("{} {by}", word("status"))
         }
         "/nodes/{node}/ceph/cmd-safety" => data["safe"].to_string(),
-        // Without HA the file is all but empty.
+        // Without HA the manager status is almost empty.
         "/cluster/ha/status/manager_status" => data["lrm_status"].is_object().to_string(),
         _ => String::new(),
     }
 }
 
-/// What is compared: a guest's configuration has the keys that its owner wrote, and paths of privileges are free, too.
-fn comparable(call: &str, data: &Value) -> Value {
-    const EVERY_GUEST: [&str; 7] = ["digest", "memory", "ostype", "scsihw", "boot", "smbios1", "name"];
+/// Drops the free-form keys of a response: optional settings in a guest's configuration, and the paths in a permission
+/// list.
+fn comparable_data(call: &str, data: &Value) -> Value {
+    const COMMON_GUEST_KEYS: [&str; 7] = ["digest", "memory", "ostype", "scsihw", "boot", "smbios1", "name"];
     match (call, data) {
         (call, Value::Object(map)) if call.ends_with("/config") => {
-            let kept = map.iter().filter(|(key, _)| EVERY_GUEST.contains(&key.as_str()));
+            let kept = map.iter().filter(|(key, _)| COMMON_GUEST_KEYS.contains(&key.as_str()));
             kept.map(|(key, value)| (key.clone(), value.clone())).collect()
         }
         ("/access/permissions", Value::Object(map)) => {
@@ -113,28 +109,28 @@ fn comparable(call: &str, data: &Value) -> Value {
     }
 }
 
-type Shapes = BTreeMap<(String, String), Shape>;
+type ShapesByCall = BTreeMap<(String, String), ResponseShape>;
 
-/// What the real cluster said to tokens that may see everything.
-fn learned() -> Shapes {
-    let mut shapes = Shapes::new();
-    for recording in recordings() {
+/// The shapes of the real cluster's successful GET responses. Recordings made with restricted tokens are skipped.
+fn recorded_shapes() -> ShapesByCall {
+    let mut shapes = ShapesByCall::new();
+    for recording in load_recordings() {
         let narrow = recording.file.starts_with("limited-") || recording.file.starts_with("privsep-");
         if recording.method != "GET" || recording.status != 200 || narrow {
             continue;
         }
-        let call = template(&recording.path);
-        let data = comparable(&call, &recording.body["data"]);
-        let shape = shapes.entry((call.clone(), variant(&call, &data))).or_default();
-        shape.learn(&data, classes(&call));
+        let call = path_template(&recording.path);
+        let data = comparable_data(&call, &recording.body["data"]);
+        let shape = shapes.entry((call.clone(), response_variant(&call, &data))).or_default();
+        shape.add_example(&data, row_classifier(&call));
     }
     shapes
 }
 
-/// The guests of the ordinary situations, as their recordings' own table has them.
-fn ordinary(world: &mut World) {
+/// Adds the guests that the recordings use for common situations, such as local disks, CD images and locks.
+fn add_recorded_guests(world: &mut SimCluster) {
     let local = |volume: &str| [(format!("local:{volume}"), 32 << 20)].into();
-    let mut add = |id: u32, like: u32, change: &dyn Fn(&mut Guest)| {
+    let mut add = |id: u32, like: u32, change: &dyn Fn(&mut SimGuest)| {
         let mut guest = world.guests[&GuestId(like)].clone();
         guest.node = "pve1".into();
         change(&mut guest);
@@ -156,17 +152,17 @@ fn ordinary(world: &mut World) {
     });
     add(129, 102, &|g| g.lock = Some("suspended".to_owned()));
     add(201, 200, &|g| g.local_disks = local("201/vm-201-disk-0.raw"));
-    // Its migration broke off at the last moment.
+    // This guest's migration was aborted at the last moment.
     add(140, 109, &|g| {
         g.node = "pve2".into();
-        (g.run, g.lock) = (Run::Postmigrate, Some("migrate".to_owned()));
+        (g.run, g.lock) = (SimRunState::Postmigrate, Some("migrate".to_owned()));
     });
     let job = world.backups.jobs[0].clone();
-    world.backups.jobs.push(Replica { job: "127-0".to_owned(), guest: GuestId(127), ..job });
+    world.backups.jobs.push(ReplicationJob { job: "127-0".to_owned(), guest: GuestId(127), ..job });
 }
 
-/// The same question for the simulated cluster: guests and tasks are where they are there.
-fn translated(lab: &Lab, recording: &Recording) -> String {
+/// Rewrites a recorded request's path for the simulated cluster, whose guests and tasks may be on other nodes.
+fn translate_path(lab: &ApiLab, recording: &PveRecording) -> String {
     let world = lab.world.lock().expect("the world lives");
     let mut parts: Vec<String> = recording.path.split('/').map(str::to_owned).collect();
     if parts.get(1).is_some_and(|part| part == "nodes") && parts.len() > 4 {
@@ -181,7 +177,7 @@ fn translated(lab: &Lab, recording: &Recording) -> String {
             let found = world
                 .tasks
                 .iter()
-                .find(|task| task.runs() == running && task.upid.as_str().contains('!') == by_token);
+                .find(|task| task.is_running() == running && task.upid.as_str().contains('!') == by_token);
             let task = found.expect("the world has tasks of all kinds");
             (parts[2], parts[4]) = (task.node.to_string(), task.upid.to_string());
         }
@@ -198,68 +194,67 @@ fn translated(lab: &Lab, recording: &Recording) -> String {
     format!("{}{mark}{}", parts.join("/"), query.join("&"))
 }
 
-/// Tasks of both kinds of owner, running and ended, and HA in use.
-async fn with_tasks() -> Lab {
-    let lab = Lab::still(recorded_world()).await;
+/// Starts a simulated API with HA in use and with running and finished tasks, owned by users and by tokens.
+async fn start_lab_with_tasks() -> ApiLab {
+    let lab = ApiLab::start_paused(recorded_cluster()).await;
     {
         let mut world = lab.world.lock().expect("the world lives");
-        ordinary(&mut world);
-        world.human_backs_up(GuestId(106), 5);
-        world.human_backs_up(GuestId(107), 900);
+        add_recorded_guests(&mut world);
+        world.human_starts_backup(GuestId(106), 5);
+        world.human_starts_backup(GuestId(107), 900);
     }
     for (at, guest, target, pause) in [("pve2", 100, "pve1", 60), ("pve3", 109, "pve2", 1)] {
         let path = format!("/nodes/{at}/qemu/{guest}/migrate");
-        let token = pitlane::sim::http::Token::pitlane(crate::contracts::sim_world::SECRET);
-        let said = lab.ask("POST", "pve3", &path, &[("target", target), ("online", "1")], Some(&token)).await;
-        assert_eq!(said.status, 200, "{said:?}");
-        lab.api.advance(pause).expect("the world lives");
+        let token = pitlane::sim::http::SimApiToken::for_pitlane(crate::contracts::sim_world::SECRET);
+        let response =
+            lab.send_request("POST", "pve3", &path, &[("target", target), ("online", "1")], Some(&token)).await;
+        assert_eq!(response.status, 200, "{response:?}");
+        lab.api.advance_secs(pause).expect("the world lives");
     }
     lab
 }
 
 #[tokio::test]
-async fn every_recorded_answer_has_its_like() {
-    let lab = with_tasks().await;
-    let shapes = learned();
+async fn simulated_responses_match_the_recorded_shapes() {
+    let lab = start_lab_with_tasks().await;
+    let shapes = recorded_shapes();
     let mut found: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let mut compared = BTreeSet::new();
-    for recording in
-        recordings().iter().filter(|recording| recording.method == "GET" && recording.status == 200)
-    {
-        let call = template(&recording.path);
-        let path = translated(&lab, recording);
-        let said = lab.get("pve1", &path).await;
-        if said.status == 501 {
-            continue; // Not served; `sim_schema.rs` holds the list of what is.
+    for recording in load_recordings().iter().filter(|recording| recording.method == "GET" && recording.status == 200) {
+        let call = path_template(&recording.path);
+        let path = translate_path(&lab, recording);
+        let response = lab.get("pve1", &path).await;
+        if response.status == 501 {
+            continue; // Not implemented; `sim_schema.rs` lists the calls that are.
         }
-        let data = &comparable(&call, &said.body["data"]);
-        if said.status != 200 {
+        let data = &comparable_data(&call, &response.body["data"]);
+        if response.status != 200 {
             found
-                .entry(format!("{call} answers {} {}", said.status, said.reason))
+                .entry(format!("{call} answers {} {}", response.status, response.reason))
                 .or_default()
                 .insert(recording.file.clone());
             continue;
         }
         compared.insert(call.clone());
-        let Some(shape) = shapes.get(&(call.clone(), variant(&call, data))) else { continue };
-        for difference in shape.differences(data, classes(&call)) {
+        let Some(shape) = shapes.get(&(call.clone(), response_variant(&call, data))) else { continue };
+        for difference in shape.find_differences(data, row_classifier(&call)) {
             found.entry(format!("{call} {difference}")).or_default().insert(recording.file.clone());
         }
     }
     assert!(compared.len() >= 30, "only {} calls were compared: {compared:?}", compared.len());
-    let argued: BTreeSet<String> = ARGUED.iter().map(|(what, _)| (*what).to_owned()).collect();
-    let news: Vec<_> = found.iter().filter(|(what, _)| !argued.contains(*what)).collect();
-    let gone: Vec<_> = argued.iter().filter(|what| !found.contains_key(*what)).collect();
+    let accepted: BTreeSet<String> = ACCEPTED_DIFFERENCES.iter().map(|(what, _)| (*what).to_owned()).collect();
+    let unexpected: Vec<_> = found.iter().filter(|(what, _)| !accepted.contains(*what)).collect();
+    let gone: Vec<_> = accepted.iter().filter(|what| !found.contains_key(*what)).collect();
     let lines = |list: &[(&String, &BTreeSet<String>)]| {
         list.iter()
             .map(|(what, files)| format!("{what}  ({})\n", files.first().map_or("", |file| file)))
             .collect::<String>()
     };
-    assert!(news.is_empty() && gone.is_empty(), "not argued:\n{}argued and gone: {gone:#?}", lines(&news));
+    assert!(unexpected.is_empty() && gone.is_empty(), "not argued:\n{}argued and gone: {gone:#?}", lines(&unexpected));
 }
 
-/// Errors that belong to a state of the cluster, or to calls that the simulated API does not serve.
-const OTHER_STATES: &[(&str, &str)] = &[
+/// Recorded errors that are not replayed here: they need another cluster state, or a call that the simulated API lacks.
+const SKIPPED_ERRORS: &[(&str, &str)] = &[
     ("ceph-", "Ceph's monitors are down: `sim_manners.rs`"),
     ("noquorum-", "the member is cut off: `sim_manners.rs`"),
     ("error-595-", "a machine or a daemon is down: `sim_manners.rs`"),
@@ -277,25 +272,21 @@ const OTHER_STATES: &[(&str, &str)] = &[
 ];
 
 #[tokio::test]
-async fn every_recorded_error_is_said_in_the_same_words() {
-    let lab = Lab::still(recorded_world()).await;
-    ordinary(&mut lab.world.lock().expect("the world lives"));
+async fn simulated_errors_match_the_recorded_messages() {
+    let lab = ApiLab::start_paused(recorded_cluster()).await;
+    add_recorded_guests(&mut lab.world.lock().expect("the world lives"));
     let mut replayed = 0;
-    for recording in recordings().into_iter().filter(|recording| recording.status >= 400) {
-        if OTHER_STATES.iter().any(|(file, _)| recording.file.starts_with(file)) {
+    for recording in load_recordings().into_iter().filter(|recording| recording.status >= 400) {
+        if SKIPPED_ERRORS.iter().any(|(file, _)| recording.file.starts_with(file)) {
             continue;
         }
-        let said = lab.replay(&recording).await;
+        let response = lab.replay_recording(&recording).await;
         let file = &recording.file;
-        assert_eq!((said.status, &said.reason), (recording.status, &recording.reason), "{file}");
-        assert_eq!(said.body, recording.body, "{file}");
-        assert_eq!(
-            (said.connection.as_str(), said.server.as_str()),
-            ("close", "pve-api-daemon/3.0"),
-            "{file}"
-        );
+        assert_eq!((response.status, &response.reason), (recording.status, &recording.reason), "{file}");
+        assert_eq!(response.body, recording.body, "{file}");
+        assert_eq!((response.connection.as_str(), response.server.as_str()), ("close", "pve-api-daemon/3.0"), "{file}");
         replayed += 1;
     }
     assert!(replayed >= 28, "only {replayed} errors were replayed");
-    assert_eq!(lab.api.violation(), None);
+    assert_eq!(lab.api.safety_violation(), None);
 }

@@ -1,15 +1,15 @@
-//! Api two against Proxmox's own schema: it serves what it says it serves, refuses what the schema refuses, knows every
-//! parameter that the schema knows, and answers with the types that the schema names.
+//! Checks the simulated API against Proxmox's own schema: it serves exactly the listed calls, accepts and rejects the
+//! same parameters, and responds with the schema's types.
 
 use std::collections::BTreeSet;
 
-use pitlane::sim::http::Token;
+use pitlane::sim::http::SimApiToken;
 use serde_json::{Value, json};
 
-use crate::contracts::sim_world::{Lab, SECRET, data_folder, recorded_world};
+use crate::contracts::sim_world::{ApiLab, SECRET, data_folder, recorded_cluster};
 
 /// Every call that the simulated API serves. pitlane's client uses all of them; a call that is not here answers 501.
-const SERVED: &[(&str, &str)] = &[
+const SERVED_CALLS: &[(&str, &str)] = &[
     ("DELETE", "/nodes/{node}/tasks/{upid}"),
     ("GET", "/access/permissions"),
     ("GET", "/cluster/backup"),
@@ -71,25 +71,25 @@ const SERVED: &[(&str, &str)] = &[
 const REAL_CLUSTER_DIFFERS: &[&str] = &[
     "/cluster/options ha",
     "/cluster/options crs",
-    // Recorded as a text.
+    // The real cluster returns this value as a string.
     "/cluster/backup [].prune-backups.keep-last",
-    // A disk without an OSD has no list of them.
+    // A disk without an OSD has `null` instead of a list of OSD ids.
     "/nodes/{node}/disks/list [].osdid-list: null",
 ];
 
-fn methods() -> Vec<Value> {
+fn schema_methods() -> Vec<Value> {
     let text = std::fs::read(data_folder().join("schema.json")).expect("the schema");
     let schema: Value = serde_json::from_slice(&text).expect("JSON");
     schema["methods"].as_array().expect("a list").clone()
 }
 
-fn text<'a>(value: &'a Value, key: &str) -> &'a str {
+fn str_field<'a>(value: &'a Value, key: &str) -> &'a str {
     value[key].as_str().unwrap_or_default()
 }
 
-/// A path with names that exist in the world; the guests are at home, and nothing is asked of a real task.
-fn path_of(method: &Value) -> String {
-    let path = text(method, "path");
+/// The method's path with its placeholders filled in. The guests exist on the named nodes; the task does not exist.
+fn example_path(method: &Value) -> String {
+    let path = str_field(method, "path");
     let (node, vmid) = if path.contains("/lxc/") { ("pve1", "200") } else { ("pve2", "100") };
     path.replace("{node}", node)
         .replace("{vmid}", vmid)
@@ -100,7 +100,7 @@ fn path_of(method: &Value) -> String {
 }
 
 /// A token with every right, so that only parameters can be wrong.
-fn root() -> Token {
+fn root_token() -> SimApiToken {
     let all = [
         "Sys.Audit",
         "Sys.Modify",
@@ -111,100 +111,102 @@ fn root() -> Token {
         "Datastore.Audit",
         "SDN.Audit",
     ];
-    Token::new("root@pve!all", SECRET, &[("/", &all)])
+    SimApiToken::new("root@pve!all", SECRET, &[("/", &all)])
 }
 
-async fn lab() -> Lab {
-    let options = pitlane::sim::http::Options { speed: 0.0, tokens: vec![root()], ..Default::default() };
-    Lab::open(recorded_world(), options).await
+async fn start_lab() -> ApiLab {
+    let options = pitlane::sim::http::SimApiOptions { speed: 0.0, tokens: vec![root_token()], ..Default::default() };
+    ApiLab::start_with_options(recorded_cluster(), options).await
 }
 
-/// Sends parameters where the method takes them.
-async fn ask(lab: &Lab, method: &Value, params: &[(&str, &str)]) -> crate::contracts::sim_world::Said {
-    let (verb, path) = (text(method, "method"), path_of(method));
+/// Calls the method, with the parameters in the body for POST and PUT and in the query otherwise.
+async fn call_method(
+    lab: &ApiLab,
+    method: &Value,
+    params: &[(&str, &str)],
+) -> crate::contracts::sim_world::RawApiResponse {
+    let (verb, path) = (str_field(method, "method"), example_path(method));
     if matches!(verb, "POST" | "PUT") {
-        return lab.ask(verb, "pve1", &path, params, Some(&root())).await;
+        return lab.send_request(verb, "pve1", &path, params, Some(&root_token())).await;
     }
     let query: Vec<String> = params.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    lab.ask(verb, "pve1", &format!("{path}?{}", query.join("&")), &[], Some(&root())).await
+    lab.send_request(verb, "pve1", &format!("{path}?{}", query.join("&")), &[], Some(&root_token())).await
 }
 
-/// The parameters that do not stand in the path.
-fn free_params(method: &Value) -> Vec<&Value> {
-    let path = text(method, "path");
+fn non_path_params(method: &Value) -> Vec<&Value> {
+    let path = str_field(method, "path");
     let params = method["params"].as_array().map(Vec::as_slice).unwrap_or_default();
-    params.iter().filter(|param| !path.contains(&format!("{{{}}}", text(param, "name")))).collect()
+    params.iter().filter(|param| !path.contains(&format!("{{{}}}", str_field(param, "name")))).collect()
 }
 
 #[tokio::test]
 async fn exactly_the_listed_calls_are_served() {
-    let lab = lab().await;
+    let lab = start_lab().await;
     let mut served = BTreeSet::new();
-    for method in methods() {
-        // A parameter that nobody knows stops every served call before it does anything.
-        let said = ask(&lab, &method, &[("bogus", "1")]).await;
-        match said.status {
+    for method in schema_methods() {
+        // An unknown parameter makes every served call fail before it has any effect.
+        let response = call_method(&lab, &method, &[("bogus", "1")]).await;
+        match response.status {
             400 => {
-                served.insert((text(&method, "method").to_owned(), text(&method, "path").to_owned()));
+                served.insert((str_field(&method, "method").to_owned(), str_field(&method, "path").to_owned()));
             }
             501 => {}
-            other => panic!("{} {} answers {other}", text(&method, "method"), path_of(&method)),
+            other => panic!("{} {} answers {other}", str_field(&method, "method"), example_path(&method)),
         }
     }
     let listed: BTreeSet<(String, String)> =
-        SERVED.iter().map(|(verb, path)| ((*verb).to_owned(), (*path).to_owned())).collect();
+        SERVED_CALLS.iter().map(|(verb, path)| ((*verb).to_owned(), (*path).to_owned())).collect();
     assert_eq!(served, listed);
     assert!(lab.world.lock().expect("alive").effects.is_empty(), "nothing was done");
 }
 
 #[tokio::test]
 async fn parameters_are_known_and_checked_as_the_schema_says() {
-    let lab = lab().await;
+    let lab = start_lab().await;
     let mut checked = 0;
-    for method in methods() {
-        let name = format!("{} {}", text(&method, "method"), text(&method, "path"));
-        if !SERVED.contains(&(text(&method, "method"), text(&method, "path"))) {
+    for method in schema_methods() {
+        let name = format!("{} {}", str_field(&method, "method"), str_field(&method, "path"));
+        if !SERVED_CALLS.contains(&(str_field(&method, "method"), str_field(&method, "path"))) {
             continue;
         }
-        let params = free_params(&method);
-        // Everything that the schema knows, with values that it allows: only the unknown one is refused.
+        let params = non_path_params(&method);
+        // Send every parameter of the schema with a valid value: only the added unknown one may be rejected.
         let mut good: Vec<(&str, &str)> =
-            params.iter().map(|param| (text(param, "name"), fine(param))).collect();
+            params.iter().map(|param| (str_field(param, "name"), valid_value(param))).collect();
         good.push(("bogus", "1"));
-        let said = ask(&lab, &method, &good).await;
-        assert_eq!(wrong(&said.body), BTreeSet::from(["bogus".to_owned()]), "{name}: {}", said.body);
-        // Values that no type allows.
-        let picky = |param: &&&Value| text(param, "type") != "string" || param["enum"].is_array();
+        let response = call_method(&lab, &method, &good).await;
+        assert_eq!(rejected_params(&response.body), BTreeSet::from(["bogus".to_owned()]), "{name}: {}", response.body);
+        // Send a value that is invalid for every parameter except a free-form string.
+        let picky = |param: &&&Value| str_field(param, "type") != "string" || param["enum"].is_array();
         let bad: Vec<(&str, &str)> =
-            params.iter().filter(picky).map(|param| (text(param, "name"), "no such value")).collect();
+            params.iter().filter(picky).map(|param| (str_field(param, "name"), "no such value")).collect();
         if !bad.is_empty() {
-            let said = ask(&lab, &method, &bad).await;
+            let response = call_method(&lab, &method, &bad).await;
             let names: BTreeSet<String> = bad.iter().map(|(name, _)| (*name).to_owned()).collect();
-            assert_eq!(said.status, 400, "{name}");
-            assert!(wrong(&said.body).is_superset(&names), "{name} {bad:?}: {}", said.body);
+            assert_eq!(response.status, 400, "{name}");
+            assert!(rejected_params(&response.body).is_superset(&names), "{name} {bad:?}: {}", response.body);
             checked += bad.len();
         }
-        // What must be there.
-        let said = ask(&lab, &method, &[("bogus", "1")]).await;
+        // Omit the required parameters.
+        let response = call_method(&lab, &method, &[("bogus", "1")]).await;
         for param in params.iter().filter(|param| param["optional"] != true) {
-            let errors = &said.body["errors"];
-            assert_eq!(errors[text(param, "name")], "property is missing and it is not optional", "{name}");
+            let errors = &response.body["errors"];
+            assert_eq!(errors[str_field(param, "name")], "property is missing and it is not optional", "{name}");
         }
     }
     assert!(checked >= 50, "only {checked} parameters were checked");
     assert!(lab.world.lock().expect("alive").effects.is_empty(), "nothing was done");
 }
 
-fn wrong(body: &Value) -> BTreeSet<String> {
+fn rejected_params(body: &Value) -> BTreeSet<String> {
     body["errors"].as_object().map(|errors| errors.keys().cloned().collect()).unwrap_or_default()
 }
 
-/// A value that the schema allows.
-fn fine(param: &Value) -> &str {
+fn valid_value(param: &Value) -> &str {
     if let Some(first) = param["enum"].as_array().and_then(|values| values.first()) {
         return first.as_str().unwrap_or_default();
     }
-    match (text(param, "type"), text(param, "format")) {
+    match (str_field(param, "type"), str_field(param, "format")) {
         ("boolean", _) => "1",
         ("integer" | "number", "pve-vmid") => "100",
         ("integer" | "number", _) => "5",
@@ -215,25 +217,25 @@ fn fine(param: &Value) -> &str {
 
 #[tokio::test]
 async fn answers_have_the_types_of_the_schema() {
-    let lab = lab().await;
+    let lab = start_lab().await;
     let (mut mistakes, mut answered) = (Vec::new(), 0);
-    for method in methods() {
-        let path = text(&method, "path");
+    for method in schema_methods() {
+        let path = str_field(&method, "path");
         let asked = ("GET", path);
-        if text(&method, "method") != "GET" || !SERVED.contains(&asked) || path.contains("{upid}") {
-            continue; // A task's answers are held against the recordings.
+        if str_field(&method, "method") != "GET" || !SERVED_CALLS.contains(&asked) || path.contains("{upid}") {
+            continue; // Task responses are compared with the recordings instead.
         }
         let safety = [("service", "osd"), ("id", "0"), ("action", "stop")];
         let params: &[(&str, &str)] = if path.ends_with("cmd-safety") { &safety } else { &[] };
-        let said = ask(&lab, &method, params).await;
+        let response = call_method(&lab, &method, params).await;
         if path == "/cluster/ha/groups" {
-            assert_eq!(said.status, 500);
+            assert_eq!(response.status, 500);
             continue;
         }
-        assert_eq!(said.status, 200, "{path}: {said:?}");
+        assert_eq!(response.status, 200, "{path}: {response:?}");
         answered += 1;
         let mut found = Vec::new();
-        fits(&said.body["data"], &method["returns"], "", &mut found);
+        check_against_schema(&response.body["data"], &method["returns"], "", &mut found);
         mistakes.extend(found.into_iter().map(|what| format!("{path} {what}")));
     }
     mistakes.retain(|what| !REAL_CLUSTER_DIFFERS.iter().any(|known| what.starts_with(known)));
@@ -241,9 +243,9 @@ async fn answers_have_the_types_of_the_schema() {
     assert!(mistakes.is_empty(), "{mistakes:#?}");
 }
 
-/// Types, enumerations and members that must be there. Members that the schema does not list are common in reality.
-fn fits(value: &Value, schema: &Value, at: &str, mistakes: &mut Vec<String>) {
-    let kind = text(schema, "type");
+/// Checks types, enum values and required fields. Extra fields are allowed, because real responses often have them.
+fn check_against_schema(value: &Value, schema: &Value, at: &str, mistakes: &mut Vec<String>) {
+    let kind = str_field(schema, "type");
     let good = match kind {
         "array" => value.is_array(),
         "object" => value.is_object(),
@@ -264,14 +266,14 @@ fn fits(value: &Value, schema: &Value, at: &str, mistakes: &mut Vec<String>) {
         mistakes.push(format!("{at}: {value} is none of {words:?}"));
     }
     for item in value.as_array().into_iter().flatten() {
-        fits(item, &schema["items"], &format!("{at}[]"), mistakes);
+        check_against_schema(item, &schema["items"], &format!("{at}[]"), mistakes);
     }
     let (Some(map), Some(properties)) = (value.as_object(), schema["properties"].as_object()) else { return };
     for (name, property) in properties {
         let place = format!("{at}{}{name}", if at.is_empty() { "" } else { "." });
         let optional = property["optional"] == 1 || property["optional"] == true;
         match map.get(name) {
-            Some(member) => fits(member, property, &place, mistakes),
+            Some(member) => check_against_schema(member, property, &place, mistakes),
             None if !optional => mistakes.push(format!("{place} is missing")),
             None => {}
         }

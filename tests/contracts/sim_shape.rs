@@ -1,31 +1,31 @@
-//! The shape of JSON: which members an object always has, which it may have, and of which types. Learned from many
-//! recorded answers, then held against a simulated one.
+//! The shape of a JSON response: which fields its objects always or sometimes have, and their types. A shape is learned
+//! from many recorded responses and then compared with a simulated one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-/// What was seen at one place of a document. Places are written `data[].status`; a list's items share a place, split by
-/// their class (`[online]`), and the values of a map with free keys share one, too (`{}`).
+/// The types and keys seen at one path of a JSON document, such as `data[].status`. List items of the same class share
+/// a path (`[online]`), as do the values of a map with free-form keys (`{}`).
 #[derive(Debug, Default)]
-struct Place {
+struct PathShape {
     types: BTreeSet<&'static str>,
-    /// In every object that was seen here.
-    always: Option<BTreeSet<String>>,
-    ever: BTreeSet<String>,
+    /// The keys present in every object seen at this path.
+    required_keys: Option<BTreeSet<String>>,
+    known_keys: BTreeSet<String>,
 }
 
-/// Everything that was learned about the answers of one call.
+/// The structure of one API call's responses, learned from examples.
 #[derive(Debug, Default)]
-pub struct Shape {
-    places: BTreeMap<String, Place>,
+pub struct ResponseShape {
+    paths: BTreeMap<String, PathShape>,
 }
 
-/// Splits a list's items into classes: a node that is off has other members than one that is on.
-pub type Classify = fn(&Value) -> String;
+/// Assigns a list item to a class with its own shape: an offline node has different fields than an online one.
+pub type RowClassifier = fn(&Value) -> String;
 
-/// Members whose keys are names of nodes, guests, checks: the keys say nothing about the shape.
-const FREE_KEYS: [&str; 10] = [
+/// Fields that hold maps keyed by node, guest or check names. Those keys are not part of the shape.
+const FREE_FORM_MAPS: [&str; 10] = [
     "node_status",
     "node_request",
     "service_status",
@@ -38,73 +38,73 @@ const FREE_KEYS: [&str; 10] = [
     "always_on_modules",
 ];
 
-impl Shape {
-    pub fn learn(&mut self, value: &Value, classify: Classify) {
+impl ResponseShape {
+    pub fn add_example(&mut self, value: &Value, classify: RowClassifier) {
         let mut seen = Vec::new();
-        walk("data", value, classify, &mut seen);
+        collect_paths("data", value, classify, &mut seen);
         for (place, value) in seen {
-            let place = self.places.entry(place).or_default();
-            place.types.insert(kind(value));
+            let place = self.paths.entry(place).or_default();
+            place.types.insert(json_type_name(value));
             if let Value::Object(map) = value {
                 let keys: BTreeSet<String> = map.keys().cloned().collect();
-                place.ever.extend(keys.iter().cloned());
-                let always = place.always.get_or_insert_with(|| keys.clone());
+                place.known_keys.extend(keys.iter().cloned());
+                let always = place.required_keys.get_or_insert_with(|| keys.clone());
                 always.retain(|key| keys.contains(key));
             }
         }
     }
 
-    /// Where an answer differs, in words that an argued difference can repeat: `missing PLACE.member`, `extra
-    /// PLACE.member`, `PLACE: string, never seen as that`.
-    pub fn differences(&self, value: &Value, classify: Classify) -> BTreeSet<String> {
+    /// Lists how `value` deviates from this shape, as `missing PATH.field`, `extra PATH.field` or `PATH: TYPE, seen as
+    /// TYPES`. The list of accepted differences quotes these strings.
+    pub fn find_differences(&self, value: &Value, classify: RowClassifier) -> BTreeSet<String> {
         let mut found = BTreeSet::new();
         let mut seen = Vec::new();
-        walk("data", value, classify, &mut seen);
+        collect_paths("data", value, classify, &mut seen);
         for (at, value) in seen {
-            // A place that was never seen is told where its parent has it as an extra member.
-            let Some(place) = self.places.get(&at) else { continue };
-            if !place.types.contains(kind(value)) {
-                found.insert(format!("{at}: {}, seen as {:?}", kind(value), place.types));
+            // An unknown path is already reported as an extra field of its parent.
+            let Some(place) = self.paths.get(&at) else { continue };
+            if !place.types.contains(json_type_name(value)) {
+                found.insert(format!("{at}: {}, seen as {:?}", json_type_name(value), place.types));
             }
-            let (Value::Object(map), false) = (value, free(&at)) else { continue };
-            let always = place.always.iter().flatten().filter(|key| !map.contains_key(*key));
+            let (Value::Object(map), false) = (value, has_free_form_keys(&at)) else { continue };
+            let always = place.required_keys.iter().flatten().filter(|key| !map.contains_key(*key));
             found.extend(always.map(|key| format!("missing {at}.{key}")));
-            let extra = map.keys().filter(|key| !place.ever.contains(*key));
+            let extra = map.keys().filter(|key| !place.known_keys.contains(*key));
             found.extend(extra.map(|key| format!("extra {at}.{key}")));
         }
         found
     }
 }
 
-fn free(place: &str) -> bool {
+fn has_free_form_keys(place: &str) -> bool {
     let last = place.rsplit('.').next().unwrap_or(place);
-    FREE_KEYS.contains(&last)
+    FREE_FORM_MAPS.contains(&last)
 }
 
-fn walk<'a>(place: &str, value: &'a Value, classify: Classify, into: &mut Vec<(String, &'a Value)>) {
+fn collect_paths<'a>(place: &str, value: &'a Value, classify: RowClassifier, into: &mut Vec<(String, &'a Value)>) {
     into.push((place.to_owned(), value));
     match value {
-        Value::Object(map) if free(place) => {
+        Value::Object(map) if has_free_form_keys(place) => {
             for value in map.values() {
-                walk(&format!("{place}{{}}"), value, classify, into);
+                collect_paths(&format!("{place}{{}}"), value, classify, into);
             }
         }
         Value::Object(map) => {
             for (key, value) in map {
-                walk(&format!("{place}.{key}"), value, classify, into);
+                collect_paths(&format!("{place}.{key}"), value, classify, into);
             }
         }
         Value::Array(items) => {
             for item in items {
-                walk(&format!("{place}[{}]", classify(item)), item, classify, into);
+                collect_paths(&format!("{place}[{}]", classify(item)), item, classify, into);
             }
         }
         _ => {}
     }
 }
 
-/// Whole and broken numbers are one: `cpu` is 0 while nothing runs.
-fn kind(value: &Value) -> &'static str {
+/// Integers and floats count as one type, because `cpu` is 0 while nothing runs.
+fn json_type_name(value: &Value) -> &'static str {
     match value {
         Value::Null => "null",
         Value::Bool(_) => "boolean",

@@ -1,5 +1,5 @@
-//! The store in a file and the one in PostgreSQL promise the same: whatever is done to both, both answer the same and remember the
-//! same.
+//! The SQLite and PostgreSQL stores must behave alike: after the same operations, both return the same results and hold
+//! the same data.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,30 +7,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane::adapters::store::{self, PostgresFleet};
-use pitlane::model::alert::{Episode, Listed};
-use pitlane::model::case::{Case, Ending, Origin, Phase};
+use pitlane::model::alert::{AlertEpisode, ListedAlert};
+use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane::model::ids::{CaseId, Fingerprint, GuestId, Person, RequestId, Upid};
 use pitlane::model::labels::Labels;
 use pitlane::model::note::{Note, Noted};
-use pitlane::model::notice::{ChannelName, Notice, NoticeId, Urgency};
+use pitlane::model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane::model::observed::GuestKind;
 use pitlane::model::owed::Owed;
-use pitlane::model::proof::Settled;
-use pitlane::model::rates::{MEASURED_MAX, Measured, Sent};
-use pitlane::model::request::{Ask, Reply, Request};
-use pitlane::model::seen::Trouble;
-use pitlane::model::state::{Decision, Pause};
-use pitlane::model::step::{Action, Outcome, Step, StepId};
-use pitlane::model::time::{Time, after};
-use pitlane::ports::{Archive, Clock, Outbox, Store, Uncommitted};
+use pitlane::model::proof::SettledProof;
+use pitlane::model::rates::{MEASURED_MAX, MeasuredMigration, MeasuredTransfer};
+use pitlane::model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane::model::seen::PortError;
+use pitlane::model::state::{OperatorPause, TurnDecision};
+use pitlane::model::step::{Step, StepAction, StepId, StepOutcome};
+use pitlane::model::time::{Time, time_after};
+use pitlane::ports::{ArchivePort, Clock, CommitError, NoticeOutbox, StorePort};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 
-use crate::postgres::{LONG, database, leading, new_cluster};
+use crate::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
 
-/// What may be done to a store. Numbers are small, so that things meet.
+/// An operation on a store. Ids come from small ranges, so that operations often touch the same records.
 #[derive(Clone, Debug)]
-enum Act {
+enum StoreOperation {
     Commit {
         cases: Vec<(u64, u64, u8)>,
         notes: u8,
@@ -38,7 +38,7 @@ enum Act {
         replies: Vec<u8>,
         pause: Option<bool>,
     },
-    Record {
+    RecordOutcome {
         case: u64,
         step: u8,
         done: bool,
@@ -49,30 +49,30 @@ enum Act {
         arrived: bool,
     },
     Ingest(Vec<(u8, u8, Option<u8>)>),
-    /// Alert, start and when it was last updated; and alert and start of what is gone.
-    Level(Vec<(u8, u8, u8)>, Vec<(u8, u8)>),
+    /// The active alerts as (alert, start, last update), and the alerts that are no longer listed as (alert, start).
+    SyncActiveAlerts(Vec<(u8, u8, u8)>, Vec<(u8, u8)>),
     Request {
         id: u8,
         ask: u8,
     },
-    /// Task and end.
-    Learn(Vec<(u8, u8)>),
+    /// Migration measurements as (task, end time).
+    SaveMeasurements(Vec<(u8, u8)>),
 }
 
-/// A minute after the last commit, whatever it was.
-struct Still;
+/// A clock fixed at second 60, which is later than every commit of these tests.
+struct FixedClock;
 
-impl Clock for Still {
+impl Clock for FixedClock {
     fn now(&self) -> Time {
-        at(60)
+        time_at(60)
     }
 }
 
-fn at(secs: u64) -> Time {
-    after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
+fn time_at(secs: u64) -> Time {
+    time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
-fn acts() -> impl Strategy<Value = Vec<Act>> {
+fn arbitrary_operations() -> impl Strategy<Value = Vec<StoreOperation>> {
     let case = (1..4u64, 0..4u64, 0..3u8);
     let commit = (
         prop::collection::vec(case, 0..3),
@@ -81,168 +81,182 @@ fn acts() -> impl Strategy<Value = Vec<Act>> {
         prop::collection::vec(0..3u8, 0..2),
         prop::option::weighted(0.2, any::<bool>()),
     );
-    let told = (0..3u8, 0..3u8, prop::option::of(3..6u8));
-    let act = prop_oneof![
-        4 => commit.prop_map(|(cases, notes, steps, replies, pause)| Act::Commit { cases, notes, steps, replies, pause }),
+    let reported = (0..3u8, 0..3u8, prop::option::of(3..6u8));
+    let operation = prop_oneof![
+        4 => commit.prop_map(|(cases, notes, steps, replies, pause)| StoreOperation::Commit { cases, notes, steps, replies, pause }),
         2 => (0..3u8, 0..2u8, any::<bool>())
-            .prop_map(|(notice, channel, arrived)| Act::Deliver { notice, channel, arrived }),
-        1 => (1..4u64, 0..3u8, any::<bool>()).prop_map(|(case, step, done)| Act::Record { case, step, done }),
-        1 => prop::collection::vec(told, 0..5).prop_map(Act::Ingest),
+            .prop_map(|(notice, channel, arrived)| StoreOperation::Deliver { notice, channel, arrived }),
+        1 => (1..4u64, 0..3u8, any::<bool>()).prop_map(|(case, step, done)| StoreOperation::RecordOutcome { case, step, done }),
+        1 => prop::collection::vec(reported, 0..5).prop_map(StoreOperation::Ingest),
         1 => (prop::collection::vec((0..3u8, 0..3u8, 2..7u8), 0..3), prop::collection::vec((0..3u8, 0..3u8), 0..3))
-            .prop_map(|(listed, gone)| Act::Level(listed, gone)),
-        2 => (0..3u8, 0..2u8).prop_map(|(id, ask)| Act::Request { id, ask }),
-        1 => prop::collection::vec((0..4u8, 0..6u8), 0..4).prop_map(Act::Learn),
+            .prop_map(|(listed, gone)| StoreOperation::SyncActiveAlerts(listed, gone)),
+        2 => (0..3u8, 0..2u8).prop_map(|(id, ask)| StoreOperation::Request { id, ask }),
+        1 => prop::collection::vec((0..4u8, 0..6u8), 0..4).prop_map(StoreOperation::SaveMeasurements),
     ];
-    prop::collection::vec(act, 1..24)
+    prop::collection::vec(operation, 1..24)
 }
 
-/// Each case is a file and a cluster of its own, in one database, reached by one instance: what is made once is made once.
+/// Each generated case gets its own file and cluster name. The PostgreSQL database and instance are shared, so they are
+/// set up only once.
 #[test]
-fn a_file_and_postgres_answer_and_remember_the_same() {
-    let database = database();
+fn sqlite_and_postgres_return_and_store_the_same() {
+    let database = shared_database();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("starts");
-    let fleet = runtime.block_on(database.instance(LONG));
+    let fleet = runtime.block_on(database.connect_instance(LONG_LEASE));
     let config = ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() };
-    let run = |acts: Vec<Act>| runtime.block_on(same(&acts, &fleet));
-    if let Err(failed) = TestRunner::new(config).run(&acts(), run) {
+    let run = |operations: Vec<StoreOperation>| runtime.block_on(check_stores_agree(&operations, &fleet));
+    if let Err(failed) = TestRunner::new(config).run(&arbitrary_operations(), run) {
         panic!("{failed}");
     }
 }
 
-async fn same(acts: &[Act], fleet: &PostgresFleet) -> Result<(), TestCaseError> {
+async fn check_stores_agree(operations: &[StoreOperation], fleet: &PostgresFleet) -> Result<(), TestCaseError> {
     let dir = tempfile::tempdir().expect("a directory");
-    let disk = store::open(dir.path(), Arc::new(Still)).expect("opens");
-    let (remote, lease) = leading(fleet, &new_cluster(), Arc::new(Still)).await;
-    for (n, act) in acts.iter().enumerate() {
-        prop_assert_eq!(perform(&remote, act).await, perform(&disk, act).await, "{:?}", act);
-        // Each is a dozen transactions: now and then is enough to find where it began.
-        if n % 6 == 5 || n + 1 == acts.len() {
-            prop_assert_eq!(remembered(&remote).await, remembered(&disk).await, "{:?}", act);
+    let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");
+    let (remote, lease) = open_store_as_leader(fleet, &unique_cluster_name(), Arc::new(FixedClock)).await;
+    for (n, operation) in operations.iter().enumerate() {
+        prop_assert_eq!(
+            apply_operation(&remote, operation).await,
+            apply_operation(&disk, operation).await,
+            "{:?}",
+            operation
+        );
+        // A full comparison costs a dozen transactions. Every sixth operation is often enough to locate a divergence.
+        if n % 6 == 5 || n + 1 == operations.len() {
+            prop_assert_eq!(dump_store(&remote).await, dump_store(&disk).await, "{:?}", operation);
         }
     }
-    let head = disk.verify().await.expect("the chain holds");
-    prop_assert_eq!(remote.verify().await.expect("the chain holds"), head.clone());
-    remote.inspect().await.expect("every row can be read");
+    let head = disk.verify_journal().await.expect("the chain holds");
+    prop_assert_eq!(remote.verify_journal().await.expect("the chain holds"), head.clone());
+    remote.inspect_contents().await.expect("every row can be read");
     drop((remote, lease));
-    moves(fleet, disk, dir.path(), head).await
+    check_import_into_postgres(fleet, disk, dir.path(), head).await
 }
 
-/// Moved from the file into the database, it is what it was, and the file is not used again.
-async fn moves(
+/// Checks that importing the SQLite file into PostgreSQL keeps all data, and that the file cannot be used afterwards.
+async fn check_import_into_postgres(
     fleet: &PostgresFleet,
     disk: store::SqliteStore,
     dir: &Path,
-    head: store::Head,
+    head: store::JournalHead,
 ) -> Result<(), TestCaseError> {
-    let before = remembered(&disk).await;
+    let before = dump_store(&disk).await;
     drop(disk);
-    let cluster = new_cluster();
-    let moved = fleet.take_over(dir, &cluster, "the tests").await.expect("is whole, and not there yet");
+    let cluster = unique_cluster_name();
+    let moved = fleet.import_cluster(dir, &cluster, "the tests").await.expect("is whole, and not there yet");
     prop_assert_eq!(&moved.holds.journal, &head);
-    let (remote, _lease) = leading(fleet, &cluster, Arc::new(Still)).await;
-    prop_assert_eq!(remembered(&remote).await, before);
-    prop_assert_eq!(remote.verify().await.expect("the chain holds"), head);
-    let again = fleet.take_over(dir, &new_cluster(), "elsewhere").await;
-    let refused = [again.map(drop), store::open(dir, Arc::new(Still)).map(drop)];
-    let moved = refused.iter().all(|said| matches!(said, Err(store::StoreError::Moved { .. })));
+    let (remote, _lease) = open_store_as_leader(fleet, &cluster, Arc::new(FixedClock)).await;
+    prop_assert_eq!(dump_store(&remote).await, before);
+    prop_assert_eq!(remote.verify_journal().await.expect("the chain holds"), head);
+    let again = fleet.import_cluster(dir, &unique_cluster_name(), "elsewhere").await;
+    let refused = [again.map(drop), store::open_store(dir, Arc::new(FixedClock)).map(drop)];
+    let moved = refused.iter().all(|result| matches!(result, Err(store::StoreError::Moved { .. })));
     prop_assert!(moved, "{:?}", refused);
     Ok(())
 }
 
-/// What was answered, without the words.
-async fn perform<S: Store + Outbox>(store: &S, act: &Act) -> String {
-    match act {
-        Act::Commit { cases, notes, steps, replies, pause } => {
-            let decision = Decision {
-                cases: cases.iter().map(|(id, revision, phase)| case(*id, *revision, *phase)).collect(),
-                notes: (0..*notes).map(|n| note(cases.first().map(|case| case.0), n)).collect(),
-                notices: (0..*notes).map(|n| notice(cases.first().map(|case| case.0), n)).collect(),
+/// Applies the operation and returns a summary of the result, without error messages.
+async fn apply_operation<S: StorePort + NoticeOutbox>(store: &S, operation: &StoreOperation) -> String {
+    match operation {
+        StoreOperation::Commit { cases, notes, steps, replies, pause } => {
+            let decision = TurnDecision {
+                cases: cases.iter().map(|(id, revision, phase)| sample_case(*id, *revision, *phase)).collect(),
+                notes: (0..*notes).map(|n| sample_journal_entry(cases.first().map(|case| case.0), n)).collect(),
+                notices: (0..*notes).map(|n| sample_notice(cases.first().map(|case| case.0), n)).collect(),
                 // Steps belong to a case of the same decision.
-                steps: cases.iter().zip(steps).map(|(case, subject)| step(case.0, *subject)).collect(),
-                replies: replies.iter().map(|id| (request_id(*id), Reply::Accepted { case: None })).collect(),
+                steps: cases.iter().zip(steps).map(|(case, subject)| sample_step(case.0, *subject)).collect(),
+                replies: replies.iter().map(|id| (request_id(*id), RequestReply::Accepted { case: None })).collect(),
                 pause: pause
-                    .map(|pull| pull.then(|| Pause { by: "anna".into(), at: at(1), reason: "x".into() })),
-                ..Decision::default()
+                    .map(|pull| pull.then(|| OperatorPause { by: "anna".into(), at: time_at(1), reason: "x".into() })),
+                ..TurnDecision::default()
             };
-            match store.commit(&decision, at(2)).await {
+            match store.commit(&decision, time_at(2)).await {
                 Ok(()) => "committed".into(),
-                Err(Uncommitted::Conflict) => "conflict".into(),
-                Err(Uncommitted::Trouble(trouble)) => trouble.kind().into(),
+                Err(CommitError::Conflict) => "conflict".into(),
+                Err(CommitError::Store(error)) => error.metric_label().into(),
             }
         }
-        Act::Deliver { notice, channel, arrived } => {
-            let sent = if *arrived { Ok(()) } else { Err(Trouble::Unreachable("away".into())) };
+        StoreOperation::Deliver { notice, channel, arrived } => {
+            let sent = if *arrived { Ok(()) } else { Err(PortError::Unreachable("away".into())) };
             let id = NoticeId(format!("notice-{notice}"));
-            let said = store.delivered(&id, &ChannelName(format!("channel-{channel}")), at(3), &sent).await;
-            said.map_or_else(|trouble| trouble.kind().into(), |()| "delivered".into())
+            let result =
+                store.record_delivery(&id, &ChannelName(format!("channel-{channel}")), time_at(3), &sent).await;
+            result.map_or_else(|error| error.metric_label().into(), |()| "delivered".into())
         }
-        Act::Record { case, step, done } => {
-            let outcome = if *done { Outcome::Done { ticket: None } } else { Outcome::Expired };
-            let said = store.record(&step_id(*case, *step), at(3), &outcome).await;
-            said.map_or_else(|trouble| trouble.kind().into(), |()| "recorded".into())
+        StoreOperation::RecordOutcome { case, step, done } => {
+            let outcome = if *done { StepOutcome::Done { ticket: None } } else { StepOutcome::Expired };
+            let result = store.record_step_outcome(&step_id(*case, *step), time_at(3), &outcome).await;
+            result.map_or_else(|error| error.metric_label().into(), |()| "recorded".into())
         }
-        Act::Ingest(told) => {
-            let told = told.iter().map(|(alert, start, end)| episode(*alert, *start, *end)).collect();
-            format!("{:?}", store.ingest(told).await.expect("stores"))
+        StoreOperation::Ingest(reported) => {
+            let reported = reported.iter().map(|(alert, start, end)| sample_episode(*alert, *start, *end)).collect();
+            format!("{:?}", store.ingest_alerts(reported).await.expect("stores"))
         }
-        Act::Level(listed, gone) => {
-            let listed = listed.iter().map(|(alert, start, updated)| Listed {
-                episode: episode(*alert, *start, None),
-                updated_at: at(u64::from(*updated)),
+        StoreOperation::SyncActiveAlerts(listed, gone) => {
+            let listed = listed.iter().map(|(alert, start, updated)| ListedAlert {
+                episode: sample_episode(*alert, *start, None),
+                updated_at: time_at(u64::from(*updated)),
                 suppressed: false,
             });
-            let gone = gone.iter().map(|(alert, start)| episode(*alert, *start, None).key());
-            format!("{:?}", store.level(listed.collect(), gone.collect(), at(5)).await.expect("stores"))
+            let gone = gone.iter().map(|(alert, start)| sample_episode(*alert, *start, None).key());
+            format!(
+                "{:?}",
+                store.sync_active_alerts(listed.collect(), gone.collect(), time_at(5)).await.expect("stores")
+            )
         }
-        Act::Learn(told) => {
-            let told = told.iter().map(|(task, end)| measured(u16::from(*task), *end));
-            store.learn(told.collect()).await.expect("stores");
+        StoreOperation::SaveMeasurements(reported) => {
+            let reported = reported.iter().map(|(task, end)| sample_measurement(u16::from(*task), *end));
+            store.save_measurements(reported.collect()).await.expect("stores");
             "learned".into()
         }
-        Act::Request { id, ask } => {
-            let ask = if *ask == 0 { Ask::Resume } else { Ask::Pause { reason: "x".into() } };
-            let request =
-                Request { id: request_id(*id), by: Person::from("anna"), at: at(u64::from(*id)), ask };
-            let said = store.request(&request).await;
-            said.map_or_else(|trouble| trouble.kind().into(), |()| "asked".into())
+        StoreOperation::Request { id, ask: kind } => {
+            let kind = if *kind == 0 { RequestKind::Resume } else { RequestKind::Pause { reason: "x".into() } };
+            let request = OperatorRequest {
+                id: request_id(*id),
+                by: Person::from("anna"),
+                at: time_at(u64::from(*id)),
+                ask: kind,
+            };
+            let result = store.submit_request(&request).await;
+            result.map_or_else(|error| error.metric_label().into(), |()| "asked".into())
         }
     }
 }
 
-/// Everything that a store can be asked for.
-async fn remembered<S: Store + Archive + Outbox>(store: &S) -> String {
-    let state = store.load().await.expect("loads");
-    let episodes = store.episodes(at(4)).await.expect("reads");
-    let cases = store.cases(2).await.expect("reads");
-    let journal = store.journal(None, 1, 5).await.expect("reads");
-    let story = store.journal(Some(CaseId(1)), 0, 9).await.expect("reads");
-    let ledger = store.ledger(CaseId(2)).await.expect("reads");
-    let untold = store.undelivered().await.expect("reads");
-    let learned = store.learned().await.expect("reads");
+/// Runs every query of the store and returns the results as one string.
+async fn dump_store<S: StorePort + ArchivePort + NoticeOutbox>(store: &S) -> String {
+    let state = store.load_state().await.expect("loads");
+    let episodes = store.load_episodes(time_at(4)).await.expect("reads");
+    let cases = store.list_cases(2).await.expect("reads");
+    let journal = store.read_journal(None, 1, 5).await.expect("reads");
+    let case_journal = store.read_journal(Some(CaseId(1)), 0, 9).await.expect("reads");
+    let ledger = store.read_attempt_log(CaseId(2)).await.expect("reads");
+    let undelivered = store.list_undelivered().await.expect("reads");
+    let learned = store.load_measurements().await.expect("reads");
     let mut replies = Vec::new();
     for id in 0..3 {
-        replies.push(store.reply(&request_id(id)).await.expect("reads"));
+        replies.push(store.find_reply(&request_id(id)).await.expect("reads"));
     }
     format!(
-        "{state:#?}{episodes:#?}{cases:#?}{journal:#?}{story:#?}{ledger:#?}{replies:#?}{untold:#?}{learned:#?}"
+        "{state:#?}{episodes:#?}{cases:#?}{journal:#?}{case_journal:#?}{ledger:#?}{replies:#?}{undelivered:#?}{learned:#?}"
     )
 }
 
-fn case(id: u64, revision: u64, phase: u8) -> Case {
+fn sample_case(id: u64, revision: u64, phase: u8) -> Case {
     let phase = match phase {
-        0 => Phase::Confirming { since: at(0) },
-        1 => Phase::Stranded { since: at(1), cancelled: None },
+        0 => Phase::Confirming { since: time_at(0) },
+        1 => Phase::Stranded { since: time_at(1), cancelled: None },
         _ => {
-            let paid = Settled::of(&Owed::default()).expect("nothing is owed");
-            Phase::Closed { at: at(2), ending: Ending::Returned, paid }
+            let paid = SettledProof::from_owed(&Owed::default()).expect("nothing is owed");
+            Phase::Closed { at: time_at(2), ending: CaseEnding::Returned, paid }
         }
     };
     Case {
         id: CaseId(id),
         node: "pve1".into(),
         policy: "fan".into(),
-        origin: Origin::Person { by: "anna".into(), reason: "dust".into(), yes: false },
-        opened_at: at(0),
+        origin: CaseOrigin::Person { by: "anna".into(), reason: "dust".into(), yes: false },
+        opened_at: time_at(0),
         faults: BTreeSet::new(),
         phase,
         owed: Owed::default(),
@@ -259,12 +273,12 @@ fn case(id: u64, revision: u64, phase: u8) -> Case {
     }
 }
 
-/// To one channel or two; the same id may come again with other words.
-fn notice(case: Option<u64>, n: u8) -> Notice {
+/// A notice for one or two channels. The same id can recur with a different title.
+fn sample_notice(case: Option<u64>, n: u8) -> Notice {
     Notice {
         id: NoticeId(format!("notice-{n}")),
-        at: at(u64::from(n)),
-        urgency: Urgency::Page,
+        at: time_at(u64::from(n)),
+        urgency: NoticeUrgency::Page,
         title: format!("for case {case:?}"),
         body: String::new(),
         node: None,
@@ -274,21 +288,21 @@ fn notice(case: Option<u64>, n: u8) -> Notice {
     }
 }
 
-fn note(case: Option<u64>, n: u8) -> Note {
+fn sample_journal_entry(case: Option<u64>, n: u8) -> Note {
     let what = match n {
         0 => Noted::DrainBegins { node: "pve1".into() },
         _ => Noted::Remark { by: "anna".into(), text: format!("remark {n}") },
     };
-    Note { at: at(u64::from(n)), case: case.map(CaseId), what }
+    Note { at: time_at(u64::from(n)), case: case.map(CaseId), what }
 }
 
-fn step(case: u64, subject: u8) -> Step {
+fn sample_step(case: u64, subject: u8) -> Step {
     Step {
         id: step_id(case, subject),
         case: CaseId(case),
         node: "pve1".into(),
-        action: Action::Comment { text: "words".into() },
-        not_after: at(9),
+        action: StepAction::Comment { text: "words".into() },
+        not_after: time_at(9),
     }
 }
 
@@ -296,17 +310,17 @@ fn step_id(case: u64, subject: u8) -> StepId {
     StepId::new(CaseId(case), &format!("comment/{subject}"))
 }
 
-fn measured(task: u16, end: u8) -> Measured {
-    Measured {
+fn sample_measurement(task: u16, end: u8) -> MeasuredMigration {
+    MeasuredMigration {
         task: Upid(format!("UPID:pve1:{task:04}")),
         guest: GuestId(100 + u32::from(task)),
         kind: GuestKind::Qemu,
         from: "pve1".into(),
         to: "pve2".into(),
-        started: at(0),
-        ended: at(u64::from(end)),
+        started: time_at(0),
+        ended: time_at(u64::from(end)),
         ran: true,
-        memory: Some(Sent { bytes: 1 << 30, millis: 1_000, rate: Some(u64::from(task) << 20) }),
+        memory: Some(MeasuredTransfer { bytes: 1 << 30, millis: 1_000, rate: Some(u64::from(task) << 20) }),
         disks: None,
         dirty: None,
         downtime_ms: Some(u64::from(end)),
@@ -314,25 +328,31 @@ fn measured(task: u16, end: u8) -> Measured {
     }
 }
 
-/// What was measured is kept each task once, and no more than the newest.
+/// The store keeps one measurement per task, and only the newest `MEASURED_MAX` of them.
 #[tokio::test]
-async fn measurements_are_kept_once_and_the_oldest_are_forgotten() {
+async fn measurements_are_stored_once_and_the_oldest_are_dropped() {
     let dir = tempfile::tempdir().expect("a directory");
-    let disk = store::open(dir.path(), Arc::new(Still)).expect("opens");
-    let database = database();
-    let (remote, _lease) = leading(&database.instance(LONG).await, &new_cluster(), Arc::new(Still)).await;
+    let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");
+    let database = shared_database();
+    let (remote, _lease) = open_store_as_leader(
+        &database.connect_instance(LONG_LEASE).await,
+        &unique_cluster_name(),
+        Arc::new(FixedClock),
+    )
+    .await;
     let max = MEASURED_MAX as u16;
     for from in [0, 100, 100] {
-        let told: Vec<Measured> = (from..from + max).map(|n| measured(n, u8::from(n >= 100))).collect();
-        disk.learn(told.clone()).await.expect("stores");
-        remote.learn(told).await.expect("stores");
+        let reported: Vec<MeasuredMigration> =
+            (from..from + max).map(|n| sample_measurement(n, u8::from(n >= 100))).collect();
+        disk.save_measurements(reported.clone()).await.expect("stores");
+        remote.save_measurements(reported).await.expect("stores");
     }
-    let kept = disk.learned().await.expect("reads");
-    assert_eq!(kept, remote.learned().await.expect("reads"));
+    let kept = disk.load_measurements().await.expect("reads");
+    assert_eq!(kept, remote.load_measurements().await.expect("reads"));
     assert_eq!(kept.len(), MEASURED_MAX);
     assert_eq!((kept[0].task.as_str(), kept[499].task.as_str()), ("UPID:pve1:0100", "UPID:pve1:0599"));
-    let rates = disk.load().await.expect("loads").rates;
-    assert_eq!(rates, remote.load().await.expect("loads").rates);
+    let rates = disk.load_state().await.expect("loads").rates;
+    assert_eq!(rates, remote.load_state().await.expect("loads").rates);
     assert_eq!(rates.migrations, 500);
 }
 
@@ -340,65 +360,75 @@ fn request_id(id: u8) -> RequestId {
     RequestId(format!("request-{id}"))
 }
 
-fn episode(alert: u8, start: u8, end: Option<u8>) -> Episode {
-    Episode {
+fn sample_episode(alert: u8, start: u8, end: Option<u8>) -> AlertEpisode {
+    AlertEpisode {
         fingerprint: Fingerprint(alert.to_string()),
         labels: Labels::from([("node", "pve1")]),
-        starts_at: at(start.into()),
-        received_at: at(start.into()),
-        ends_at: end.map(|end| at(end.into())),
+        starts_at: time_at(start.into()),
+        received_at: time_at(start.into()),
+        ends_at: end.map(|end| time_at(end.into())),
     }
 }
 
-/// What a list and its absence do to one episode, on all stores.
+/// Checks on both stores how an episode changes when the polled alert list includes or omits it.
 #[tokio::test]
-async fn the_level_beats_the_edge() {
+async fn the_polled_alert_list_overrides_webhooks() {
     let dir = tempfile::tempdir().expect("a directory");
-    let disk = store::open(dir.path(), Arc::new(Still)).expect("opens");
-    let database = database();
-    let (remote, _lease) = leading(&database.instance(LONG).await, &new_cluster(), Arc::new(Still)).await;
-    for store in [&disk as &dyn Store, &remote] {
+    let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");
+    let database = shared_database();
+    let (remote, _lease) = open_store_as_leader(
+        &database.connect_instance(LONG_LEASE).await,
+        &unique_cluster_name(),
+        Arc::new(FixedClock),
+    )
+    .await;
+    for store in [&disk as &dyn StorePort, &remote] {
         let listed = |updated: u64| {
-            vec![Listed { episode: episode(1, 0, None), updated_at: at(updated), suppressed: true }]
+            vec![ListedAlert { episode: sample_episode(1, 0, None), updated_at: time_at(updated), suppressed: true }]
         };
-        let key = episode(1, 0, None).key();
-        let ends = async || store.episodes(at(0)).await.expect("reads").first().map(|e| e.ends_at);
-        let said = store.level(listed(1), Vec::new(), at(1)).await.expect("stores");
-        assert_eq!((said.new, said.resolved, said.known), (1, 0, 0), "listed, and never delivered");
+        let key = sample_episode(1, 0, None).key();
+        let ends = async || store.load_episodes(time_at(0)).await.expect("reads").first().map(|e| e.ends_at);
+        let result = store.sync_active_alerts(listed(1), Vec::new(), time_at(1)).await.expect("stores");
+        assert_eq!((result.new, result.resolved, result.known), (1, 0, 0), "listed, and never delivered");
         assert_eq!(ends().await, Some(None));
-        store.ingest(vec![episode(1, 0, Some(4))]).await.expect("stores");
-        store.level(listed(3), Vec::new(), at(5)).await.expect("stores");
-        assert_eq!(ends().await, Some(Some(at(4))), "a list older than the end");
-        let said = store.level(listed(5), Vec::new(), at(6)).await.expect("stores");
-        assert_eq!((said.new, ends().await), (1, Some(None)), "a list newer than the end");
-        store.ingest(vec![episode(1, 0, None)]).await.expect("stores");
-        let said = store.level(Vec::new(), vec![key.clone()], at(9)).await.expect("stores");
-        assert_eq!((said.resolved, ends().await), (1, Some(Some(at(9)))), "listed nowhere any more");
-        store.ingest(vec![episode(1, 0, None)]).await.expect("stores");
-        let said = store.level(Vec::new(), vec![key], at(12)).await.expect("stores");
-        assert_eq!((said.resolved, ends().await), (0, Some(Some(at(9)))), "over is over, and told once");
+        store.ingest_alerts(vec![sample_episode(1, 0, Some(4))]).await.expect("stores");
+        store.sync_active_alerts(listed(3), Vec::new(), time_at(5)).await.expect("stores");
+        assert_eq!(ends().await, Some(Some(time_at(4))), "a list older than the end");
+        let result = store.sync_active_alerts(listed(5), Vec::new(), time_at(6)).await.expect("stores");
+        assert_eq!((result.new, ends().await), (1, Some(None)), "a list newer than the end");
+        store.ingest_alerts(vec![sample_episode(1, 0, None)]).await.expect("stores");
+        let result = store.sync_active_alerts(Vec::new(), vec![key.clone()], time_at(9)).await.expect("stores");
+        assert_eq!((result.resolved, ends().await), (1, Some(Some(time_at(9)))), "listed nowhere any more");
+        store.ingest_alerts(vec![sample_episode(1, 0, None)]).await.expect("stores");
+        let result = store.sync_active_alerts(Vec::new(), vec![key], time_at(12)).await.expect("stores");
+        assert_eq!((result.resolved, ends().await), (0, Some(Some(time_at(9)))), "over is over, and told once");
     }
 }
 
-/// The end of a firing that another one followed before the next delivery is never told; of two starts that two Prometheus
-/// servers give one alert, only one's end is.
+/// Alertmanager never reports the end of a firing if the alert fires again before the next delivery. If two Prometheus
+/// servers give one alert two start times, it reports the end of only one.
 #[tokio::test]
 async fn one_label_set_has_one_alert_at_a_time() {
     let dir = tempfile::tempdir().expect("a directory");
-    let disk = store::open(dir.path(), Arc::new(Still)).expect("opens");
-    let database = database();
-    let (remote, _lease) = leading(&database.instance(LONG).await, &new_cluster(), Arc::new(Still)).await;
-    for store in [&disk as &dyn Store, &remote] {
-        let tell = async |told: &[(u8, u8, Option<u8>)]| {
-            let told = told.iter().map(|(alert, start, end)| episode(*alert, *start, *end)).collect();
-            store.ingest(told).await.expect("stores");
-            let all = store.episodes(at(0)).await.expect("reads");
-            // An end that only follows from another start is told apart by a nanosecond.
+    let disk = store::open_store(dir.path(), Arc::new(FixedClock)).expect("opens");
+    let database = shared_database();
+    let (remote, _lease) = open_store_as_leader(
+        &database.connect_instance(LONG_LEASE).await,
+        &unique_cluster_name(),
+        Arc::new(FixedClock),
+    )
+    .await;
+    for store in [&disk as &dyn StorePort, &remote] {
+        let tell = async |reported: &[(u8, u8, Option<u8>)]| {
+            let reported = reported.iter().map(|(alert, start, end)| sample_episode(*alert, *start, *end)).collect();
+            store.ingest_alerts(reported).await.expect("stores");
+            let all = store.load_episodes(time_at(0)).await.expect("reads");
+            // An end that is inferred from a later start is offset by one nanosecond, so compare whole seconds.
             let second = |end: Time| Time::from_second(end.as_second()).expect("in range");
             all.iter().map(|one| (one.starts_at, one.ends_at.map(second))).collect::<Vec<_>>()
         };
-        let (ghost, fired_again) = ((at(1), Some(at(5))), (at(5), Some(at(6))));
-        assert_eq!(tell(&[(1, 1, None)]).await, [(at(1), None)]);
+        let (ghost, fired_again) = ((time_at(1), Some(time_at(5))), (time_at(5), Some(time_at(6))));
+        assert_eq!(tell(&[(1, 1, None)]).await, [(time_at(1), None)]);
         assert_eq!(tell(&[(1, 5, Some(6))]).await, [ghost, fired_again], "a new start ends the old one");
         assert_eq!(tell(&[(1, 1, None)]).await, [ghost, fired_again], "an echo");
         let joined = tell(&[(1, 9, None), (1, 8, None), (1, 8, Some(12))]).await;

@@ -1,4 +1,4 @@
-//! A ticket system on loopback that answers as it is told, and remembers what it heard.
+//! A mock ticket system on loopback that responds through a callback and records all requests.
 
 use std::sync::{Arc, Mutex};
 
@@ -8,16 +8,16 @@ use axum::http::{Method, Response, Uri};
 use pitlane::adapters::tickets::{TeamTickets, TicketSystem};
 use pitlane::model::ids::{CaseId, NodeName};
 use pitlane::model::observed::{WorkOrderStatus, WorkOrderView};
-use pitlane::model::seen::{Seen, Trouble};
+use pitlane::model::seen::{PortError, Seen};
 use pitlane::model::step::{StepId, WorkOrder};
-use pitlane::ports::Tickets;
+use pitlane::ports::TicketPort;
 use serde_json::Value;
 
-use crate::contracts::served::{Wall, loopback};
+use crate::contracts::served::{TestWallClock, serve_on_loopback};
 
-/// One request, as it arrived.
+/// A request that the mock ticket system received.
 #[derive(Clone, Debug)]
-pub struct Heard {
+pub struct TicketRequest {
     pub method: Method,
     pub path: String,
     /// Decoded: `name=value` pairs.
@@ -27,38 +27,41 @@ pub struct Heard {
     pub body: Value,
 }
 
-impl Heard {
-    pub fn asked(&self, name: &str) -> String {
+impl TicketRequest {
+    pub fn query_param(&self, name: &str) -> String {
         self.query.iter().find(|(n, _)| n == name).map(|(_, value)| value.clone()).unwrap_or_default()
     }
 
-    /// `GET /a/b` as one text, to match on.
-    pub fn line(&self) -> String {
+    /// The method and path as one string, such as `GET /a/b`.
+    pub fn request_line(&self) -> String {
         format!("{} {}", self.method, self.path)
     }
 }
 
-/// What it answers. 429 asks to come back in a second. `None`: the connection breaks.
-pub type Said = Option<(u16, Value)>;
+/// The status and body of a mock response; `None` breaks the connection. Status 429 is sent with `Retry-After: 1`.
+pub type MockTicketResponse = Option<(u16, Value)>;
 
-pub struct Server {
+pub struct MockTicketServer {
     pub url: reqwest::Url,
-    pub heard: Arc<Mutex<Vec<Heard>>>,
+    pub requests: Arc<Mutex<Vec<TicketRequest>>>,
 }
 
+/// Starts a mock ticket system that responds with `answer`.
+///
 /// # Panics
-/// Loopback has no free port.
-pub async fn serve(answer: impl Fn(&Heard) -> Said + Send + Sync + 'static) -> Server {
+/// If loopback has no free port.
+pub async fn start_ticket_server(
+    answer: impl Fn(&TicketRequest) -> MockTicketResponse + Send + Sync + 'static,
+) -> MockTicketServer {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let heard: Arc<Mutex<Vec<Heard>>> = Arc::default();
-    let (answer, list) = (Arc::new(answer), heard.clone());
-    let router = Router::new().fallback(
-        async move |method: Method, uri: Uri, headers: axum::http::HeaderMap, body: Bytes| {
-            let header = |name: &str| {
-                headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned()
-            };
+    let requests: Arc<Mutex<Vec<TicketRequest>>> = Arc::default();
+    let (answer, list) = (Arc::new(answer), requests.clone());
+    let router =
+        Router::new().fallback(async move |method: Method, uri: Uri, headers: axum::http::HeaderMap, body: Bytes| {
+            let header =
+                |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned();
             let url: reqwest::Url = format!("http://x{uri}").parse().expect("an address");
-            let one = Heard {
+            let one = TicketRequest {
                 method,
                 path: uri.path().to_owned(),
                 query: url.query_pairs().map(|(n, v)| (n.into_owned(), v.into_owned())).collect(),
@@ -80,31 +83,29 @@ pub async fn serve(answer: impl Fn(&Heard) -> Said + Send + Sync + 'static) -> S
                     }
                     answer.body(Body::from(text)).expect("an answer")
                 }
-                // Less than was promised, and the end of the connection.
+                // Break the connection before the body is complete.
                 None => {
-                    let broken =
-                        futures::stream::once(async { Err::<Bytes, _>(std::io::Error::other("cut")) });
+                    let broken = futures::stream::once(async { Err::<Bytes, _>(std::io::Error::other("cut")) });
                     Response::new(Body::from_stream(broken))
                 }
             }
-        },
-    );
-    let url = format!("http://{}/", loopback(router).await).parse().expect("an address");
-    Server { url, heard }
+        });
+    let url = format!("http://{}/", serve_on_loopback(router).await).parse().expect("an address");
+    MockTicketServer { url, requests }
 }
 
-/// A new process in front of the same system.
-pub fn held(desk: impl TicketSystem + 'static) -> TeamTickets {
-    TeamTickets::new(Box::new(desk), "the ticket system", "lab", Arc::new(Wall))
+/// Creates a ticket adapter with nothing cached, as after a restart of pitlane.
+pub fn new_ticket_adapter(desk: impl TicketSystem + 'static) -> TeamTickets {
+    TeamTickets::new(Box::new(desk), "the ticket system", "lab", Arc::new(TestWallClock))
 }
 
 pub const CASE: CaseId = CaseId(1);
 
-pub fn key(subject: &str) -> StepId {
+pub fn step_id(subject: &str) -> StepId {
     StepId::new(CASE, subject)
 }
 
-pub fn order() -> WorkOrder {
+pub fn sample_work_order() -> WorkOrder {
     WorkOrder {
         node: NodeName::from("pve2"),
         title: "pve2: FAN3 \"failing\" & <flapping>".into(),
@@ -113,16 +114,16 @@ pub fn order() -> WorkOrder {
     }
 }
 
-pub async fn open(tickets: &TeamTickets) -> Result<String, Trouble> {
-    tickets.open(&key("work-order"), CASE, &order()).await.map(|ticket| ticket.0)
+pub async fn open_work_order(tickets: &TeamTickets) -> Result<String, PortError> {
+    tickets.open_work_order(&step_id("work-order"), CASE, &sample_work_order()).await.map(|ticket| ticket.0)
 }
 
-pub async fn status(tickets: &TeamTickets) -> Result<WorkOrderStatus, Trouble> {
-    view(tickets).await.map(|view| view.status)
+pub async fn work_order_status(tickets: &TeamTickets) -> Result<WorkOrderStatus, PortError> {
+    read_work_order(tickets).await.map(|view| view.status)
 }
 
-pub async fn view(tickets: &TeamTickets) -> Result<WorkOrderView, Trouble> {
-    match tickets.look(CASE).await {
+pub async fn read_work_order(tickets: &TeamTickets) -> Result<WorkOrderView, PortError> {
+    match tickets.observe_work_order(CASE).await {
         Seen::Known { value, .. } => Ok(value),
         Seen::Unknown { why } => Err(why),
         Seen::NotAsked => panic!("it was asked"),

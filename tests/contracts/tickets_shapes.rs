@@ -1,98 +1,98 @@
-//! How six ticket systems answer, after their manuals: shapes, status codes, and how each says no.
+//! Mocks of six ticket systems, based on their manuals: response shapes, status codes and errors.
 
 use serde_json::{Value, json};
 
-use crate::contracts::tickets_server::{Heard, Said};
-use crate::contracts::tickets_systems::{Row, Shelf};
+use crate::contracts::tickets_server::{MockTicketResponse, TicketRequest};
+use crate::contracts::tickets_systems::{MockTicket, MockTicketStore};
 
-pub type Shape = fn(&mut Shelf, &Heard) -> Said;
+pub type TicketMockHandler = fn(&mut MockTicketStore, &TicketRequest) -> MockTicketResponse;
 
-pub fn text(value: &Value) -> String {
+pub fn string_or_empty(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// Answers a create: refused, lost, or done.
-pub fn created(shelf: &mut Shelf, row: Row, no: (u16, Value), yes: impl FnOnce(u64) -> Value) -> Said {
-    if shelf.refuse > 0 {
-        shelf.refuse -= 1;
+/// Handles a create request: refuses it with `no`, creates the ticket but drops the response, or responds with `yes`.
+pub fn handle_create(
+    tickets: &mut MockTicketStore,
+    row: MockTicket,
+    no: (u16, Value),
+    yes: impl FnOnce(u64) -> Value,
+) -> MockTicketResponse {
+    if tickets.creates_to_refuse > 0 {
+        tickets.creates_to_refuse -= 1;
         return Some(no);
     }
-    let number = shelf.add(row);
-    if shelf.lose > 0 {
-        shelf.lose -= 1;
+    let number = tickets.add_ticket(row);
+    if tickets.responses_to_lose > 0 {
+        tickets.responses_to_lose -= 1;
         return None;
     }
     Some((201, yes(number)))
 }
 
-fn basic(heard: &Heard, plain: &str) -> bool {
-    // The two credentials of these tests, coded by hand.
+fn has_basic_auth(request: &TicketRequest, plain: &str) -> bool {
+    // The Base64 encodings of the two credentials that these tests use.
     let coded = match plain {
         "robot@example.org:the-token" => "cm9ib3RAZXhhbXBsZS5vcmc6dGhlLXRva2Vu",
         "robot:the-password" => "cm9ib3Q6dGhlLXBhc3N3b3Jk",
         _ => "",
     };
-    heard.authorization == format!("Basic {coded}")
+    request.authorization == format!("Basic {coded}")
 }
 
-/// The words of Atlassian's document format, one after the other.
-fn words(doc: &Value) -> String {
+/// The concatenated text nodes of a document in Atlassian Document Format.
+fn adf_plain_text(doc: &Value) -> String {
     match doc {
-        Value::Object(all) if all.get("type").is_some_and(|t| t == "text") => text(&all["text"]),
-        Value::Object(all) => all.values().map(words).collect(),
-        Value::Array(all) => all.iter().map(words).collect(),
+        Value::Object(all) if all.get("type").is_some_and(|t| t == "text") => string_or_empty(&all["text"]),
+        Value::Object(all) => all.values().map(adf_plain_text).collect(),
+        Value::Array(all) => all.iter().map(adf_plain_text).collect(),
         _ => String::new(),
     }
 }
 
-pub fn jira(shelf: &mut Shelf, heard: &Heard) -> Said {
-    if !basic(heard, "robot@example.org:the-token") {
-        // A token that ended makes an anonymous user, who sees nothing.
-        return Some(match heard.path.trim_start_matches("/rest/api/3/") {
+pub fn mock_jira(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
+    if !has_basic_auth(request, "robot@example.org:the-token") {
+        // Jira treats an expired token as an anonymous user, who sees no issues.
+        return Some(match request.path.trim_start_matches("/rest/api/3/") {
             "search/jql" => (200, json!({"issues": [], "isLast": true})),
             path if path.starts_with("issue/") => (
                 404,
                 json!({"errorMessages": ["Issue does not exist or you do not have permission to see it."], "errors": {}}),
             ),
-            _ => (
-                401,
-                json!({"errorMessages": ["Client must be authenticated to access this resource."], "errors": {}}),
-            ),
+            _ => {
+                (401, json!({"errorMessages": ["Client must be authenticated to access this resource."], "errors": {}}))
+            }
         });
     }
-    let show = |row: &Row| {
+    let show = |row: &MockTicket| {
         json!({"id": row.number.to_string(), "key": format!("OPS-{}", row.number), "fields": {
             "summary": row.title, "labels": [row.id], "assignee": null, "status": {"id": "3", "name": row.status}}})
     };
-    let parts: Vec<&str> = heard.path.trim_start_matches("/rest/api/3/").split('/').collect();
-    let line = (heard.method.as_str(), parts.as_slice());
+    let parts: Vec<&str> = request.path.trim_start_matches("/rest/api/3/").split('/').collect();
+    let line = (request.method.as_str(), parts.as_slice());
     match line {
         ("GET", ["myself"] | ["project", "OPS"]) => Some((200, json!({}))),
-        // The old search is gone.
-        (_, ["search"]) => {
-            Some((410, json!({"errorMessages": ["The requested API has been removed."], "errors": {}})))
-        }
+        // Jira Cloud has removed this search endpoint.
+        (_, ["search"]) => Some((410, json!({"errorMessages": ["The requested API has been removed."], "errors": {}}))),
         ("POST", ["search", "jql"]) => {
-            let jql = text(&heard.body["jql"]);
+            let jql = string_or_empty(&request.body["jql"]);
             let label = jql.split('"').nth(1).unwrap_or_default();
-            let found: Vec<Value> = shelf.rows.iter().filter(|row| row.id == label).map(show).collect();
+            let found: Vec<Value> = tickets.rows.iter().filter(|row| row.id == label).map(show).collect();
             Some((200, json!({"issues": found, "isLast": true})))
         }
         ("POST", ["issue"]) => {
-            let fields = &heard.body["fields"];
-            let row = Row {
-                title: text(&fields["summary"]),
-                body: words(&fields["description"]),
-                id: text(&fields["labels"][0]),
+            let fields = &request.body["fields"];
+            let row = MockTicket {
+                title: string_or_empty(&fields["summary"]),
+                body: adf_plain_text(&fields["description"]),
+                id: string_or_empty(&fields["labels"][0]),
                 status: "To Do".into(),
-                ..Row::default()
+                ..MockTicket::default()
             };
-            let no = (
-                400,
-                json!({"errorMessages": [], "errors": {"summary": "Summary must be less than 255 characters."}}),
-            );
-            created(
-                shelf,
+            let no =
+                (400, json!({"errorMessages": [], "errors": {"summary": "Summary must be less than 255 characters."}}));
+            handle_create(
+                tickets,
                 row,
                 no,
                 |n| json!({"id": n.to_string(), "key": format!("OPS-{n}"), "self": "https://x"}),
@@ -103,11 +103,11 @@ pub fn jira(shelf: &mut Shelf, heard: &Heard) -> Said {
                 404,
                 json!({"errorMessages": ["Issue does not exist or you do not have permission to see it."], "errors": {}}),
             );
-            let Some(row) = shelf.row(key) else { return Some(gone) };
+            let Some(row) = tickets.find_ticket(key) else { return Some(gone) };
             Some(match (method, rest) {
                 ("GET", []) => (200, show(row)),
                 ("POST", ["comment"]) => {
-                    row.comments.push(words(&heard.body["body"]));
+                    row.comments.push(adf_plain_text(&request.body["body"]));
                     (201, json!({"id": "10000"}))
                 }
                 ("GET", ["comment"]) => {
@@ -118,11 +118,7 @@ pub fn jira(shelf: &mut Shelf, heard: &Heard) -> Said {
                     )
                 }
                 ("GET", ["transitions"]) => {
-                    let all = [
-                        ("11", "Back to start", "To Do"),
-                        ("31", "Finish", "Done"),
-                        ("41", "Drop", "Cancelled"),
-                    ];
+                    let all = [("11", "Back to start", "To Do"), ("31", "Finish", "Done"), ("41", "Drop", "Cancelled")];
                     let from = row.status.clone();
                     let all = all.iter().filter(|(_, _, to)| *to != from);
                     (
@@ -130,7 +126,7 @@ pub fn jira(shelf: &mut Shelf, heard: &Heard) -> Said {
                         json!({"transitions": all.map(|(id, name, to)| json!({"id": id, "name": name, "to": {"name": to}})).collect::<Vec<_>>()}),
                     )
                 }
-                ("POST", ["transitions"]) => match heard.body["transition"]["id"].as_str() {
+                ("POST", ["transitions"]) => match request.body["transition"]["id"].as_str() {
                     Some("11") => {
                         row.status = "To Do".into();
                         (204, Value::Null)
@@ -155,74 +151,67 @@ pub fn jira(shelf: &mut Shelf, heard: &Heard) -> Said {
     }
 }
 
-pub fn servicenow(shelf: &mut Shelf, heard: &Heard) -> Said {
-    let no = |message: &str, detail: &str| json!({"error": {"message": message, "detail": detail}, "status": "failure"});
-    if !basic(heard, "robot:the-password") {
+pub fn mock_servicenow(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
+    let no =
+        |message: &str, detail: &str| json!({"error": {"message": message, "detail": detail}, "status": "failure"});
+    if !has_basic_auth(request, "robot:the-password") {
         return Some((401, no("User Not Authenticated", "Required to provide Auth information")));
     }
-    let show = |row: &Row| {
+    let show = |row: &MockTicket| {
         json!({"sys_id": format!("9d385017c611228701d22104cc95c{}", row.number), "number": format!("INC00100{}", row.number),
             "short_description": row.title, "state": row.status, "correlation_id": row.id, "assigned_to.name": ""})
     };
-    let parts: Vec<&str> = heard.path.trim_start_matches("/api/now/table/").split('/').collect();
-    match (heard.method.as_str(), parts.as_slice()) {
-        ("GET", ["incident"]) if heard.asked("sysparm_fields") == "work_notes" => {
-            assert_eq!(heard.asked("sysparm_display_value"), "true", "journals have no other value");
-            let sys_id = heard.asked("sysparm_query").trim_start_matches("sys_id=").to_owned();
-            let notes = |row: &mut Row| {
+    let parts: Vec<&str> = request.path.trim_start_matches("/api/now/table/").split('/').collect();
+    match (request.method.as_str(), parts.as_slice()) {
+        ("GET", ["incident"]) if request.query_param("sysparm_fields") == "work_notes" => {
+            assert_eq!(request.query_param("sysparm_display_value"), "true", "journals have no other value");
+            let sys_id = request.query_param("sysparm_query").trim_start_matches("sys_id=").to_owned();
+            let notes = |row: &mut MockTicket| {
                 let note = |text: &String| format!("2026-01-01 10:00:00 - Robot (Work notes)\n{text}\n\n");
                 json!({"work_notes": row.comments.iter().rev().map(note).collect::<String>()})
             };
-            Some((200, json!({"result": shelf.row(&sys_id).map(notes).into_iter().collect::<Vec<_>>()})))
+            Some((200, json!({"result": tickets.find_ticket(&sys_id).map(notes).into_iter().collect::<Vec<_>>()})))
         }
         ("GET", ["incident"]) => {
-            let query = heard.asked("sysparm_query");
-            let id = query
-                .strip_prefix("correlation_id=")
-                .and_then(|rest| rest.split('^').next())
-                .unwrap_or_default();
-            let found: Vec<Value> = shelf.rows.iter().filter(|row| row.id == id).map(show).collect();
+            let query = request.query_param("sysparm_query");
+            let id = query.strip_prefix("correlation_id=").and_then(|rest| rest.split('^').next()).unwrap_or_default();
+            let found: Vec<Value> = tickets.rows.iter().filter(|row| row.id == id).map(show).collect();
             Some((200, json!({"result": found})))
         }
-        // For administrators alone; to all others it looks empty.
+        // Only administrators can read this table; to other users it appears empty.
         ("GET", ["sys_journal_field"]) => Some((200, json!({"result": []}))),
         ("POST", ["incident"]) => {
-            assert_eq!(
-                heard.asked("sysparm_input_display_value"),
-                "true",
-                "a group's name would be no group"
-            );
-            assert_eq!(heard.body["assignment_group"], "Hands");
-            let row = Row {
-                title: text(&heard.body["short_description"]),
-                body: text(&heard.body["description"]),
-                id: text(&heard.body["correlation_id"]),
+            assert_eq!(request.query_param("sysparm_input_display_value"), "true", "a group's name would be no group");
+            assert_eq!(request.body["assignment_group"], "Hands");
+            let row = MockTicket {
+                title: string_or_empty(&request.body["short_description"]),
+                body: string_or_empty(&request.body["description"]),
+                id: string_or_empty(&request.body["correlation_id"]),
                 status: "1".into(),
-                ..Row::default()
+                ..MockTicket::default()
             };
-            let refused =
-                no("Operation Failed", "Operation against file 'incident' was aborted by Business Rule 'x'");
-            created(
-                shelf,
+            let refused = no("Operation Failed", "Operation against file 'incident' was aborted by Business Rule 'x'");
+            handle_create(
+                tickets,
                 row,
                 (403, refused),
                 |n| json!({"result": {"sys_id": format!("9d385017c611228701d22104cc95c{n}"), "number": format!("INC00100{n}")}}),
             )
         }
         (method, ["incident", sys_id]) => {
-            let Some(row) = shelf.row(sys_id) else {
+            let Some(row) = tickets.find_ticket(sys_id) else {
                 return Some((
                     404,
                     no("No Record found", "Record doesn't exist or ACL restricts the record retrieval"),
                 ));
             };
             if method == "PATCH" {
-                if let Some(note) = heard.body["work_notes"].as_str() {
+                if let Some(note) = request.body["work_notes"].as_str() {
                     row.comments.push(note.to_owned());
                 }
-                if let Some(state) = heard.body["state"].as_str() {
-                    // Resolving wants a code; without one a data policy refuses.
-                    if matches!(state, "6" | "8") && heard.body["close_code"].as_str().is_none() {
+                if let Some(state) = request.body["state"].as_str() {
+                    // A data policy rejects resolving or cancelling an incident without a close code.
+                    if matches!(state, "6" | "8") && request.body["close_code"].as_str().is_none() {
                         return Some((
                             403,
                             no("Operation Failed", "Data Policy Exception: Resolution code is mandatory"),
@@ -237,123 +226,125 @@ pub fn servicenow(shelf: &mut Shelf, heard: &Heard) -> Said {
     }
 }
 
-pub fn zammad(shelf: &mut Shelf, heard: &Heard) -> Said {
-    if heard.authorization != "Token token=the-token" {
+pub fn mock_zammad(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
+    if request.authorization != "Token token=the-token" {
         return Some((401, json!({"error": "Invalid BasicAuth credentials"})));
     }
-    let show = |row: &Row| {
+    let show = |row: &MockTicket| {
         json!({"id": row.number, "number": format!("820{}", row.number), "title": row.title, "state": row.status,
             "owner": "-", "group": "Hands", "pitlane_id": row.id})
     };
-    let parts: Vec<&str> = heard.path.trim_start_matches("/api/v1/").split('/').collect();
-    match (heard.method.as_str(), parts.as_slice()) {
+    let parts: Vec<&str> = request.path.trim_start_matches("/api/v1/").split('/').collect();
+    match (request.method.as_str(), parts.as_slice()) {
         ("GET", ["users", "me"]) => Some((200, json!({"id": 3}))),
         ("GET", ["tickets", "search"]) => {
-            // Without Elasticsearch: title LIKE '%…%' OR body LIKE '%…%', quotes and all.
-            let query = heard.asked("query");
-            let has = |row: &&Row| row.title.contains(&query) || row.body.contains(&query);
-            Some((200, shelf.rows.iter().filter(has).map(show).collect()))
+            // Without Elasticsearch, Zammad runs `title LIKE '%…%' OR body LIKE '%…%'` and takes quotes literally.
+            let query = request.query_param("query");
+            let has = |row: &&MockTicket| row.title.contains(&query) || row.body.contains(&query);
+            Some((200, tickets.rows.iter().filter(has).map(show).collect()))
         }
         ("POST", ["tickets"]) => {
-            let row = Row {
-                title: text(&heard.body["title"]),
-                body: text(&heard.body["article"]["body"]),
-                id: text(&heard.body["pitlane_id"]),
+            let row = MockTicket {
+                title: string_or_empty(&request.body["title"]),
+                body: string_or_empty(&request.body["article"]["body"]),
+                id: string_or_empty(&request.body["pitlane_id"]),
                 status: "new".into(),
-                ..Row::default()
+                ..MockTicket::default()
             };
             let why = "No lookup value found for 'group': \"Hands\"";
-            created(shelf, row, (422, json!({"error": why, "error_human": why})), |n| json!({"id": n}))
+            handle_create(tickets, row, (422, json!({"error": why, "error_human": why})), |n| json!({"id": n}))
         }
         (method, ["tickets", number]) => {
-            let Some(row) = shelf.row(number) else {
+            let Some(row) = tickets.find_ticket(number) else {
                 return Some((404, json!({"error": "Couldn't find Ticket with 'id'=1"})));
             };
-            if let ("PUT", Some(state)) = (method, heard.body["state"].as_str()) {
+            if let ("PUT", Some(state)) = (method, request.body["state"].as_str()) {
                 row.status = state.to_owned();
             }
             Some((200, show(row)))
         }
         ("POST", ["ticket_articles"]) => {
-            let number = heard.body["ticket_id"].as_u64().expect("a number stays a number").to_string();
-            let row = shelf.row(&number).expect("the ticket");
-            assert_eq!(heard.body["internal"], true, "a customer would read it");
-            row.comments.push(text(&heard.body["body"]));
+            let number = request.body["ticket_id"].as_u64().expect("a number stays a number").to_string();
+            let row = tickets.find_ticket(&number).expect("the ticket");
+            assert_eq!(request.body["internal"], true, "a customer would read it");
+            row.comments.push(string_or_empty(&request.body["body"]));
             Some((201, json!({"id": 9})))
         }
         ("GET", ["ticket_articles", "by_ticket", number]) => {
-            let row = shelf.row(number).expect("the ticket");
+            let row = tickets.find_ticket(number).expect("the ticket");
             Some((200, row.comments.iter().map(|c| json!({"body": c, "internal": true})).collect()))
         }
         _ => Some((404, json!({"error": "No route matches"}))),
     }
 }
 
-pub fn glpi(shelf: &mut Shelf, heard: &Heard) -> Said {
-    let path = heard.path.trim_start_matches("/apirest.php/");
+pub fn mock_glpi(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
+    let path = request.path.trim_start_matches("/apirest.php/");
     if path == "initSession" {
-        if heard.authorization != "user_token the-user_token" {
+        if request.authorization != "user_token the-user_token" {
             return Some((401, json!(["ERROR_GLPI_LOGIN_USER_TOKEN", "parameter user_token seems invalid"])));
         }
-        shelf.sessions += 1;
+        tickets.open_sessions += 1;
         return Some((200, json!({"session_token": "83af7e620c83a50a18d3eac2f6ed05a3ca0bea62"})));
     }
-    if heard.session != "83af7e620c83a50a18d3eac2f6ed05a3ca0bea62" {
+    if request.session != "83af7e620c83a50a18d3eac2f6ed05a3ca0bea62" {
         return Some((401, json!(["ERROR_SESSION_TOKEN_INVALID", "session_token seems invalid"])));
     }
     let parts: Vec<&str> = path.split('/').collect();
-    if shelf.busy > 0 {
-        shelf.busy -= 1;
+    if tickets.requests_to_throttle > 0 {
+        tickets.requests_to_throttle -= 1;
         return Some((429, json!({})));
     }
-    match (heard.method.as_str(), parts.as_slice()) {
+    match (request.method.as_str(), parts.as_slice()) {
         ("GET", ["killSession"]) => {
-            shelf.sessions -= 1;
+            tickets.open_sessions -= 1;
             Some((200, json!(true)))
         }
         ("GET", ["getActiveProfile"]) => Some((200, json!({"active_profile": {"id": 4}}))),
         ("GET", ["search", "Ticket"]) => {
-            let wanted = heard.asked("criteria[0][value]");
-            assert_eq!(heard.asked("criteria[0][field]"), "1", "the title is searched");
-            let show = |row: &Row| {
+            let wanted = request.query_param("criteria[0][value]");
+            assert_eq!(request.query_param("criteria[0][field]"), "1", "the title is searched");
+            let show = |row: &MockTicket| {
                 let status: Value = row.status.parse::<u64>().expect("GLPI's are numbers").into();
                 json!({"1": row.title, "2": row.number, "12": status})
             };
-            let found: Vec<Value> =
-                shelf.rows.iter().filter(|r| r.title.contains(&wanted)).map(show).collect();
-            // An empty result has no data at all.
+            let found: Vec<Value> = tickets.rows.iter().filter(|r| r.title.contains(&wanted)).map(show).collect();
+            // An empty result has no `data` field.
             Some(match found.len() {
                 0 => (200, json!({"totalcount": 0, "count": 0, "sort": 1, "order": "ASC"})),
                 n => (206, json!({"totalcount": n, "count": n, "data": found})),
             })
         }
         ("POST", ["Ticket"]) => {
-            let input = &heard.body["input"];
-            let row = Row {
-                title: text(&input["name"]),
-                body: text(&input["content"]),
+            let input = &request.body["input"];
+            let row = MockTicket {
+                title: string_or_empty(&input["name"]),
+                body: string_or_empty(&input["content"]),
                 status: "1".into(),
-                ..Row::default()
+                ..MockTicket::default()
             };
             let no = json!(["ERROR_RIGHT_MISSING", "You don't have permission to perform this action."]);
-            created(shelf, row, (403, no), |n| json!({"id": n, "message": "Item successfully added"}))
+            handle_create(tickets, row, (403, no), |n| json!({"id": n, "message": "Item successfully added"}))
         }
         ("GET", ["Ticket", number, "ITILFollowup"]) => {
-            let row = shelf.row(number).expect("the ticket");
+            let row = tickets.find_ticket(number).expect("the ticket");
             Some((200, row.comments.iter().map(|c| json!({"content": c, "is_private": 1})).collect()))
         }
         ("POST", ["ITILFollowup"]) => {
-            let number =
-                heard.body["input"]["items_id"].as_u64().expect("a number stays a number").to_string();
-            shelf.row(&number).expect("the ticket").comments.push(text(&heard.body["input"]["content"]));
+            let number = request.body["input"]["items_id"].as_u64().expect("a number stays a number").to_string();
+            tickets
+                .find_ticket(&number)
+                .expect("the ticket")
+                .comments
+                .push(string_or_empty(&request.body["input"]["content"]));
             Some((201, json!({"id": 5, "message": ""})))
         }
         (method, ["Ticket", number]) => {
-            let Some(row) = shelf.row(number) else {
+            let Some(row) = tickets.find_ticket(number) else {
                 return Some((404, json!(["ERROR_ITEM_NOT_FOUND", "Item not found"])));
             };
             if method == "PUT" {
-                row.status = heard.body["input"]["status"].as_u64().expect("a number").to_string();
+                row.status = request.body["input"]["status"].as_u64().expect("a number").to_string();
                 return Some((200, json!([{number.to_string(): true, "message": ""}])));
             }
             let status: Value = row.status.parse::<u64>().expect("GLPI's are numbers").into();
@@ -363,38 +354,39 @@ pub fn glpi(shelf: &mut Shelf, heard: &Heard) -> Said {
     }
 }
 
-pub fn gitlab(shelf: &mut Shelf, heard: &Heard) -> Said {
-    if heard.authorization != "the-token" {
+pub fn mock_gitlab(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
+    if request.authorization != "the-token" {
         return Some((401, json!({"message": "401 Unauthorized"})));
     }
-    let Some(rest) = heard.path.strip_prefix("/api/v4/projects/ops%2Fhands") else {
+    let Some(rest) = request.path.strip_prefix("/api/v4/projects/ops%2Fhands") else {
         return Some((404, json!({"message": "404 Project Not Found"})));
     };
-    let show = |row: &Row| {
+    let show = |row: &MockTicket| {
         json!({"id": 900 + row.number, "iid": row.number, "title": row.title, "state": row.status, "assignee": null,
             "references": {"short": format!("#{}", row.number), "relative": format!("#{}", row.number)}})
     };
     let parts: Vec<&str> = rest.trim_start_matches('/').split('/').collect();
-    match (heard.method.as_str(), parts.as_slice()) {
+    match (request.method.as_str(), parts.as_slice()) {
         ("GET", [""]) => Some((200, json!({"path_with_namespace": "ops/hands"}))),
         ("GET", ["issues"]) => {
-            let wanted = heard.asked("search");
-            Some((200, shelf.rows.iter().filter(|row| row.title.contains(&wanted)).map(show).collect()))
+            let wanted = request.query_param("search");
+            Some((200, tickets.rows.iter().filter(|row| row.title.contains(&wanted)).map(show).collect()))
         }
         ("POST", ["issues"]) => {
-            let (title, body) = (text(&heard.body["title"]), text(&heard.body["description"]));
-            let row = Row { title, body, status: "opened".into(), ..Row::default() };
+            let (title, body) =
+                (string_or_empty(&request.body["title"]), string_or_empty(&request.body["description"]));
+            let row = MockTicket { title, body, status: "opened".into(), ..MockTicket::default() };
             let no = json!({"message": {"title": ["is too long (maximum is 255 characters)"]}});
-            created(shelf, row, (400, no), |n| json!({"id": 900 + n, "iid": n}))
+            handle_create(tickets, row, (400, no), |n| json!({"id": 900 + n, "iid": n}))
         }
         (method, ["issues", number, rest @ ..]) => {
-            let Some(row) = shelf.row(number) else {
+            let Some(row) = tickets.find_ticket(number) else {
                 return Some((404, json!({"message": "404 Not found"})));
             };
             Some(match (method, rest) {
                 ("GET", []) => (200, show(row)),
                 ("PUT", []) => {
-                    row.status = match heard.body["state_event"].as_str() {
+                    row.status = match request.body["state_event"].as_str() {
                         Some("close") => "closed".to_owned(),
                         Some("reopen") => "opened".to_owned(),
                         _ => return Some((400, json!({"error": "state_event does not have a valid value"}))),
@@ -402,7 +394,7 @@ pub fn gitlab(shelf: &mut Shelf, heard: &Heard) -> Said {
                     (200, show(row))
                 }
                 ("POST", ["notes"]) => {
-                    row.comments.push(text(&heard.body["body"]));
+                    row.comments.push(string_or_empty(&request.body["body"]));
                     (201, json!({"id": 302, "internal": true}))
                 }
                 ("GET", ["notes"]) => (200, row.comments.iter().map(|c| json!({"body": c})).collect()),
@@ -413,18 +405,18 @@ pub fn gitlab(shelf: &mut Shelf, heard: &Heard) -> Said {
     }
 }
 
-pub fn redmine(shelf: &mut Shelf, heard: &Heard) -> Said {
-    // A wrong key makes an anonymous user, who sees public projects and no ticket of this one.
-    let known = heard.authorization == "the-key";
+pub fn mock_redmine(tickets: &mut MockTicketStore, request: &TicketRequest) -> MockTicketResponse {
+    // Redmine treats a wrong key as an anonymous user, who sees public projects but none of this project's tickets.
+    let known = request.authorization == "the-key";
     let show =
-        |row: &Row| json!({"id": row.number, "subject": row.title, "status": {"id": 9, "name": row.status}});
+        |row: &MockTicket| json!({"id": row.number, "subject": row.title, "status": {"id": 9, "name": row.status}});
     let statuses = [(1, "New"), (3, "Resolved"), (6, "Rejected")];
-    let parts: Vec<&str> = heard.path.trim_start_matches('/').trim_end_matches(".json").split('/').collect();
-    match (heard.method.as_str(), parts.as_slice()) {
+    let parts: Vec<&str> = request.path.trim_start_matches('/').trim_end_matches(".json").split('/').collect();
+    match (request.method.as_str(), parts.as_slice()) {
         ("GET", ["issues"]) => {
-            let wanted = heard.asked("v[subject][]");
+            let wanted = request.query_param("v[subject][]");
             let found: Vec<Value> =
-                shelf.rows.iter().filter(|row| known && row.title.contains(&wanted)).map(show).collect();
+                tickets.rows.iter().filter(|row| known && row.title.contains(&wanted)).map(show).collect();
             Some((200, json!({"issues": found, "total_count": found.len(), "offset": 0, "limit": 100})))
         }
         ("GET", ["projects", "hands"]) => Some((200, json!({"project": {"identifier": "hands"}}))),
@@ -438,26 +430,26 @@ pub fn redmine(shelf: &mut Shelf, heard: &Heard) -> Said {
             Some((200, json!({"issue_statuses": all})))
         }
         ("POST", ["issues"]) => {
-            let issue = &heard.body["issue"];
+            let issue = &request.body["issue"];
             assert_eq!((&issue["project_id"], &issue["tracker_id"]), (&json!("hands"), &json!("3")));
-            let row = Row {
-                title: text(&issue["subject"]),
-                body: text(&issue["description"]),
+            let row = MockTicket {
+                title: string_or_empty(&issue["subject"]),
+                body: string_or_empty(&issue["description"]),
                 status: "New".into(),
-                ..Row::default()
+                ..MockTicket::default()
             };
             let no = (422, json!({"errors": ["Subject is too long (maximum is 255 characters)"]}));
-            created(shelf, row, no, |n| json!({"issue": {"id": n}}))
+            handle_create(tickets, row, no, |n| json!({"issue": {"id": n}}))
         }
         (method, ["issues", number]) => {
-            let Some(row) = shelf.row(number) else { return Some((404, Value::Null)) };
+            let Some(row) = tickets.find_ticket(number) else { return Some((404, Value::Null)) };
             if method == "PUT" {
-                let issue = &heard.body["issue"];
+                let issue = &request.body["issue"];
                 if let Some(notes) = issue["notes"].as_str() {
                     assert_eq!(issue["private_notes"], true, "a customer would read it");
                     row.comments.push(notes.to_owned());
                 }
-                // An unknown status is no error, and changes nothing.
+                // Redmine silently ignores an unknown status.
                 let wanted = issue["status_id"].as_str().and_then(|id| id.parse().ok());
                 if let Some((_, name)) = statuses.iter().find(|(id, _)| Some(*id) == wanted) {
                     row.status = (*name).to_owned();
@@ -465,9 +457,8 @@ pub fn redmine(shelf: &mut Shelf, heard: &Heard) -> Said {
                 return Some((204, Value::Null));
             }
             let mut issue = show(row);
-            if heard.asked("include") == "journals" {
-                issue["journals"] =
-                    row.comments.iter().map(|c| json!({"notes": c, "private_notes": true})).collect();
+            if request.query_param("include") == "journals" {
+                issue["journals"] = row.comments.iter().map(|c| json!({"notes": c, "private_notes": true})).collect();
             }
             Some((200, json!({"issue": issue})))
         }

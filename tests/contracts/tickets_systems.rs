@@ -1,28 +1,32 @@
-//! The shipped templates, each against a server on loopback that answers in that system's documented shapes, errors included.
-//! None of them was run against the product; this holds our requests and our reading against what its manual says.
+//! Runs each shipped ticket template against a mock that gives that system's documented responses and errors. These
+//! tests do not use the real products; they check pitlane's requests and parsing against the manuals.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use pitlane::adapters::tickets::{HttpConfig, HttpTickets};
-use pitlane::config::load;
+use pitlane::adapters::tickets::{HttpTicketConfig, HttpTickets};
+use pitlane::config::load_cluster_config;
 use pitlane::model::observed::WorkOrderStatus;
-use pitlane::model::seen::Trouble;
-use pitlane::ports::Tickets;
+use pitlane::model::seen::PortError;
+use pitlane::ports::TicketPort;
 use serde_json::Value;
 
-use crate::contracts::tickets_desks::{freshservice, otobo, znuny};
-use crate::contracts::tickets_server::{CASE, Heard, Said, held, key, open, order, serve, status, view};
-use crate::contracts::tickets_shapes::{Shape, gitlab, glpi, jira, redmine, servicenow, zammad};
+use crate::contracts::tickets_desks::{mock_freshservice, mock_otobo, mock_znuny};
+use crate::contracts::tickets_server::{
+    CASE, MockTicketResponse, TicketRequest, new_ticket_adapter, open_work_order, read_work_order, sample_work_order,
+    start_ticket_server, step_id, work_order_status,
+};
+use crate::contracts::tickets_shapes::{
+    TicketMockHandler, mock_gitlab, mock_glpi, mock_jira, mock_redmine, mock_servicenow, mock_zammad,
+};
 
-/// What a busy machine may take.
-const CHANGE: Duration = Duration::from_secs(30);
+/// Long enough for a busy test machine.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// One ticket in the fake.
 #[derive(Clone, Debug, Default)]
-pub struct Row {
+pub struct MockTicket {
     pub number: u64,
     pub title: String,
     pub body: String,
@@ -31,152 +35,152 @@ pub struct Row {
     pub comments: Vec<String>,
 }
 
-/// What all fakes share.
+/// The state of a mock ticket system: its tickets and the failures to inject.
 #[derive(Default)]
-pub struct Shelf {
-    pub rows: Vec<Row>,
-    /// So many creates happen, and the answer is lost.
-    pub lose: u32,
-    /// So many creates are refused, in the system's own words.
-    pub refuse: u32,
-    /// Sessions that were opened and not ended.
-    pub sessions: i32,
-    /// So many requests within a session are answered with "come back later".
-    pub busy: u32,
+pub struct MockTicketStore {
+    pub rows: Vec<MockTicket>,
+    /// How many of the next create requests succeed but lose their response.
+    pub responses_to_lose: u32,
+    /// How many of the next create requests are refused with the system's own error message.
+    pub creates_to_refuse: u32,
+    pub open_sessions: i32,
+    /// How many of the next requests within a session are answered with HTTP 429.
+    pub requests_to_throttle: u32,
 }
 
-impl Shelf {
-    pub fn row(&mut self, number: &str) -> Option<&mut Row> {
+impl MockTicketStore {
+    pub fn find_ticket(&mut self, number: &str) -> Option<&mut MockTicket> {
         self.rows.iter_mut().find(|row| number.ends_with(&row.number.to_string()))
     }
 
-    pub fn add(&mut self, row: Row) -> u64 {
+    pub fn add_ticket(&mut self, row: MockTicket) -> u64 {
         let number = self.rows.len() as u64 + 17;
-        self.rows.push(Row { number, ..row });
+        self.rows.push(MockTicket { number, ..row });
         number
     }
 }
 
-struct Setup {
+struct TicketSystemSetup {
     name: &'static str,
     values: &'static str,
     secrets: &'static [&'static str],
-    shape: Shape,
-    /// How a technician's "done" and somebody's "cancelled" are spelt there.
+    handler: TicketMockHandler,
+    /// The system's status for a finished ticket; `cancelled` is its status for a cancelled one.
     done: &'static str,
     cancelled: Option<&'static str>,
-    /// What it says of a ticket that it refuses.
-    why: &'static str,
-    /// A request that only a known robot may make is answered so to a stranger; `{}` is what was asked for.
-    stranger: &'static str,
+    /// The system's error message when it refuses to create a ticket.
+    create_error: &'static str,
+    /// The error that pitlane reports if its credentials are wrong. `{}` stands for the attempted operation.
+    auth_error: &'static str,
 }
 
-const ALL: [Setup; 9] = [
-    Setup {
+const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
+    TicketSystemSetup {
         name: "jira",
         values: "{user: robot@example.org, project: OPS, type: Task, open_status: To Do, done_status: Done, cancelled_status: Cancelled}",
         secrets: &["token"],
-        shape: jira,
+        handler: mock_jira,
         done: "Done",
         cancelled: Some("Cancelled"),
-        why: "Summary must be less than 255 characters",
-        stranger: "Jira does not know our token (401 Unauthorized)",
+        create_error: "Summary must be less than 255 characters",
+        auth_error: "Jira does not know our token (401 Unauthorized)",
     },
-    Setup {
+    TicketSystemSetup {
         name: "servicenow",
         values: "{user: robot, table: incident, group: Hands, close_code: Solution provided}",
         secrets: &["password"],
-        shape: servicenow,
+        handler: mock_servicenow,
         done: "6",
         cancelled: Some("8"),
-        why: "Operation against file 'incident' was aborted by Business Rule",
-        stranger: "ServiceNow does not know our token (401 Unauthorized)",
+        create_error: "Operation against file 'incident' was aborted by Business Rule",
+        auth_error: "ServiceNow does not know our token (401 Unauthorized)",
     },
-    Setup {
+    TicketSystemSetup {
         name: "zammad",
         values: "{group: Hands, customer: robot@example.org}",
         secrets: &["token"],
-        shape: zammad,
+        handler: mock_zammad,
         done: "closed",
         cancelled: Some("merged"),
-        why: "No lookup value found for 'group'",
-        stranger: "Zammad does not know our token (401 Unauthorized)",
+        create_error: "No lookup value found for 'group'",
+        auth_error: "Zammad does not know our token (401 Unauthorized)",
     },
-    Setup {
+    TicketSystemSetup {
         name: "glpi",
         values: "{entity: \"0\"}",
         secrets: &["app_token", "user_token"],
-        shape: glpi,
+        handler: mock_glpi,
         done: "5",
         cancelled: None,
-        why: "You don't have permission to perform this action.",
-        stranger: "GLPI does not know our token (401 Unauthorized)",
+        create_error: "You don't have permission to perform this action.",
+        auth_error: "GLPI does not know our token (401 Unauthorized)",
     },
-    Setup {
+    TicketSystemSetup {
         name: "gitlab",
         values: "{project: ops/hands}",
         secrets: &["token"],
-        shape: gitlab,
+        handler: mock_gitlab,
         done: "closed",
         cancelled: None,
-        why: "is too long (maximum is 255 characters)",
-        stranger: "GitLab does not know our token (401 Unauthorized)",
+        create_error: "is too long (maximum is 255 characters)",
+        auth_error: "GitLab does not know our token (401 Unauthorized)",
     },
-    Setup {
+    TicketSystemSetup {
         name: "redmine",
         values: "{project: hands, tracker: Support, open_status: New, done_status: Resolved, cancelled_status: Rejected}",
         secrets: &["key"],
-        shape: redmine,
+        handler: mock_redmine,
         done: "Resolved",
         cancelled: Some("Rejected"),
-        why: "Subject is too long",
-        stranger: "Redmine does not know our token (401 Unauthorized)",
+        create_error: "Subject is too long",
+        auth_error: "Redmine does not know our token (401 Unauthorized)",
     },
-    Setup {
+    TicketSystemSetup {
         name: "znuny",
         values: "{user: robot, queue: Hands, customer: robot@example.org}",
         secrets: &["password"],
-        shape: znuny,
+        handler: mock_znuny,
         done: "closed successful",
         cancelled: Some("merged"),
-        why: "Can not create tickets in given Queue",
-        stranger: "Znuny refused {} (200 OK): TicketSearch: Authorization failing!",
+        create_error: "Can not create tickets in given Queue",
+        auth_error: "Znuny refused {} (200 OK): TicketSearch: Authorization failing!",
     },
-    Setup {
+    TicketSystemSetup {
         name: "otobo",
         values: "{user: robot, queue: Hands, customer: robot@example.org}",
         secrets: &["password"],
-        shape: otobo,
+        handler: mock_otobo,
         done: "closed successful",
         cancelled: Some("removed"),
-        why: "Can not create tickets in given Queue",
-        stranger: "OTOBO refused {} (200 OK): TicketSearch: Authorization failing!",
+        create_error: "Can not create tickets in given Queue",
+        auth_error: "OTOBO refused {} (200 OK): TicketSearch: Authorization failing!",
     },
-    Setup {
+    TicketSystemSetup {
         name: "freshservice",
         values: "{email: robot@example.org}",
         secrets: &["key"],
-        shape: freshservice,
+        handler: mock_freshservice,
         done: "4",
         cancelled: None,
-        why: "It should be a/an Integer",
-        stranger: "Freshservice does not know our token (401 Unauthorized)",
+        create_error: "It should be a/an Integer",
+        auth_error: "Freshservice does not know our token (401 Unauthorized)",
     },
 ];
 
-struct Stage {
-    shelf: Arc<Mutex<Shelf>>,
-    heard: Arc<Mutex<Vec<Heard>>>,
+struct TicketFixture {
+    tickets: Arc<Mutex<MockTicketStore>>,
+    requests: Arc<Mutex<Vec<TicketRequest>>>,
     _dir: tempfile::TempDir,
-    config: HttpConfig,
+    config: HttpTicketConfig,
 }
 
-impl Stage {
-    async fn of(setup: &Setup) -> Self {
-        let shelf: Arc<Mutex<Shelf>> = Arc::default();
-        let (state, shape) = (shelf.clone(), setup.shape);
-        let answer = move |heard: &Heard| -> Said { shape(&mut state.lock().expect("unhurt"), heard) };
-        let server = serve(answer).await;
+impl TicketFixture {
+    async fn start(setup: &TicketSystemSetup) -> Self {
+        let shelf: Arc<Mutex<MockTicketStore>> = Arc::default();
+        let (state, shape) = (shelf.clone(), setup.handler);
+        let answer =
+            move |heard: &TicketRequest| -> MockTicketResponse { shape(&mut state.lock().expect("unhurt"), heard) };
+        let server = start_ticket_server(answer).await;
         let dir = tempfile::tempdir().expect("a directory");
         let secrets: String = setup.secrets.iter().map(|name| format!("{name}: {name}, ")).collect();
         for name in setup.secrets {
@@ -185,175 +189,201 @@ impl Stage {
         let text = format!(
             "name: lab\ntickets:\n  kind: http\n  url: {}\n  template: {}\n  values: {}\n  secret_files: {{{secrets}}}\n",
             server.url,
-            template(setup.name).display(),
+            template_path(setup.name).display(),
             setup.values,
         );
         std::fs::write(dir.path().join("pitlane.yaml"), text).expect("writable");
-        let config = load(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
+        let config = load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
         let tickets = config.file.tickets.expect("a ticket system");
         let mut template = tickets.template.expect("a template");
-        // Stories do not wait for a search index; that it is waited for is tested where the contract is.
+        // These tests do not wait for a search index. The ticket contract tests cover that delay.
         template.index_lag = None;
-        let secrets: BTreeMap<_, _> =
-            tickets.secrets.into_iter().map(|(name, secret)| (name, secret.0)).collect();
+        let secrets: BTreeMap<_, _> = tickets.secrets.into_iter().map(|(name, secret)| (name, secret.0)).collect();
         let (url, values) = (server.url.clone(), tickets.values);
-        let config = HttpConfig {
+        let config = HttpTicketConfig {
             url,
-            trust: pitlane::net::tls::Trust::System,
+            trust: pitlane::net::tls::TlsTrust::System,
             certificate: None,
             template: *template,
             values,
             secrets,
         };
-        Self { shelf, heard: server.heard, _dir: dir, config }
+        Self { tickets: shelf, requests: server.requests, _dir: dir, config }
     }
 
-    /// A new process.
-    fn desk(&self) -> HttpTickets {
+    /// Creates a client with nothing cached, as after a restart of pitlane.
+    fn new_client(&self) -> HttpTickets {
         HttpTickets::new(self.config.clone()).expect("a good configuration")
     }
 
-    fn rows(&self) -> Vec<Row> {
-        self.shelf.lock().expect("unhurt").rows.clone()
+    fn stored_tickets(&self) -> Vec<MockTicket> {
+        self.tickets.lock().expect("unhurt").rows.clone()
     }
 
-    fn person_sets(&self, status: &str) {
-        self.shelf.lock().expect("unhurt").rows[0].status = status.to_owned();
+    fn set_ticket_status(&self, status: &str) {
+        self.tickets.lock().expect("unhurt").rows[0].status = status.to_owned();
     }
 }
 
-fn template(name: &str) -> PathBuf {
+fn template_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("docs/tickets/{name}.yaml"))
 }
 
 #[tokio::test]
-async fn a_work_orders_whole_life() {
-    for setup in ALL {
-        let (stage, name) = (Stage::of(&setup).await, setup.name);
-        let tickets = held(stage.desk());
-        let first = open(&tickets).await.unwrap_or_else(|why| panic!("{name}: {why}"));
+async fn a_work_order_is_opened_commented_reopened_and_closed() {
+    for setup in TICKET_SYSTEMS {
+        let (fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let tickets = new_ticket_adapter(fixture.new_client());
+        let first = open_work_order(&tickets).await.unwrap_or_else(|why| panic!("{name}: {why}"));
         assert_eq!(
-            open(&held(stage.desk())).await,
+            open_work_order(&new_ticket_adapter(fixture.new_client())).await,
             Ok(first.clone()),
             "{name}: found again by a new process"
         );
-        let rows = stage.rows();
+        let rows = fixture.stored_tickets();
         assert_eq!(rows.len(), 1, "{name}");
-        assert!(rows[0].title.starts_with(&order().title), "{name}: {}", rows[0].title);
+        assert!(rows[0].title.starts_with(&sample_work_order().title), "{name}: {}", rows[0].title);
         for part in ["ask.", "- note the part's number", "pitlane:lab:case-1"] {
             assert!(rows[0].body.contains(part), "{name}: {part} is not in {}", rows[0].body);
         }
-        assert_eq!(view(&tickets).await.map(|v| v.ticket.0), Ok(first), "{name}");
-        assert_eq!(status(&tickets).await, Ok(WorkOrderStatus::Open), "{name}");
+        assert_eq!(read_work_order(&tickets).await.map(|v| v.ticket.0), Ok(first), "{name}");
+        assert_eq!(work_order_status(&tickets).await, Ok(WorkOrderStatus::Open), "{name}");
 
         for _ in 0..2 {
-            let said = held(stage.desk()).comment(&key("work-order/also"), CASE, "Also: \"FAN4\".").await;
-            said.unwrap_or_else(|why| panic!("{name}: {why}"));
+            let result = new_ticket_adapter(fixture.new_client())
+                .add_comment(&step_id("work-order/also"), CASE, "Also: \"FAN4\".")
+                .await;
+            result.unwrap_or_else(|why| panic!("{name}: {why}"));
         }
-        let comments = stage.rows()[0].comments.clone();
+        let comments = fixture.stored_tickets()[0].comments.clone();
         assert_eq!(comments.len(), 1, "{name}: {comments:?}");
         assert!(comments[0].contains("Also: \"FAN4\"."), "{name}: {comments:?}");
 
-        stage.person_sets(setup.done);
-        assert_eq!(status(&held(stage.desk())).await, Ok(WorkOrderStatus::Done), "{name}");
-        let again = held(stage.desk()).reopen(&key("work-order/reopen-2"), CASE, "Not done yet.").await;
+        fixture.set_ticket_status(setup.done);
+        assert_eq!(
+            work_order_status(&new_ticket_adapter(fixture.new_client())).await,
+            Ok(WorkOrderStatus::Done),
+            "{name}"
+        );
+        let again = new_ticket_adapter(fixture.new_client())
+            .reopen_work_order(&step_id("work-order/reopen-2"), CASE, "Not done yet.")
+            .await;
         assert_eq!(again, Ok(()), "{name}");
-        assert_eq!(status(&tickets).await, Ok(WorkOrderStatus::Open), "{name}");
+        assert_eq!(work_order_status(&tickets).await, Ok(WorkOrderStatus::Open), "{name}");
         if let Some(word) = setup.cancelled {
-            stage.person_sets(word);
-            assert_eq!(status(&tickets).await, Ok(WorkOrderStatus::Cancelled), "{name}");
-            let again = held(stage.desk()).reopen(&key("work-order/reopen-3"), CASE, "Not done yet.").await;
+            fixture.set_ticket_status(word);
+            assert_eq!(work_order_status(&tickets).await, Ok(WorkOrderStatus::Cancelled), "{name}");
+            let again = new_ticket_adapter(fixture.new_client())
+                .reopen_work_order(&step_id("work-order/reopen-3"), CASE, "Not done yet.")
+                .await;
             assert_eq!(again, Ok(()), "{name}");
         }
         for _ in 0..2 {
-            let closed =
-                held(stage.desk()).close(&key("work-order/close-2"), CASE, "Closed: returned.").await;
+            let closed = new_ticket_adapter(fixture.new_client())
+                .close_work_order(&step_id("work-order/close-2"), CASE, "Closed: returned.")
+                .await;
             assert_eq!(closed, Ok(()), "{name}");
         }
-        assert_eq!(status(&tickets).await, Ok(WorkOrderStatus::Done), "{name}");
-        let last = stage.rows()[0].comments.last().cloned().unwrap_or_default();
+        assert_eq!(work_order_status(&tickets).await, Ok(WorkOrderStatus::Done), "{name}");
+        let last = fixture.stored_tickets()[0].comments.last().cloned().unwrap_or_default();
         assert!(last.contains("Closed: returned."), "{name}: {last}");
-        assert_eq!(stage.shelf.lock().expect("unhurt").sessions, 0, "{name}: sessions stay open");
-        assert!(tickets.preflight().await.is_empty(), "{name}");
+        assert_eq!(fixture.tickets.lock().expect("unhurt").open_sessions, 0, "{name}: sessions stay open");
+        assert!(tickets.check_configuration().await.is_empty(), "{name}");
     }
 }
 
 #[tokio::test]
-async fn an_answer_that_was_lost_leaves_one_ticket() {
-    for setup in ALL {
-        let stage = Stage::of(&setup).await;
-        stage.shelf.lock().expect("unhurt").lose = 1;
-        assert!(matches!(open(&held(stage.desk())).await, Err(Trouble::TooSlow(_))), "{}", setup.name);
-        assert!(open(&held(stage.desk())).await.is_ok(), "{}", setup.name);
-        assert_eq!(stage.rows().len(), 1, "{}", setup.name);
+async fn a_lost_response_does_not_duplicate_the_ticket() {
+    for setup in TICKET_SYSTEMS {
+        let fixture = TicketFixture::start(&setup).await;
+        fixture.tickets.lock().expect("unhurt").responses_to_lose = 1;
+        assert!(
+            matches!(open_work_order(&new_ticket_adapter(fixture.new_client())).await, Err(PortError::TooSlow(_))),
+            "{}",
+            setup.name
+        );
+        assert!(open_work_order(&new_ticket_adapter(fixture.new_client())).await.is_ok(), "{}", setup.name);
+        assert_eq!(fixture.stored_tickets().len(), 1, "{}", setup.name);
     }
 }
 
 #[tokio::test]
-async fn a_no_is_told_in_the_systems_own_words() {
-    for setup in ALL {
-        let (mut stage, name) = (Stage::of(&setup).await, setup.name);
-        stage.shelf.lock().expect("unhurt").refuse = 1;
-        let said = open(&held(stage.desk())).await.expect_err(name);
-        assert!(matches!(said, Trouble::Refused(_)) && said.text().contains(setup.why), "{name}: {said}");
-        assert!(stage.rows().is_empty(), "{name}");
-        for secret in stage.config.secrets.values_mut() {
+async fn a_refusal_is_reported_with_the_systems_own_message() {
+    for setup in TICKET_SYSTEMS {
+        let (mut fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        fixture.tickets.lock().expect("unhurt").creates_to_refuse = 1;
+        let result = open_work_order(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
+        assert!(
+            matches!(result, PortError::Refused(_)) && result.message().contains(setup.create_error),
+            "{name}: {result}"
+        );
+        assert!(fixture.stored_tickets().is_empty(), "{name}");
+        for secret in fixture.config.secrets.values_mut() {
             *secret = "stolen".to_owned();
         }
-        let said = open(&held(stage.desk())).await.expect_err(name);
-        let stranger = |doing: &str| setup.stranger.replace("{}", doing);
-        assert_eq!(said, Trouble::Refused(stranger("searching for the ticket")), "{name}");
-        assert_eq!(held(stage.desk()).preflight().await.first(), Some(&stranger("a check")), "{name}");
-        assert!(stage.rows().is_empty(), "{name}");
+        let result = open_work_order(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
+        let auth_error = |doing: &str| setup.auth_error.replace("{}", doing);
+        assert_eq!(result, PortError::Refused(auth_error("searching for the ticket")), "{name}");
+        assert_eq!(
+            new_ticket_adapter(fixture.new_client()).check_configuration().await.first(),
+            Some(&auth_error("a check")),
+            "{name}"
+        );
+        assert!(fixture.stored_tickets().is_empty(), "{name}");
     }
 }
 
 #[tokio::test]
-async fn a_token_that_ended_neither_closes_a_ticket_nor_opens_another() {
-    for setup in ALL {
-        let (mut stage, name) = (Stage::of(&setup).await, setup.name);
-        let ticket = open(&held(stage.desk())).await.unwrap_or_else(|why| panic!("{name}: {why}"));
-        let good = stage.config.secrets.clone();
-        stage.config.secrets.values_mut().for_each(|secret| *secret = "ended".to_owned());
-        let restarted = held(stage.desk());
-        restarted.remember(CASE, &ticket.as_str().into()).await;
-        assert!(view(&restarted).await.is_err(), "{name}");
-        assert!(restarted.close(&key("work-order/close-1"), CASE, "Closed.").await.is_err(), "{name}");
-        // Its open was never written down.
-        let forgot = held(stage.desk());
-        assert!(forgot.close(&key("work-order/close-1"), CASE, "Closed.").await.is_err(), "{name}");
-        assert!(open(&forgot).await.is_err(), "{name}");
-        stage.config.secrets = good;
-        assert_eq!(status(&held(stage.desk())).await, Ok(WorkOrderStatus::Open), "{name}");
-        assert_eq!(stage.rows().len(), 1, "{name}");
+async fn an_expired_token_neither_closes_a_ticket_nor_opens_another() {
+    for setup in TICKET_SYSTEMS {
+        let (mut fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let ticket = open_work_order(&new_ticket_adapter(fixture.new_client()))
+            .await
+            .unwrap_or_else(|why| panic!("{name}: {why}"));
+        let good = fixture.config.secrets.clone();
+        fixture.config.secrets.values_mut().for_each(|secret| *secret = "ended".to_owned());
+        let restarted = new_ticket_adapter(fixture.new_client());
+        restarted.register_known_ticket(CASE, &ticket.as_str().into()).await;
+        assert!(read_work_order(&restarted).await.is_err(), "{name}");
+        assert!(restarted.close_work_order(&step_id("work-order/close-1"), CASE, "Closed.").await.is_err(), "{name}");
+        // This adapter does not know the ticket, as if pitlane had crashed before storing it.
+        let forgot = new_ticket_adapter(fixture.new_client());
+        assert!(forgot.close_work_order(&step_id("work-order/close-1"), CASE, "Closed.").await.is_err(), "{name}");
+        assert!(open_work_order(&forgot).await.is_err(), "{name}");
+        fixture.config.secrets = good;
+        assert_eq!(
+            work_order_status(&new_ticket_adapter(fixture.new_client())).await,
+            Ok(WorkOrderStatus::Open),
+            "{name}"
+        );
+        assert_eq!(fixture.stored_tickets().len(), 1, "{name}");
     }
 }
 
 #[tokio::test]
-async fn a_session_is_ended_when_the_system_wants_it_or_nobody_waits_any_more() {
-    let setup = ALL.iter().find(|setup| setup.name == "glpi").expect("it has sessions");
-    let stage = Stage::of(setup).await;
-    let sessions = || stage.shelf.lock().expect("unhurt").sessions;
+async fn a_session_is_closed_after_rate_limiting_or_a_cancelled_read() {
+    let setup = TICKET_SYSTEMS.iter().find(|setup| setup.name == "glpi").expect("it has sessions");
+    let fixture = TicketFixture::start(setup).await;
+    let sessions = || fixture.tickets.lock().expect("unhurt").open_sessions;
     let ended = async || {
         while sessions() > 0 {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    stage.shelf.lock().expect("unhurt").busy = 1;
-    let tickets = held(stage.desk());
-    let said = view(&tickets).await.expect_err("it is busy");
-    assert!(said.text().contains("429"), "{said}");
-    // Nothing is sent before it is time, the logout included.
-    let said = view(&tickets).await.expect_err("it asked us to wait");
-    assert!(said.text().contains("come back in 1 s"), "{said}");
+    fixture.tickets.lock().expect("unhurt").requests_to_throttle = 1;
+    let tickets = new_ticket_adapter(fixture.new_client());
+    let result = read_work_order(&tickets).await.expect_err("it is busy");
+    assert!(result.message().contains("429"), "{result}");
+    // No request, not even the logout, is sent before `Retry-After` has passed.
+    let result = read_work_order(&tickets).await.expect_err("it asked us to wait");
+    assert!(result.message().contains("come back in 1 s"), "{result}");
     assert_eq!(sessions(), 1);
-    tokio::time::timeout(CHANGE, ended()).await.expect("the session is ended");
+    tokio::time::timeout(WAIT_TIMEOUT, ended()).await.expect("the session is ended");
 
-    // A look that is given up after the login: the loop's own deadline is over.
-    let tickets = held(stage.desk());
-    let mut look = Box::pin(view(&tickets));
-    let searches =
-        || stage.heard.lock().expect("unhurt").iter().filter(|h| h.path.contains("search")).count();
+    // Cancel a read after its login, as happens when the loop's deadline expires.
+    let tickets = new_ticket_adapter(fixture.new_client());
+    let mut look = Box::pin(read_work_order(&tickets));
+    let searches = || fixture.requests.lock().expect("unhurt").iter().filter(|h| h.path.contains("search")).count();
     let before = searches();
     while searches() == before {
         assert!(futures::poll!(&mut look).is_pending(), "the search is seen before its answer");
@@ -361,37 +391,33 @@ async fn a_session_is_ended_when_the_system_wants_it_or_nobody_waits_any_more() 
     }
     drop(look);
     assert_eq!(sessions(), 1);
-    tokio::time::timeout(CHANGE, ended()).await.expect("the session is ended");
+    tokio::time::timeout(WAIT_TIMEOUT, ended()).await.expect("the session is ended");
 }
 
 #[tokio::test]
-async fn a_word_that_the_template_does_not_name_is_unknown() {
-    for setup in ALL {
-        let (stage, name) = (Stage::of(&setup).await, setup.name);
-        open(&held(stage.desk())).await.unwrap_or_else(|why| panic!("{name}: {why}"));
-        stage.person_sets("77");
-        let said = status(&held(stage.desk())).await.expect_err(name);
-        assert!(matches!(&said, Trouble::Nonsense(why) if why.contains("\"77\"")), "{name}: {said}");
+async fn a_status_that_the_template_does_not_name_is_an_error() {
+    for setup in TICKET_SYSTEMS {
+        let (fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        open_work_order(&new_ticket_adapter(fixture.new_client())).await.unwrap_or_else(|why| panic!("{name}: {why}"));
+        fixture.set_ticket_status("77");
+        let result = work_order_status(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
+        assert!(matches!(&result, PortError::BadResponse(why) if why.contains("\"77\"")), "{name}: {result}");
     }
 }
 
 #[tokio::test]
-async fn an_answer_of_another_shape_is_no_empty_list() {
-    for setup in ALL {
-        let (mut stage, name) = (Stage::of(&setup).await, setup.name);
-        let other = serve(|heard: &Heard| {
+async fn a_malformed_response_is_not_taken_for_an_empty_list() {
+    for setup in TICKET_SYSTEMS {
+        let (mut fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let other = start_ticket_server(|heard: &TicketRequest| {
             let session = heard.path.ends_with("initSession");
-            Some((
-                200,
-                if session { serde_json::json!({"session_token": "s"}) } else { Value::from("<html>") },
-            ))
+            Some((200, if session { serde_json::json!({"session_token": "s"}) } else { Value::from("<html>") }))
         })
         .await;
-        stage.config.url = other.url.clone();
-        let said = open(&held(stage.desk())).await.expect_err(name);
-        assert!(matches!(said, Trouble::Nonsense(_)), "{name}: {said}");
-        let creates =
-            other.heard.lock().expect("unhurt").iter().filter(|h| h.body.get("title").is_some()).count();
+        fixture.config.url = other.url.clone();
+        let result = open_work_order(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
+        assert!(matches!(result, PortError::BadResponse(_)), "{name}: {result}");
+        let creates = other.requests.lock().expect("unhurt").iter().filter(|h| h.body.get("title").is_some()).count();
         assert_eq!(creates, 0, "{name}: a ticket was made blindly");
     }
 }

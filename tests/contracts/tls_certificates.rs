@@ -1,11 +1,12 @@
-//! Certificates as people make them with `openssl`, shown by a server on loopback, and what our HTTP client says of each.
+//! Tests how pitlane's HTTP client treats certificates as operators typically create them with `openssl`, served on
+//! loopback.
 
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 
-use pitlane::net::http::{Client, Settings};
-use pitlane::net::tls::{Fingerprint, OwnCertificate, Trust};
+use pitlane::net::http::{HttpClient, HttpClientSettings};
+use pitlane::net::tls::{CertificateFingerprint, ClientCertificate, TlsTrust};
 use reqwest::Method;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -15,13 +16,13 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-/// Certificate and key, PEM.
-pub struct Made {
+/// A certificate and its private key, both in PEM format.
+pub struct TestCertificate {
     pub pem: Vec<u8>,
     key: Vec<u8>,
 }
 
-pub fn make(arguments: &[&str]) -> Made {
+pub fn generate_certificate(arguments: &[&str]) -> TestCertificate {
     let dir = tempfile::tempdir().expect("a directory");
     let ran = Command::new("openssl")
         .args(["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "key.pem", "-out", "cert.pem"])
@@ -31,22 +32,23 @@ pub fn make(arguments: &[&str]) -> Made {
         .expect("openssl is there");
     assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
     let read = |name: &str| std::fs::read(Path::new(dir.path()).join(name)).expect("it was made");
-    Made { pem: read("cert.pem"), key: read("key.pem") }
+    TestCertificate { pem: read("cert.pem"), key: read("key.pem") }
 }
 
-/// `openssl` makes none whose time is over.
-fn expired() -> Made {
+/// Uses `rcgen`, because `openssl` cannot create an expired certificate.
+fn expired_certificate() -> TestCertificate {
     let mut params = rcgen::CertificateParams::new(vec!["localhost".to_owned()]).expect("a name");
     params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     params.not_after = rcgen::date_time_ymd(2020, 1, 1);
     let key = rcgen::KeyPair::generate().expect("a key");
     let certificate = params.self_signed(&key).expect("it signs itself");
-    Made { pem: certificate.pem().into_bytes(), key: key.serialize_pem().into_bytes() }
+    TestCertificate { pem: certificate.pem().into_bytes(), key: key.serialize_pem().into_bytes() }
 }
 
-/// Answers every request with `{}`. `clients`: whoever has no certificate of theirs is refused.
-async fn serve(made: &Made, clients: Option<&Made>) -> String {
-    let acceptor = acceptor(made, clients);
+/// Starts an HTTPS server that answers every request with `{}`, and returns its URL. If `clients` is given, clients
+/// must present a certificate that it signed.
+async fn start_https_server(made: &TestCertificate, clients: Option<&TestCertificate>) -> String {
+    let acceptor = tls_acceptor(made, clients);
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = listener.local_addr().expect("bound");
     tokio::spawn(async move {
@@ -65,8 +67,9 @@ async fn serve(made: &Made, clients: Option<&Made>) -> String {
     format!("https://localhost:{}/", address.port())
 }
 
-/// Shows this certificate. `clients`: whoever has no certificate of theirs is refused.
-pub fn acceptor(made: &Made, clients: Option<&Made>) -> TlsAcceptor {
+/// A TLS acceptor that presents this certificate. If `clients` is given, clients must present a certificate that it
+/// signed.
+pub fn tls_acceptor(made: &TestCertificate, clients: Option<&TestCertificate>) -> TlsAcceptor {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let chain = CertificateDer::pem_slice_iter(&made.pem).collect::<Result<Vec<_>, _>>().expect("PEM");
     let key = PrivateKeyDer::from_pem_slice(&made.key).expect("PEM");
@@ -83,66 +86,72 @@ pub fn acceptor(made: &Made, clients: Option<&Made>) -> TlsAcceptor {
     TlsAcceptor::from(Arc::new(builder.with_single_cert(chain, key).expect("they belong together")))
 }
 
-async fn ask(url: &str, trust: Trust, certificate: Option<OwnCertificate>) -> Result<(), String> {
-    let client =
-        Client::new(Settings { trust, certificate, ..Settings::default() }).map_err(|e| e.to_string())?;
-    client.send(client.request(Method::GET, url)).await.map(drop).map_err(|why| why.to_string())
+async fn try_get(url: &str, trust: TlsTrust, certificate: Option<ClientCertificate>) -> Result<(), String> {
+    let client = HttpClient::new(HttpClientSettings { trust, certificate, ..HttpClientSettings::default() })
+        .map_err(|e| e.to_string())?;
+    client.send(client.build_request(Method::GET, url)).await.map(drop).map_err(|why| why.to_string())
 }
 
-pub fn fingerprint(made: &Made) -> String {
-    Fingerprint::of(&CertificateDer::from_pem_slice(&made.pem).expect("PEM")).to_string()
+pub fn certificate_fingerprint(made: &TestCertificate) -> String {
+    CertificateFingerprint::from_certificate(&CertificateDer::from_pem_slice(&made.pem).expect("PEM")).to_string()
 }
 
 #[tokio::test]
-async fn a_certificate_that_signed_itself_is_believed_where_it_is_named() {
+async fn a_self_signed_certificate_is_trusted_if_configured() {
     for (what, made, refused) in [
-        ("as most people make it", make(&["-subj", "/CN=localhost"]), None),
-        ("with a name", make(&["-subj", "/CN=x", "-addext", "subjectAltName=DNS:localhost"]), None),
-        ("no authority", make(&["-subj", "/CN=x", "-addext", "basicConstraints=critical,CA:FALSE"]), None),
+        ("as most people make it", generate_certificate(&["-subj", "/CN=localhost"]), None),
+        ("with a name", generate_certificate(&["-subj", "/CN=x", "-addext", "subjectAltName=DNS:localhost"]), None),
+        (
+            "no authority",
+            generate_certificate(&["-subj", "/CN=x", "-addext", "basicConstraints=critical,CA:FALSE"]),
+            None,
+        ),
         (
             "another name",
-            make(&["-subj", "/CN=x", "-addext", "subjectAltName=DNS:desk.example.org"]),
+            generate_certificate(&["-subj", "/CN=x", "-addext", "subjectAltName=DNS:desk.example.org"]),
             Some("only valid for"),
         ),
-        ("its time is over", expired(), Some("expired")),
+        ("its time is over", expired_certificate(), Some("expired")),
     ] {
-        let url = serve(&made, None).await;
-        let said = ask(&url, Trust::Authorities(made.pem.clone()), None).await;
+        let url = start_https_server(&made, None).await;
+        let result = try_get(&url, TlsTrust::Authorities(made.pem.clone()), None).await;
         match refused {
-            None => assert_eq!(said, Ok(()), "{what}"),
-            Some(words) => assert!(said.as_ref().is_err_and(|why| why.contains(words)), "{what}: {said:?}"),
+            None => assert_eq!(result, Ok(()), "{what}"),
+            Some(words) => assert!(result.as_ref().is_err_and(|why| why.contains(words)), "{what}: {result:?}"),
         }
-        // The fingerprint is enough, whatever the certificate says of itself; and it stands in the refusal.
-        let pin = fingerprint(&made);
-        let by_pin = Trust::chosen(None, std::slice::from_ref(&pin)).expect("a fingerprint");
-        assert_eq!(ask(&url, by_pin, None).await, Ok(()), "{what}");
-        let said = ask(&url, Trust::System, None).await.expect_err("nobody vouches for it");
-        assert!(said.starts_with("TLS fails: ") && said.contains(&pin), "{said}");
+        // A pinned fingerprint is accepted regardless of name and expiry. The error for an untrusted certificate shows
+        // its fingerprint.
+        let pin = certificate_fingerprint(&made);
+        let by_pin = TlsTrust::from_config(None, std::slice::from_ref(&pin)).expect("a fingerprint");
+        assert_eq!(try_get(&url, by_pin, None).await, Ok(()), "{what}");
+        let result = try_get(&url, TlsTrust::System, None).await.expect_err("nobody vouches for it");
+        assert!(result.starts_with("TLS fails: ") && result.contains(&pin), "{result}");
     }
 }
 
 #[tokio::test]
-async fn another_certificate_is_not_believed_because_one_is_named() {
-    let (named, other) = (make(&["-subj", "/CN=localhost"]), make(&["-subj", "/CN=localhost"]));
-    let url = serve(&other, None).await;
-    let said = ask(&url, Trust::Authorities(named.pem), None).await.expect_err("it is another one");
-    assert!(said.starts_with("TLS fails: ") && said.contains(&fingerprint(&other)), "{said}");
+async fn configuring_one_certificate_does_not_trust_another() {
+    let (named, other) =
+        (generate_certificate(&["-subj", "/CN=localhost"]), generate_certificate(&["-subj", "/CN=localhost"]));
+    let url = start_https_server(&other, None).await;
+    let result = try_get(&url, TlsTrust::Authorities(named.pem), None).await.expect_err("it is another one");
+    assert!(result.starts_with("TLS fails: ") && result.contains(&certificate_fingerprint(&other)), "{result}");
 }
 
 #[tokio::test]
-async fn what_the_other_side_wants_is_said() {
+async fn errors_explain_a_missing_client_certificate_or_a_plain_http_port() {
     let (server, ours) = (
-        make(&["-subj", "/CN=localhost"]),
-        make(&["-subj", "/CN=pitlane", "-addext", "basicConstraints=critical,CA:FALSE"]),
+        generate_certificate(&["-subj", "/CN=localhost"]),
+        generate_certificate(&["-subj", "/CN=pitlane", "-addext", "basicConstraints=critical,CA:FALSE"]),
     );
-    let url = serve(&server, Some(&ours)).await;
-    let trust = Trust::Authorities(server.pem.clone());
-    let said = ask(&url, trust.clone(), None).await.expect_err("it wants one");
-    assert!(said.contains("name it as cert_file"), "{said}");
-    let certificate = OwnCertificate { chain: ours.pem, key: ours.key };
-    assert_eq!(ask(&url, trust.clone(), Some(certificate)).await, Ok(()));
+    let url = start_https_server(&server, Some(&ours)).await;
+    let trust = TlsTrust::Authorities(server.pem.clone());
+    let result = try_get(&url, trust.clone(), None).await.expect_err("it wants one");
+    assert!(result.contains("name it as cert_file"), "{result}");
+    let certificate = ClientCertificate { chain: ours.pem, key: ours.key };
+    assert_eq!(try_get(&url, trust.clone(), Some(certificate)).await, Ok(()));
 
-    let plain = crate::contracts::served::loopback(axum::Router::new()).await;
-    let said = ask(&format!("https://{plain}/"), trust, None).await.expect_err("it speaks HTTP");
-    assert!(said.contains("does not speak TLS on this port"), "{said}");
+    let plain = crate::contracts::served::serve_on_loopback(axum::Router::new()).await;
+    let result = try_get(&format!("https://{plain}/"), trust, None).await.expect_err("it speaks HTTP");
+    assert!(result.contains("does not speak TLS on this port"), "{result}");
 }

@@ -1,26 +1,26 @@
-//! Real controllers: OpenIPMI's simulator asked by FreeIPMI, and sushy-static serving DMTF's shape. What the machine
-//! lists, what it lists when a power supply is out, its fans, its power, its LED, and its silence.
+//! Tests against real BMC software: OpenIPMI's simulator queried by FreeIPMI, and sushy-static serving DMTF's Redfish
+//! data. Covers the inventory, a removed power supply, fans, the power state, the locator LED and a hanging BMC.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::adapters::bmc::{BmcConfig, Bmcs, IpmiConfig, RedfishConfig};
-use pitlane::model::observed::{Inventory, LocateTarget, PartKey, PartKind};
-use pitlane::model::seen::{Seen, Trouble};
-use pitlane::model::step::Switch;
-use pitlane::net::tls::Trust;
-use pitlane::ports::Bmc;
+use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, RedfishConfig};
+use pitlane::model::observed::{LocateTarget, PartInventory, PartKey, PartKind};
+use pitlane::model::seen::{PortError, Seen};
+use pitlane::model::step::OnOff;
+use pitlane::net::tls::TlsTrust;
+use pitlane::ports::BmcPort;
 
-use crate::end_to_end::lab::{Lab, Now, until};
+use crate::end_to_end::lab::{LabEnvironment, RealClock, poll_until};
 
-const SOON: Duration = Duration::from_secs(20);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// `pve1` speaks IPMI, `pve2` Redfish, and both are the lab's one machine.
-fn bmcs(lab: &Lab, private: PathBuf) -> Bmcs {
-    let (user, password) = (lab.fact("user"), lab.fact("password"));
+/// `pve1` uses IPMI and `pve2` uses Redfish; both refer to the lab's single machine.
+fn new_bmc_adapter(lab: &LabEnvironment, private: PathBuf) -> BmcAdapter {
+    let (user, password) = (lab.get_fact("user"), lab.get_fact("password"));
     let ipmi = IpmiConfig {
-        address: lab.fact("ipmi"),
+        address: lab.get_fact("ipmi"),
         user: user.clone(),
         password: password.clone(),
         cipher_suite: None,
@@ -28,107 +28,109 @@ fn bmcs(lab: &Lab, private: PathBuf) -> Bmcs {
         programs: None,
     };
     let redfish = RedfishConfig {
-        url: lab.fact("redfish").parse().expect("an address"),
+        url: lab.get_fact("redfish").parse().expect("an address"),
         user,
         password,
-        trust: Trust::System,
+        trust: TlsTrust::System,
         system: None,
     };
     let nodes = [("pve1".into(), BmcConfig::Ipmi(ipmi)), ("pve2".into(), BmcConfig::Redfish(redfish))];
-    Bmcs::new(nodes.into(), private, Arc::new(Now)).expect("a good configuration")
+    BmcAdapter::new(nodes.into(), private, Arc::new(RealClock)).expect("a good configuration")
 }
 
-fn listed(seen: &Seen<Inventory>, kind: PartKind, slot: &str) -> Option<Option<bool>> {
-    seen.any_age()?.parts.get(&PartKey::new(kind, slot)).map(|part| part.good)
+fn part_health(seen: &Seen<PartInventory>, kind: PartKind, slot: &str) -> Option<Option<bool>> {
+    seen.last_value()?.parts.get(&PartKey::new(kind, slot)).map(|part| part.good)
 }
 
 #[tokio::test]
 async fn ipmi_lists_what_is_there_and_a_supply_that_was_pulled_out_is_not() {
-    let lab = Lab::up("bmc-lab", &[]);
+    let lab = LabEnvironment::start("bmc-lab", &[]);
     let private = tempfile::tempdir().expect("a directory");
-    let bmcs = bmcs(&lab, private.path().to_owned());
+    let bmcs = new_bmc_adapter(&lab, private.path().to_owned());
     let node = "pve1".into();
-    let whole = bmcs.read_parts(&node).await;
-    for (kind, slot) in
-        [(PartKind::Fan, "FAN4"), (PartKind::PowerSupply, "PS2 Status"), (PartKind::Disk, "Drive 1")]
-    {
-        assert_eq!(listed(&whole, kind, slot), Some(Some(true)), "{slot}: {whole:?}");
+    let whole = bmcs.read_inventory_now(&node).await;
+    for (kind, slot) in [(PartKind::Fan, "FAN4"), (PartKind::PowerSupply, "PS2 Status"), (PartKind::Disk, "Drive 1")] {
+        assert_eq!(part_health(&whole, kind, slot), Some(Some(true)), "{slot}: {whole:?}");
     }
     let board = PartKey::new(PartKind::Board, "Default FRU Device");
-    let serial = whole.any_age().and_then(|parts| parts.parts[&board].serial.as_deref());
+    let serial = whole.last_value().and_then(|parts| parts.parts[&board].serial.as_deref());
     assert_eq!(serial, Some("SER-BOARD-1"));
 
-    // The trap: its sensor is still listed, in state Nominal.
-    assert!(lab.run("psu", &["1", "absent"]).status.success());
-    let out = until(
+    // The sensor of a removed power supply is still listed, in state Nominal, and must not count as a part.
+    assert!(lab.run_command("psu", &["1", "absent"]).status.success());
+    let out = poll_until(
         "PS1 is gone",
-        SOON,
-        || bmcs.read_parts(&node),
-        |seen| seen.any_age().is_some() && listed(seen, PartKind::PowerSupply, "PS1 Status").is_none(),
+        WAIT_TIMEOUT,
+        || bmcs.read_inventory_now(&node),
+        |seen| seen.last_value().is_some() && part_health(seen, PartKind::PowerSupply, "PS1 Status").is_none(),
     );
-    assert_eq!(listed(&out.await, PartKind::PowerSupply, "PS2 Status"), Some(Some(true)));
-    assert!(lab.run("psu", &["1", "failed"]).status.success());
-    let bad = |seen: &Seen<Inventory>| listed(seen, PartKind::PowerSupply, "PS1 Status") == Some(Some(false));
-    until("PS1 is there and bad", SOON, || bmcs.read_parts(&node), bad).await;
-    assert!(lab.run("fan", &["3", "0"]).status.success());
-    let still = |seen: &Seen<Inventory>| listed(seen, PartKind::Fan, "FAN3") == Some(Some(false));
-    until("FAN3 stands still", SOON, || bmcs.read_parts(&node), still).await;
+    assert_eq!(part_health(&out.await, PartKind::PowerSupply, "PS2 Status"), Some(Some(true)));
+    assert!(lab.run_command("psu", &["1", "failed"]).status.success());
+    let bad = |seen: &Seen<PartInventory>| part_health(seen, PartKind::PowerSupply, "PS1 Status") == Some(Some(false));
+    poll_until("PS1 is there and bad", WAIT_TIMEOUT, || bmcs.read_inventory_now(&node), bad).await;
+    assert!(lab.run_command("fan", &["3", "0"]).status.success());
+    let still = |seen: &Seen<PartInventory>| part_health(seen, PartKind::Fan, "FAN3") == Some(Some(false));
+    poll_until("FAN3 stands still", WAIT_TIMEOUT, || bmcs.read_inventory_now(&node), still).await;
 }
 
 #[tokio::test]
-async fn ipmi_tells_the_power_and_lights_no_lamp_that_it_cannot_read_back() {
-    let lab = Lab::up("bmc-lab", &[]);
+async fn ipmi_reports_power_and_refuses_an_led_that_it_cannot_read_back() {
+    let lab = LabEnvironment::start("bmc-lab", &[]);
     let private = tempfile::tempdir().expect("a directory");
-    let bmcs = bmcs(&lab, private.path().to_owned());
-    let view = bmcs.read_view(&"pve1".into()).await;
-    let view = view.any_age().unwrap_or_else(|| panic!("not seen: {view:?}"));
-    // The simulated chassis was never switched on, and its controller knows no identify.
-    assert_eq!((view.power, view.lit.len()), (Some(Switch::Off), 0));
-    let lit = bmcs.locate(&"pve1".into(), &LocateTarget::Chassis, Switch::On).await;
-    assert!(matches!(lit, Err(Trouble::Refused(_))), "{lit:?}");
+    let bmcs = new_bmc_adapter(&lab, private.path().to_owned());
+    let view = bmcs.read_status_now(&"pve1".into()).await;
+    let view = view.last_value().unwrap_or_else(|| panic!("not seen: {view:?}"));
+    // The simulated chassis was never switched on, and its BMC does not support the identify command.
+    assert_eq!((view.power, view.lit.len()), (Some(OnOff::Off), 0));
+    let lit = bmcs.set_locate_led(&"pve1".into(), &LocateTarget::Chassis, OnOff::On).await;
+    assert!(matches!(lit, Err(PortError::Refused(_))), "{lit:?}");
 }
 
 #[tokio::test]
 async fn redfish_lists_the_same_machine_in_both_shapes() {
     for shape in ["new", "old"] {
-        let lab = Lab::up("bmc-lab", &["--shape", shape]);
+        let lab = LabEnvironment::start("bmc-lab", &["--shape", shape]);
         let private = tempfile::tempdir().expect("a directory");
-        let bmcs = bmcs(&lab, private.path().to_owned());
+        let bmcs = new_bmc_adapter(&lab, private.path().to_owned());
         let node = "pve2".into();
-        let whole = bmcs.read_parts(&node).await;
-        for (kind, slot) in
-            [(PartKind::Fan, "FAN4"), (PartKind::PowerSupply, "PS1"), (PartKind::Disk, "Bay 1")]
-        {
-            assert_eq!(listed(&whole, kind, slot), Some(Some(true)), "{shape}, {slot}: {whole:?}");
+        let whole = bmcs.read_inventory_now(&node).await;
+        for (kind, slot) in [(PartKind::Fan, "FAN4"), (PartKind::PowerSupply, "PS1"), (PartKind::Disk, "Bay 1")] {
+            assert_eq!(part_health(&whole, kind, slot), Some(Some(true)), "{shape}, {slot}: {whole:?}");
         }
-        let view = bmcs.read_view(&node).await;
-        let view = view.any_age().unwrap_or_else(|| panic!("not seen: {view:?}"));
-        assert_eq!(view.power, Some(Switch::On));
-        assert_eq!(view.lit.get(&LocateTarget::Chassis), Some(&Switch::Off), "{shape}");
-        assert!(lab.run("psu", &["1", "absent"]).status.success());
-        let gone = bmcs.read_parts(&node).await;
-        assert_eq!(listed(&gone, PartKind::PowerSupply, "PS1"), None, "{shape}: {gone:?}");
-        assert_eq!(listed(&gone, PartKind::PowerSupply, "PS2"), Some(Some(true)), "{shape}");
-        // This one says yes to every change and changes nothing: that is why a lamp is read back.
-        bmcs.locate(&node, &LocateTarget::Chassis, Switch::On).await.expect("it says yes");
-        let dark = bmcs.read_view(&node).await;
-        let lit = dark.any_age().and_then(|view| view.lit.get(&LocateTarget::Chassis));
-        assert_eq!(lit, Some(&Switch::Off), "{shape}: {dark:?}");
+        let view = bmcs.read_status_now(&node).await;
+        let view = view.last_value().unwrap_or_else(|| panic!("not seen: {view:?}"));
+        assert_eq!(view.power, Some(OnOff::On));
+        assert_eq!(view.lit.get(&LocateTarget::Chassis), Some(&OnOff::Off), "{shape}");
+        assert!(lab.run_command("psu", &["1", "absent"]).status.success());
+        let gone = bmcs.read_inventory_now(&node).await;
+        assert_eq!(part_health(&gone, PartKind::PowerSupply, "PS1"), None, "{shape}: {gone:?}");
+        assert_eq!(part_health(&gone, PartKind::PowerSupply, "PS2"), Some(Some(true)), "{shape}");
+        // sushy-static accepts every change but applies none. Such BMCs are why pitlane reads the LED state back.
+        bmcs.set_locate_led(&node, &LocateTarget::Chassis, OnOff::On).await.expect("it says yes");
+        let dark = bmcs.read_status_now(&node).await;
+        let lit = dark.last_value().and_then(|view| view.lit.get(&LocateTarget::Chassis));
+        assert_eq!(lit, Some(&OnOff::Off), "{shape}: {dark:?}");
     }
 }
 
 #[tokio::test]
 async fn a_controller_that_hangs_is_unknown_and_answers_again() {
-    let lab = Lab::up("bmc-lab", &[]);
+    let lab = LabEnvironment::start("bmc-lab", &[]);
     let private = tempfile::tempdir().expect("a directory");
-    let bmcs = bmcs(&lab, private.path().to_owned());
-    assert!(lab.run("hang", &[]).status.success());
+    let bmcs = new_bmc_adapter(&lab, private.path().to_owned());
+    assert!(lab.run_command("hang", &[]).status.success());
     for node in ["pve1".into(), "pve2".into()] {
-        let seen = bmcs.read_parts(&node).await;
-        assert!(matches!(&seen, Seen::Unknown { why: Trouble::TooSlow(_) }), "{node}: {seen:?}");
+        let seen = bmcs.read_inventory_now(&node).await;
+        assert!(matches!(&seen, Seen::Unknown { why: PortError::TooSlow(_) }), "{node}: {seen:?}");
     }
-    assert!(lab.run("wake", &[]).status.success());
+    assert!(lab.run_command("wake", &[]).status.success());
     for node in ["pve1".into(), "pve2".into()] {
-        until("it answers again", SOON, || bmcs.read_parts(&node), |seen| seen.any_age().is_some()).await;
+        poll_until(
+            "it answers again",
+            WAIT_TIMEOUT,
+            || bmcs.read_inventory_now(&node),
+            |seen| seen.last_value().is_some(),
+        )
+        .await;
     }
 }

@@ -1,5 +1,5 @@
-//! The key that `pitlane init` makes at a real Ceph: the printed script runs on a member, and its key does everything that pitlane
-//! does there. Then each capability is taken away alone, and named.
+//! Tests the key that `pitlane init` creates in a real Ceph. The printed script runs on a member, and its key must
+//! permit everything that pitlane does. Each capability is then removed in turn and must be reported as missing.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -7,145 +7,144 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 
-use pitlane::adapters::ceph::{CephClient, CephProgram, Limits};
+use pitlane::adapters::ceph::{CephClient, CephProgram, CephTimeouts};
 use pitlane::model::rights::CEPH_CAPABILITIES;
 use pitlane::model::time::Time;
-use pitlane::sim::World;
+use pitlane::sim::SimCluster;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
 use crate::end_to_end::ceph_real::{
-    admin, ceph as ceph_as_admin, everything_is_seen, noout_comes_and_goes, the_manager_is_handed_over,
+    check_ceph_view, check_manager_failover, check_noout_is_set_and_cleared, run_ceph_admin, run_ceph_as,
 };
-use crate::end_to_end::init::{member, on_member};
-use crate::end_to_end::lab::{Lab, Now};
-use crate::end_to_end::site::Site;
+use crate::end_to_end::init::{create_member_root, run_on_member};
+use crate::end_to_end::lab::{LabEnvironment, RealClock};
+use crate::end_to_end::site::TestSite;
 
 const KEYRING: &str = "secrets/ceph.client.pitlane.keyring";
 
-/// What pitlane needs from the monitors, each as `ceph auth caps` takes it.
-const MON: [&str; 4] = [
+/// The monitor capabilities that pitlane needs, in the syntax of `ceph auth caps`.
+const MON_CAPABILITIES: [&str; 4] = [
     "allow r",
     r#"allow command "osd set-group" with flags=noout"#,
     r#"allow command "osd unset-group" with flags=noout"#,
     r#"allow command "mgr fail""#,
 ];
 
-struct Initialized {
-    site: Site,
-    lab: Lab,
+struct CephKeyFixture {
+    site: TestSite,
+    lab: LabEnvironment,
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_key_of_init_is_enough_and_each_capability_that_it_lacks_is_named() {
-    let lab = spawn_blocking(|| Lab::up("ceph-lab", &[])).await;
+async fn the_key_from_init_suffices_and_each_missing_capability_is_reported() {
+    let lab = spawn_blocking(|| LabEnvironment::start("ceph-lab", &[])).await;
     let lab = lab.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
-    let world = World::builder(3).vm(101, "pve1").ceph(2).at(Time::now()).build();
-    let all = Initialized { site: Site::open(world, 1.0).await, lab };
-    // The lab brings a key of this name, which would hide a script that makes none.
-    admin(&all.lab, &["auth", "rm", "client.pitlane"]);
-    all.init().await;
+    let world = SimCluster::builder(3).with_vm(101, "pve1").with_ceph(2).starting_at(Time::now()).build();
+    let fixture = CephKeyFixture { site: TestSite::new(world, 1.0).await, lab };
+    // Remove the lab's own key of this name; it would hide a script that fails to create one.
+    run_ceph_admin(&fixture.lab, &["auth", "rm", "client.pitlane"]);
+    fixture.run_init().await;
 
-    let ceph = all.client();
-    everything_is_seen(&ceph).await;
-    noout_comes_and_goes(&all.lab, &ceph).await;
-    the_manager_is_handed_over(&ceph).await;
+    let ceph = fixture.new_ceph_client();
+    check_ceph_view(&ceph).await;
+    check_noout_is_set_and_cleared(&fixture.lab, &ceph).await;
+    check_manager_failover(&ceph).await;
 
-    let (code, found) = all.check().await;
+    let (code, found) = fixture.run_config_check().await;
     assert_eq!((code, &found["ceph"]), (0, &json!({"key": "client.pitlane", "lacks": [], "unclear": []})));
-    all.each_missing_capability_has_its_name(&ceph).await;
+    fixture.check_missing_capabilities_are_reported(&ceph).await;
 
-    let undo = all.site.said("alice", &["--config", "new/pitlane.yaml", "init", "--undo", "--print"]).await;
+    let undo = fixture.site.run_cli("alice", &["--config", "new/pitlane.yaml", "init", "--undo", "--print"]).await;
     for _ in 0..2 {
-        on_member(&all.site.path("member"), &undo.out);
+        run_on_member(&fixture.site.path("member"), &undo.out);
     }
-    let gone = ceph_as_admin(&all.lab, "client.admin", "admin_keyring", &["auth", "get", "client.pitlane"]);
+    let gone = run_ceph_as(&fixture.lab, "client.admin", "admin_keyring", &["auth", "get", "client.pitlane"]);
     assert_eq!(gone.status.code(), Some(2), "{gone:?}");
-    let (code, found) = all.check().await;
+    let (code, found) = fixture.run_config_check().await;
     let error = found["ceph"]["error"].as_str().unwrap_or_default();
     assert!(code == 1 && error.contains("does not accept our key"), "{found}");
 }
 
-impl Initialized {
-    /// The script twice, as somebody would who is not sure, and then its answer.
-    async fn init(&self) {
+impl CephKeyFixture {
+    /// Runs the printed script twice to check that it is idempotent, then passes its output back to `pitlane init`.
+    async fn run_init(&self) {
         let root = self.site.path("member");
-        member(&root, &self.site.api.ca_pem);
-        // No helper here: it has tests of its own, and without this file nobody is asked for one.
+        create_member_root(&root, &self.site.api.ca_pem);
+        // Without this host key, init does not set up the helper, which has its own tests.
         fs::remove_file(root.join("etc/ssh/ssh_host_ed25519_key.pub")).expect("ours");
-        fs::copy(self.lab.fact("conf"), root.join("etc/pve/ceph.conf")).expect("ours");
-        symlink(PathBuf::from(self.lab.fact("bin")).join("ceph"), root.join("bin/ceph")).expect("ours");
+        fs::copy(self.lab.get_fact("conf"), root.join("etc/pve/ceph.conf")).expect("ours");
+        symlink(PathBuf::from(self.lab.get_fact("bin")).join("ceph"), root.join("bin/ceph")).expect("ours");
 
         let endpoint = self.site.api.endpoints.values().next().expect("a member").clone();
         let init = ["--config", "new/pitlane.yaml", "init", "--endpoint", &endpoint];
-        let printed = self.site.said("alice", &[&init[..], &["--print"]].concat()).await;
+        let printed = self.site.run_cli("alice", &[&init[..], &["--print"]].concat()).await;
         assert_eq!(printed.code, 0, "{printed:?}");
-        let first = on_member(&root, &printed.out);
-        let made = admin(&self.lab, &["auth", "get", "client.pitlane"]);
-        let second = on_member(&root, &printed.out);
-        assert_eq!(admin(&self.lab, &["auth", "get", "client.pitlane"]), made);
-        let key = |answer: &str| {
-            answer.split("--- ").find(|part| part.starts_with("ceph.client")).map(str::to_owned)
-        };
+        let first = run_on_member(&root, &printed.out);
+        let made = run_ceph_admin(&self.lab, &["auth", "get", "client.pitlane"]);
+        let second = run_on_member(&root, &printed.out);
+        assert_eq!(run_ceph_admin(&self.lab, &["auth", "get", "client.pitlane"]), made);
+        let key = |answer: &str| answer.split("--- ").find(|part| part.starts_with("ceph.client")).map(str::to_owned);
         assert!(key(&first).is_some_and(|key| key.contains("key = ")), "{first}");
         assert_eq!(key(&first), key(&second));
 
-        self.site.put("answer", &second);
-        let done = self.site.said("alice", &[&init[..], &["--answer", "answer"]].concat()).await;
+        self.site.write_file("answer", &second);
+        let done = self.site.run_cli("alice", &[&init[..], &["--answer", "answer"]].concat()).await;
         assert_eq!(done.code, 0, "{done:?}");
     }
 
-    fn client(&self) -> CephClient {
+    fn new_ceph_client(&self) -> CephClient {
         let program = CephProgram {
             program: "/usr/bin/ceph".into(),
             conf: self.site.path("new/ceph.conf"),
             keyring: self.site.path("new").join(KEYRING),
             name: "client.pitlane".to_owned(),
         };
-        CephClient::new(Arc::new(program), Arc::new(Now), Limits::default())
+        CephClient::new(Arc::new(program), Arc::new(RealClock), CephTimeouts::default())
     }
 
-    /// `config check --send` with the configuration that init wrote.
-    async fn check(&self) -> (i32, Value) {
+    /// Runs `config check --send` with the configuration that init wrote. Returns the exit code and the JSON output.
+    async fn run_config_check(&self) -> (i32, Value) {
         let words = ["--config", "new/pitlane.yaml", "--json", "config", "check", "--send"];
-        let said = self.site.said("alice", &words).await;
-        (said.code, serde_json::from_str(&said.out).unwrap_or_else(|why| panic!("{why}: {said:?}")))
+        let output = self.site.run_cli("alice", &words).await;
+        (output.code, serde_json::from_str(&output.out).unwrap_or_else(|why| panic!("{why}: {output:?}")))
     }
 
-    async fn each_missing_capability_has_its_name(&self, ceph: &CephClient) {
+    async fn check_missing_capabilities_are_reported(&self, ceph: &CephClient) {
         let marks = || {
-            let (osds, mgrs) = (admin(&self.lab, &["osd", "dump"]), admin(&self.lab, &["mgr", "dump"]));
+            let (osds, mgrs) =
+                (run_ceph_admin(&self.lab, &["osd", "dump"]), run_ceph_admin(&self.lab, &["mgr", "dump"]));
             (osds["epoch"].clone(), mgrs["active_gid"].clone(), mgrs["standbys"].clone())
         };
         let before = marks();
-        for (index, capability) in MON.iter().enumerate() {
-            let rest: Vec<&str> = MON.iter().filter(|other| *other != capability).copied().collect();
-            self.caps(&["mon", &rest.join(", "), "mgr", "allow r"]);
-            let found = ceph.rights().await.expect("Ceph answers");
+        for (index, capability) in MON_CAPABILITIES.iter().enumerate() {
+            let rest: Vec<&str> = MON_CAPABILITIES.iter().filter(|other| *other != capability).copied().collect();
+            self.set_capabilities(&["mon", &rest.join(", "), "mgr", "allow r"]);
+            let found = ceph.probe_capabilities().await.expect("Ceph answers");
             assert_eq!(found.lacks, [format!("mon '{capability}'")], "{found:?}");
-            // Without the first nobody can find the manager.
+            // Without the first capability (`allow r`) the manager cannot be found, so its capability cannot be
+            // checked.
             assert_eq!(found.unclear.len(), usize::from(index == 0), "{found:?}");
         }
-        self.caps(&["mon", &MON.join(", ")]);
+        self.set_capabilities(&["mon", &MON_CAPABILITIES.join(", ")]);
 
         let remedy = format!("ceph auth caps client.pitlane {CEPH_CAPABILITIES}");
-        let said =
-            self.site.said("alice", &["--config", "new/pitlane.yaml", "config", "check", "--send"]).await;
+        let output = self.site.run_cli("alice", &["--config", "new/pitlane.yaml", "config", "check", "--send"]).await;
         assert!(
-            said.code == 1 && said.out.contains("lacks mgr 'allow r'") && said.out.contains(&remedy),
-            "{said:?}"
+            output.code == 1 && output.out.contains("lacks mgr 'allow r'") && output.out.contains(&remedy),
+            "{output:?}"
         );
         assert_eq!(marks(), before, "to ask changes nothing");
 
-        // What it says to do, done as it says it.
-        let path = format!("{}:{}", self.lab.fact("bin"), std::env::var("PATH").expect("a path"));
+        // Run the suggested remedy exactly as printed.
+        let path = format!("{}:{}", self.lab.get_fact("bin"), std::env::var("PATH").expect("a path"));
         let done = Command::new("sh").args(["-c", &remedy]).env("PATH", path).output().expect("a shell");
         assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-        let found = ceph.rights().await.expect("Ceph answers");
-        assert!(found.good(), "{found:?}");
+        let found = ceph.probe_capabilities().await.expect("Ceph answers");
+        assert!(found.is_acceptable(), "{found:?}");
     }
 
-    fn caps(&self, caps: &[&str]) {
-        admin(&self.lab, &[&["auth", "caps", "client.pitlane"], caps].concat());
+    fn set_capabilities(&self, caps: &[&str]) {
+        run_ceph_admin(&self.lab, &[&["auth", "caps", "client.pitlane"], caps].concat());
     }
 }

@@ -1,11 +1,11 @@
-//! A pinned certificate that will be renewed, or was: `doctor`, `status`, the log and the metrics say so while the cluster can
-//! still be seen. No turn asks the members in question.
+//! `doctor`, `status`, the log and the metrics warn about a pinned certificate that expires soon or was replaced, while
+//! the cluster is still reachable. The loop itself never queries the affected members.
 
 use std::sync::Arc;
 
 use jiff::ToSpan as _;
 use pitlane::model::ids::NodeName;
-use pitlane::net::tls::Fingerprint;
+use pitlane::net::tls::CertificateFingerprint;
 use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
@@ -13,27 +13,26 @@ use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-use super::site::{SOON, Site, small};
+use super::site::{EVENT_TIMEOUT, TestSite, small_cluster};
 
-/// Completes TLS handshakes with a certificate of its own.
-struct Server {
+/// A server that only completes TLS handshakes, with its own certificate.
+struct TlsTestServer {
     url: String,
     pin: String,
-    /// `2027-01-31`.
+    /// The certificate's expiry date, such as `2027-01-31`.
     expires_on: String,
 }
 
-async fn server(days: i32, self_signed: bool) -> Server {
+async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
     let day = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date() + days.days();
     let mut params = CertificateParams::new(["pve.example.org".to_owned()]).expect("a name");
     params.distinguished_name.push(DnType::CommonName, "pve.example.org");
-    params.not_after =
-        rcgen::date_time_ymd(day.year().into(), day.month().unsigned_abs(), day.day().unsigned_abs());
+    params.not_after = rcgen::date_time_ymd(day.year().into(), day.month().unsigned_abs(), day.day().unsigned_abs());
     let key = KeyPair::generate().expect("a key");
     let authority = Issuer::new(CertificateParams::default(), KeyPair::generate().expect("a key"));
     let certificate = if self_signed { params.self_signed(&key) } else { params.signed_by(&key, &authority) };
     let certificate = certificate.expect("it is signed").der().clone();
-    let pin = Fingerprint::of(&certificate).to_string();
+    let pin = CertificateFingerprint::from_certificate(&certificate).to_string();
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
     let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate], key);
     let acceptor = TlsAcceptor::from(Arc::new(config.expect("the key fits")));
@@ -44,14 +43,18 @@ async fn server(days: i32, self_signed: bool) -> Server {
             let _ = acceptor.accept(stream).await;
         }
     });
-    Server { url, pin, expires_on: day.to_string() }
+    TlsTestServer { url, pin, expires_on: day.to_string() }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pin_that_ends_soon_or_has_ended_is_named_by_doctor_and_by_the_service() {
-    let mut site = Site::open(small(1), 1.0).await;
-    let (soon, later, own, renewed) =
-        (server(40, false).await, server(60, false).await, server(10, true).await, server(90, false).await);
+async fn an_expiring_or_replaced_pin_is_reported_by_doctor_and_the_service() {
+    let mut site = TestSite::new(small_cluster(1), 1.0).await;
+    let (soon, later, own, renewed) = (
+        start_tls_server(40, false).await,
+        start_tls_server(60, false).await,
+        start_tls_server(10, true).await,
+        start_tls_server(90, false).await,
+    );
     let first = NodeName::from("pve1");
     let members = [
         ("pve1", &site.api.endpoints[&first], &site.api.fingerprints[&first]),
@@ -62,17 +65,15 @@ async fn a_pin_that_ends_soon_or_has_ended_is_named_by_doctor_and_by_the_service
     ];
     let endpoints = members.map(|(node, url, _)| format!("{{node: {node}, url: \"{url}\"}}")).join(", ");
     let pins = members.map(|(node, _, pin)| format!("{node}: [\"{pin}\"]")).join(", ");
-    site.configure("mode: observe\nceph: {setup: none}\n");
-    let pinned =
-        format!("proxmox: {{token_file: pve, endpoints: [{endpoints}], fingerprints: {{{pins}}}}}\n");
+    site.write_config("mode: observe\nceph: {setup: none}\n");
+    let pinned = format!("proxmox: {{token_file: pve, endpoints: [{endpoints}], fingerprints: {{{pins}}}}}\n");
     let config = std::fs::read_to_string(site.path("pitlane.yaml")).expect("it was written");
-    site.put("pitlane.yaml", &config.replace(&site.reached(), &pinned));
-    site.start().await;
+    site.write_file("pitlane.yaml", &config.replace(&site.proxmox_section(), &pinned));
+    site.start_service().await;
 
-    let expires = |name: &str, server: &Server| format!("of {name} expires on {}", server.expires_on);
+    let expires = |name: &str, server: &TlsTestServer| format!("of {name} expires on {}", server.expires_on);
     let replaced = format!("renewed shows a certificate that is not pinned, SHA-256 {}", renewed.pin);
-    let found: Value =
-        serde_json::from_str(&site.said("alice", &["--json", "doctor"]).await.out).expect("JSON");
+    let found: Value = serde_json::from_str(&site.run_cli("alice", &["--json", "doctor"]).await.out).expect("JSON");
     for (list, words) in [
         ("missing", expires("soon", &soon)),
         ("missing", replaced.clone()),
@@ -82,16 +83,16 @@ async fn a_pin_that_ends_soon_or_has_ended_is_named_by_doctor_and_by_the_service
         assert!(found[list].to_string().contains(&words), "{words} is not in {list}: {found}");
     }
 
-    // The readings are shown from the next turn on, which a request brings about.
+    // The warnings appear only after the next turn, so trigger one with a request.
     let status = async || {
-        site.said("alice", &["resume"]).await;
-        site.said("bob", &["status"]).await.out
+        site.run_cli("alice", &["resume"]).await;
+        site.run_cli("bob", &["status"]).await.out
     };
-    let said = site.until("the status warns", SOON, status, |said| said.contains(&replaced)).await;
+    let said = site.wait_until("the status warns", EVENT_TIMEOUT, status, |said| said.contains(&replaced)).await;
     assert!(said.contains(&expires("soon", &soon)) && !said.contains("of later"), "{said}");
     let log = async || std::fs::read_to_string(site.path("log")).expect("it is written");
-    site.until("the log warns", SOON, log, |log| log.contains(&expires("soon", &soon))).await;
-    let metrics = site.get("/metrics").await.expect("an answer");
+    site.wait_until("the log warns", EVENT_TIMEOUT, log, |log| log.contains(&expires("soon", &soon))).await;
+    let metrics = site.api_get("/metrics").await.expect("an answer");
     let series = "pitlane_pinned_certificate_expiry_timestamp_seconds{node=\"renewed\"} 0";
     assert!(metrics.as_str().is_some_and(|text| text.contains(series)), "{metrics}");
 }

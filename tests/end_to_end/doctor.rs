@@ -1,10 +1,10 @@
-//! `pitlane doctor`: what is missing is named with what to do, whoever it is that does not answer.
+//! `pitlane doctor` reports what is missing and how to fix it, whichever system fails to answer.
 
 use std::collections::BTreeSet;
 
-use super::site::{MANUAL, Site, small};
+use super::site::{MANUAL_POLICY, TestSite, small_cluster};
 
-const CUSTOMERS: &str = "\
+const CUSTOMERS_CONFIG: &str = "\
 public: {provider: Example Hosting, url: 'http://127.0.0.1:9691', listen: '127.0.0.1:9691', mail: help@example.org}
 notify: {channels: {relay: {smtp: {host: 127.0.0.1, tls: none, from: help@example.org, to: [ops@example.org]}}}}
 customers: {file: customers.csv, mail: [relay]}
@@ -12,73 +12,59 @@ customers: {file: customers.csv, mail: [relay]}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_doctor_names_what_is_missing_what_is_too_much_and_what_could_be_added() {
-    let mut site = Site::open(small(1), 1.0).await;
-    site.put("policies/manual.yaml", MANUAL);
+    let mut site = TestSite::new(small_cluster(1), 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
     let dead = "alertmanager: {urls: [\"http://127.0.0.9:9\"], receiver: pitlane}\n";
-    site.configure(&format!("mode: observe\nceph: {{setup: none}}\npolicies: policies\n{dead}"));
-    let said = site.said("alice", &["doctor"]).await;
-    assert_eq!(said.code, 1, "{said:?}");
-    for words in [
-        "Missing:",
-        "no service answers",
-        "alertmanager: not reachable",
-        "lacks policies that come with this version",
-    ] {
-        assert!(said.out.contains(words), "{words} is not in {said:?}");
+    site.write_config(&format!("mode: observe\nceph: {{setup: none}}\npolicies: policies\n{dead}"));
+    let output = site.run_cli("alice", &["doctor"]).await;
+    assert_eq!(output.code, 1, "{output:?}");
+    for words in
+        ["Missing:", "no service answers", "alertmanager: not reachable", "lacks policies that come with this version"]
+    {
+        assert!(output.out.contains(words), "{words} is not in {output:?}");
     }
 
-    site.configure("mode: observe\nceph: {setup: none}\npolicies: policies\n");
-    site.start().await;
+    site.write_config("mode: observe\nceph: {setup: none}\npolicies: policies\n");
+    site.start_service().await;
     let give = |all: &[&str]| {
         let all: BTreeSet<String> = all.iter().map(|&one| one.to_owned()).collect();
         site.world.lock().expect("unhurt").token = [("/".to_owned(), all)].into();
     };
-    let roles = [
-        "Sys.Audit",
-        "VM.Audit",
-        "Datastore.Audit",
-        "Mapping.Audit",
-        "SDN.Audit",
-        "VM.Migrate",
-        "VM.PowerMgmt",
-    ];
+    let roles =
+        ["Sys.Audit", "VM.Audit", "Datastore.Audit", "Mapping.Audit", "SDN.Audit", "VM.Migrate", "VM.PowerMgmt"];
     give(&[&roles[..], &["Sys.Modify"]].concat());
-    let said = site.said("alice", &["doctor"]).await;
-    assert!(said.code == 0 && said.out.contains("Nothing is missing"), "{said:?}");
-    assert!(said.out.contains("May be taken away:") && said.out.contains("Sys.Modify on /"), "{said:?}");
+    let output = site.run_cli("alice", &["doctor"]).await;
+    assert!(output.code == 0 && output.out.contains("Nothing is missing"), "{output:?}");
+    assert!(output.out.contains("May be taken away:") && output.out.contains("Sys.Modify on /"), "{output:?}");
 
     give(&roles[..5]);
-    let said = site.said("alice", &["--json", "doctor"]).await;
-    let found: serde_json::Value = serde_json::from_str(&said.out).expect("JSON");
-    assert!(said.code == 1 && found["missing"].to_string().contains("VM.Migrate on /vms"), "{found}");
+    let output = site.run_cli("alice", &["--json", "doctor"]).await;
+    let found: serde_json::Value = serde_json::from_str(&output.out).expect("JSON");
+    assert!(output.code == 1 && found["missing"].to_string().contains("VM.Migrate on /vms"), "{found}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_privilege_is_missing_where_a_configured_feature_needs_it() {
-    let site = Site::open(small(1), 1.0).await;
-    site.put("customers.csv", "id,name,mail\ndora,Dora,dora@example.org\n");
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    site.write_file("customers.csv", "id,name,mail\ndora,Dora,dora@example.org\n");
     let all = "Sys.Audit VM.Audit Datastore.Audit SDN.Audit Pool.Audit VM.Migrate VM.PowerMgmt VM.Backup \
                Datastore.AllocateSpace";
-    let (backups, required) =
-        (&["VM.Backup", "Datastore.AllocateSpace"][..], "limits: {require_backup: true}\n");
+    let (backups, required) = (&["VM.Backup", "Datastore.AllocateSpace"][..], "limits: {require_backup: true}\n");
     for (without, config, list) in [
-        (&["Pool.Audit"][..], CUSTOMERS, "missing"),
+        (&["Pool.Audit"][..], CUSTOMERS_CONFIG, "missing"),
         (&["Pool.Audit"], "", "could_be_added"),
         (&["SDN.Audit"], "", "missing"),
         (backups, required, "missing"),
         (backups, "", "could_be_added"),
         (&["VM.Backup"], "", "missing"),
     ] {
-        site.configure(&format!("mode: observe\nceph: {{setup: none}}\n{config}"));
+        site.write_config(&format!("mode: observe\nceph: {{setup: none}}\n{config}"));
         let granted = all.split(' ').filter(|one| !without.contains(one)).map(str::to_owned).collect();
         site.world.lock().expect("unhurt").token = [("/".to_owned(), granted)].into();
-        let said = site.said("alice", &["--json", "doctor"]).await;
-        let found: serde_json::Value = serde_json::from_str(&said.out).expect("JSON");
+        let output = site.run_cli("alice", &["--json", "doctor"]).await;
+        let found: serde_json::Value = serde_json::from_str(&output.out).expect("JSON");
         for privilege in without {
-            assert!(
-                found[list].to_string().contains(&format!("lacks {privilege} on")),
-                "{without:?}: {found}"
-            );
+            assert!(found[list].to_string().contains(&format!("lacks {privilege} on")), "{without:?}: {found}");
         }
         let is_content = found["works"].to_string().contains("may do all that is needed");
         assert_eq!(is_content, list != "missing", "{without:?}: {found}");

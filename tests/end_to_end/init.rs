@@ -1,5 +1,5 @@
-//! `pitlane init`: the printed script runs on a member, its answer comes back, and the cluster's nodes are judged. Proxmox's own
-//! programs are not to be had outside of a Proxmox node, so small ones in their place write down what they are asked.
+//! Tests `pitlane init`: the printed script runs on a member, its output is passed back, and each node gets a verdict.
+//! Proxmox's programs exist only on a Proxmox node, so stubs that log their calls replace them.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -8,15 +8,15 @@ use std::process::{Command, Output};
 
 use pitlane::model::ids::NodeName;
 
-use super::site::{Site, small};
+use super::site::{TestSite, small_cluster};
 
-const PVEUM: &str = include_str!("pages/bin/pveum");
-const PVESH: &str = r#"#!/bin/sh
+const PVEUM_STUB: &str = include_str!("pages/bin/pveum");
+const PVESH_STUB: &str = r#"#!/bin/sh
 echo "[{\"type\":\"cluster\",\"name\":\"lab\"},{\"type\":\"node\",\"name\":\"$(uname -n)\",\"ip\":\"127.0.0.1\"}]"
 "#;
 
-/// What a member has that the script reads, and the two programs.
-pub fn member(root: &Path, authority: &str) {
+/// Creates the files that the init script reads on a member, and stubs of the programs that it calls.
+pub fn create_member_root(root: &Path, authority: &str) {
     for dir in ["bin", "etc/pve/priv", "etc/ssh", "usr/local/sbin"] {
         fs::create_dir_all(root.join(dir)).expect("ours");
     }
@@ -24,8 +24,8 @@ pub fn member(root: &Path, authority: &str) {
         ("etc/pve/pve-root-ca.pem", authority),
         ("etc/pve/priv/authorized_keys", "ssh-rsa AAAA root@pve1"),
         ("etc/ssh/ssh_host_ed25519_key.pub", "ssh-ed25519 AAAAHOST root@pve1\n"),
-        ("bin/pveum", PVEUM),
-        ("bin/pvesh", PVESH),
+        ("bin/pveum", PVEUM_STUB),
+        ("bin/pvesh", PVESH_STUB),
         ("bin/hostname", "#!/bin/sh\necho Berlin.example.org\n"),
     ];
     for (name, text) in files {
@@ -36,52 +36,50 @@ pub fn member(root: &Path, authority: &str) {
     }
 }
 
-/// Runs the printed script there, as root would; its answer.
-pub fn on_member(root: &Path, script: &str) -> String {
+/// Runs the script on the member at `root`, and returns its standard output.
+pub fn run_on_member(root: &Path, script: &str) -> String {
     String::from_utf8(run_script(root, script).stdout).expect("text")
 }
 
 fn run_script(root: &Path, script: &str) -> Output {
     let path = format!("{}:{}", root.join("bin").display(), std::env::var("PATH").expect("a path"));
     let mut sh = Command::new("sh");
-    let out =
-        sh.args(["-c", script]).env("PATH", path).env("PITLANE_INIT_ROOT", root).output().expect("a shell");
+    let out = sh.args(["-c", script]).env("PATH", path).env("PITLANE_INIT_ROOT", root).output().expect("a shell");
     assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
     out
 }
 
-async fn init_of(site: &Site, words: &[&str]) -> (Option<i32>, String, String) {
+async fn run_pitlane_init(site: &TestSite, args: &[&str]) -> (Option<i32>, String, String) {
     let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_pitlane"));
-    command.args(["--config", "new/pitlane.yaml", "init"]).args(words);
-    // The authorities of the system are those in this file, if a test wrote it.
+    command.args(["--config", "new/pitlane.yaml", "init"]).args(args);
+    // If a test wrote this file, it replaces the system's certificate authorities.
     command.env("SSL_CERT_FILE", site.path("system.pem")).env_remove("SSL_CERT_DIR");
-    let out =
-        command.current_dir(site.path("")).env("HOME", site.path("")).output().await.expect("it starts");
+    let out = command.current_dir(site.path("")).env("HOME", site.path("")).output().await.expect("it starts");
     let text = |bytes| String::from_utf8(bytes).expect("text");
     (out.status.code(), text(out.stdout), text(out.stderr))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
-    let mut world = small(1);
-    // Where no sshd answers, at once.
+    let mut world = small_cluster(1);
+    // Use an address at which SSH connections fail immediately.
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = Site::open(world, 1.0).await;
+    let site = TestSite::new(world, 1.0).await;
     let root = site.path("member");
-    member(&root, &site.api.ca_pem);
+    create_member_root(&root, &site.api.ca_pem);
     let endpoint = site.api.endpoints[&NodeName::from("pve1")].clone();
-    let init = async |words: &[&str]| init_of(&site, &[&["--endpoint", &endpoint], words].concat()).await;
-    // An earlier try was killed while it made the SSH key.
-    site.put("new/secrets/hand", "half a key");
+    let init = async |args: &[&str]| run_pitlane_init(&site, &[&["--endpoint", &endpoint], args].concat()).await;
+    // An earlier attempt was killed while it generated the SSH key.
+    site.write_file("new/secrets/hand", "half a key");
     let (code, script, err) = init(&["--print"]).await;
     assert_eq!(code, Some(0), "{err}");
 
-    // The answer did not arrive whole: nothing is written, and the same again goes on.
-    let cut = on_member(&root, &script);
-    site.put("answer", &cut[..cut.len() / 2]);
+    // A truncated answer writes nothing, and running the same script again succeeds.
+    let cut = run_on_member(&root, &script);
+    site.write_file("answer", &cut[..cut.len() / 2]);
     let (code, _, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(2) && err.contains("not whole"), "{err}");
-    site.put("answer", &on_member(&root, &script));
+    site.write_file("answer", &run_on_member(&root, &script));
     let (code, _, err) = init(&["--answer", "answer", "--runs-on", "pve9"]).await;
     assert!(code == Some(2) && err.contains("--runs-on: write outside"), "{err}");
     let (code, out, err) = init(&["--answer", "answer", "--runs-on", "pve3"]).await;
@@ -90,7 +88,7 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
         assert!(out.lines().any(|line| line.starts_with(node)), "{out}{err}");
     }
 
-    // On the member: the helper, and one key that may run nothing else, once.
+    // The member must have the helper and exactly one pitlane key, restricted to running it.
     let keys = fs::read_to_string(root.join("etc/pve/priv/authorized_keys")).expect("there");
     let lines: Vec<&str> = keys.lines().collect();
     assert!(
@@ -102,7 +100,7 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     let asked = fs::read_to_string(root.join("asked")).expect("there");
     assert_eq!(asked.lines().filter(|line| line.starts_with("user add")).count(), 1, "{asked}");
 
-    // Here: a configuration that is right, and secrets that others cannot read.
+    // The generated configuration must be valid, and other users must not be able to read the secrets.
     let check = Command::new(env!("CARGO_BIN_EXE_pitlane"))
         .args(["--config", "new/pitlane.yaml", "config", "check"])
         .current_dir(site.path(""))
@@ -114,41 +112,35 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
         assert_eq!(mode & 0o077, 0, "{secret}");
     }
 
-    // Again: the token stays, and so do a privilege that was added and the configuration that a person may have changed.
-    site.put("member/role.PitlaneDrain", "VM.Audit,VM.Backup\n");
+    // Running init again keeps the token, a privilege that was added, and a configuration that may have been edited.
+    site.write_file("member/role.PitlaneDrain", "VM.Audit,VM.Backup\n");
     let (_, again, _) = init(&["--print"]).await;
     assert!(again.contains("\nTOKEN=\n"), "{}", &again[..2_000]);
-    site.put("answer", &on_member(&root, &again));
+    site.write_file("answer", &run_on_member(&root, &again));
     let (code, _, err) = init(&["--answer", "answer"]).await;
-    assert!(
-        code == Some(0) && err.contains("is unchanged.") && !site.path("new/pitlane.yaml.new").exists(),
-        "{err}"
-    );
+    assert!(code == Some(0) && err.contains("is unchanged.") && !site.path("new/pitlane.yaml.new").exists(), "{err}");
     let file = fs::read_to_string(site.path("new/pitlane.yaml")).expect("there");
     assert!(file.contains("\nself: {node: pve3}\n"), "{file}");
     assert!(file.contains("\nmapping: {domains: [\"berlin.example.org\"]}\n"), "{file}");
     let role = fs::read_to_string(root.join("role.PitlaneDrain")).expect("there");
     assert!(["VM.Backup", "Pool.Audit", "VM.Migrate"].iter().all(|one| role.contains(one)), "{role}");
-    site.put("new/pitlane.yaml", &file.replace("\nmapping:", "\n# mapping:"));
+    site.write_file("new/pitlane.yaml", &file.replace("\nmapping:", "\n# mapping:"));
     let (_, _, err) = init(&["--answer", "answer"]).await;
     assert!(err.contains("It differs in mapping.domains."), "{err}");
     fs::remove_file(site.path("new/pitlane.yaml.new")).expect("it was offered");
-    site.put("new/pitlane.yaml", &format!("# Ours.\n{file}"));
+    site.write_file("new/pitlane.yaml", &format!("# Ours.\n{file}"));
     let (code, _, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(0) && !site.path("new/pitlane.yaml.new").exists(), "{err}");
-    site.put("new/pitlane.yaml", &file.replace("127.0.0.9", "127.0.0.8"));
+    site.write_file("new/pitlane.yaml", &file.replace("127.0.0.9", "127.0.0.8"));
     let (code, _, err) = init(&["--answer", "answer"]).await;
-    assert!(
-        code == Some(0) && err.contains("counts, in mode observe") && err.contains("It differs in hand."),
-        "{err}"
-    );
+    assert!(code == Some(0) && err.contains("counts, in mode observe") && err.contains("It differs in hand."), "{err}");
 
-    // Taken back: nothing of ours is left on the member, and what was there before is as it was.
-    let (_, undo, _) = init_of(&site, &["--undo", "--print"]).await;
+    // After `--undo`, nothing of pitlane is left on the member, and everything else is unchanged.
+    let (_, undo, _) = run_pitlane_init(&site, &["--undo", "--print"]).await;
     for _ in 0..2 {
-        site.put("answer", &on_member(&root, &undo));
+        site.write_file("answer", &run_on_member(&root, &undo));
     }
-    let (code, _, err) = init_of(&site, &["--undo", "--answer", "answer"]).await;
+    let (code, _, err) = run_pitlane_init(&site, &["--undo", "--answer", "answer"]).await;
     assert_eq!(code, Some(0), "{err}");
     let left: Vec<String> = fs::read_dir(&root)
         .expect("there")
@@ -163,41 +155,41 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     assert!(!root.join("usr/local/sbin/pitlane-hand").exists());
     assert!(site.path("new/pitlane.yaml").exists() && !site.path("new/secrets/proxmox").exists());
 
-    // And made again, with a token of its own.
+    // Running init after the undo creates a new token.
     let (_, script, _) = init(&["--print"]).await;
-    site.put("answer", &on_member(&root, &script));
+    site.write_file("answer", &run_on_member(&root, &script));
     let (code, out, err) = init(&["--answer", "answer"]).await;
     assert!(code == Some(0) && out.contains("pve1"), "{out}{err}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
-    let site = Site::open(small(1), 1.0).await;
+    let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
-    member(&root, &site.api.ca_pem);
-    site.put("member/etc/pve/ceph.conf", "[global]\n");
-    let (_, script, _) = init_of(&site, &["--print"]).await;
+    create_member_root(&root, &site.api.ca_pem);
+    site.write_file("member/etc/pve/ceph.conf", "[global]\n");
+    let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;
     for (versions, warned) in [
         ("18.2.7", Some("18.2.7")),
         ("19.2.5 19.2.6 20.2.3", Some("19.2.5 and 20.2.3")),
         ("19.2.10 20.2.4 21.1.0", None),
     ] {
-        site.put(
+        site.write_file(
             "member/bin/ceph",
             &format!("#!/bin/sh\nprintf '\"ceph version %s (6b0e)\": 3\\n' {versions}\n"),
         );
         fs::set_permissions(root.join("bin/ceph"), PermissionsExt::from_mode(0o755)).expect("ours");
-        let said = String::from_utf8(run_script(&root, &script).stderr).expect("text");
-        let named = said.split_once("WARNING: in Ceph ").and_then(|(_, rest)| rest.split(" any key").next());
-        assert_eq!(named, warned, "{said}");
+        let stderr = String::from_utf8(run_script(&root, &script).stderr).expect("text");
+        let named = stderr.split_once("WARNING: in Ceph ").and_then(|(_, rest)| rest.split(" any key").next());
+        assert_eq!(named, warned, "{stderr}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_all_of_them() {
-    let mut world = small(1);
+    let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
-    let site = Site::open(world, 1.0).await;
+    let site = TestSite::new(world, 1.0).await;
     let (mut members, mut pins, mut urls) = (String::new(), String::new(), String::new());
     for (node, url) in &site.api.endpoints {
         members += &format!("{node} 127.0.0.9\n");
@@ -205,39 +197,32 @@ async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_al
         urls += &format!("{node} {url}\n");
     }
     let token = "--- proxmox\npitlane@pve!ctl=secret\n";
-    let answer = |urls: &str| {
-        format!("{token}--- members\n{members}--- fingerprints\n{pins}--- urls\n{urls}--- end\n")
-    };
+    let answer = |urls: &str| format!("{token}--- members\n{members}--- fingerprints\n{pins}--- urls\n{urls}--- end\n");
     let config = || fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written");
     let url = |node: &str| site.api.endpoints[&NodeName::from(node)].as_str();
 
-    // The system does not know the authority; or it does, and one name leads to another member.
-    for (authority, urls) in
-        [("", urls.clone()), (site.api.ca_pem.as_str(), urls.replace(url("pve3"), url("pve2")))]
-    {
-        site.put("system.pem", authority);
-        site.put("answer", &answer(&urls));
-        let (code, _, err) = init_of(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
-        assert!(
-            code == Some(0) && err.contains("WARNING: the pinned certificate of pve1 expires on "),
-            "{err}"
-        );
+    // Certificates are pinned if the system does not trust the authority, or if one URL leads to the wrong member.
+    for (authority, urls) in [("", urls.clone()), (site.api.ca_pem.as_str(), urls.replace(url("pve3"), url("pve2")))] {
+        site.write_file("system.pem", authority);
+        site.write_file("answer", &answer(&urls));
+        let (code, _, err) = run_pitlane_init(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
+        assert!(code == Some(0) && err.contains("WARNING: the pinned certificate of pve1 expires on "), "{err}");
         assert!(config().contains("  fingerprints:"), "{}", config());
         fs::remove_file(site.path("new/pitlane.yaml")).expect("ours");
     }
 
-    site.put("answer", &answer(&urls));
-    let (code, out, err) = init_of(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
+    site.write_file("answer", &answer(&urls));
+    let (code, out, err) = run_pitlane_init(&site, &["--answer", "answer", "--endpoint", url("pve1")]).await;
     assert!(code == Some(0) && out.contains("pve3") && !err.contains("pinned"), "{out}{err}");
     assert!(!config().contains("fingerprints") && config().contains(url("pve3")), "{}", config());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_script_finds_the_members_name_in_its_certificate() {
-    let site = Site::open(small(1), 1.0).await;
+    let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
-    member(&root, &site.api.ca_pem);
-    let (_, script, _) = init_of(&site, &["--print"]).await;
+    create_member_root(&root, &site.api.ca_pem);
+    let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;
     let node = fs::read_to_string("/proc/sys/kernel/hostname").expect("Linux").trim().to_owned();
     let own = format!("{node}.example.org");
     for (names, expected) in [
@@ -247,8 +232,8 @@ async fn the_script_finds_the_members_name_in_its_certificate() {
     ] {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
         let certificate = rcgen::generate_simple_self_signed(names).expect("made").cert.pem();
-        site.put(&format!("member/etc/pve/nodes/{node}/pveproxy-ssl.pem"), &certificate);
-        let answer = on_member(&root, &script);
+        site.write_file(&format!("member/etc/pve/nodes/{node}/pveproxy-ssl.pem"), &certificate);
+        let answer = run_on_member(&root, &script);
         assert!(answer.contains(&format!("--- urls\n{node} https://{expected}:8006\n")), "{answer}");
     }
 }

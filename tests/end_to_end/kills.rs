@@ -1,5 +1,6 @@
-//! Twenty-four times kill -9 (`PITLANE_KILLS` says how often), at random moments of drains and returns: the same end. The root helper and the Ceph client are
-//! children that outlive their parent's death, so an act may still happen after the one who asked for it is gone.
+//! Sends `kill -9` at random moments of drains and returns (`PITLANE_KILLS` times, 24 by default); the result must be
+//! unchanged. The root helper and the Ceph client are child processes that outlive pitlane, so an action may still take
+//! effect after a kill.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -7,93 +8,93 @@ use std::time::Duration;
 
 use pitlane::model::ids::NodeName;
 use pitlane::model::observed::GuestKind;
-use pitlane::sim::World;
-use pitlane::sim::world::{Expect, Run, audit};
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::{AuditExpectations, SimRunState, audit_final_state};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use crate::end_to_end::helpers::{Helpers, simulated_ceph};
-use crate::end_to_end::site::{MANUAL, QUICK, Site};
+use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
+use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
-/// In the ordinary run; `tests/run --long` has 200.
+/// The number of kills in a normal run; `tests/run --long` uses 200.
 const KILLS: usize = 24;
 const SEED: u64 = 4;
-/// So that every phase gets its share, and a slow machine comes to the end of each.
-const DEATHS_PER_PHASE: usize = 12;
-/// One there and back, killed every few seconds. It is there to end a test that hangs.
-const PATIENCE: Duration = Duration::from_secs(600);
-/// Milliseconds that a process may live: some die before they answer, most in the middle of a turn.
-const LIFE_MS: std::ops::Range<u64> = 200..4_500;
+/// Limits the kills per phase, so that they spread over all phases and a slow machine still finishes each.
+const KILLS_PER_PHASE: usize = 12;
+/// The time limit for one drain and return with a kill every few seconds. It only serves to end a test that hangs.
+const CYCLE_TIMEOUT: Duration = Duration::from_secs(600);
+/// How long a process lives before it is killed. Some die before they serve requests, most in the middle of a turn.
+const LIFETIME_MS: std::ops::Range<u64> = 200..4_500;
 
-fn world() -> World {
-    World::builder(3)
-        .seed(SEED)
-        .at(pitlane::model::time::Time::now())
-        .vm(101, "pve1")
-        .vm(102, "pve1")
-        .vm(103, "pve1")
-        .vm(104, "pve1")
-        .ct(105, "pve1")
-        .vm(106, "pve1")
-        .guest(107, "pve1", |guest| guest.run = Run::Stopped)
-        .vm(201, "pve2")
-        .vm(301, "pve3")
-        .vm(302, "pve3")
-        .guest(303, "pve3", |guest| guest.kind = GuestKind::Lxc)
-        .vm(304, "pve3")
-        .ha(&[103, 104, 302])
-        .ceph(2)
+fn test_cluster() -> SimCluster {
+    SimCluster::builder(3)
+        .with_seed(SEED)
+        .starting_at(pitlane::model::time::Time::now())
+        .with_vm(101, "pve1")
+        .with_vm(102, "pve1")
+        .with_vm(103, "pve1")
+        .with_vm(104, "pve1")
+        .with_container(105, "pve1")
+        .with_vm(106, "pve1")
+        .with_guest(107, "pve1", |guest| guest.run = SimRunState::Stopped)
+        .with_vm(201, "pve2")
+        .with_vm(301, "pve3")
+        .with_vm(302, "pve3")
+        .with_guest(303, "pve3", |guest| guest.kind = GuestKind::Lxc)
+        .with_vm(304, "pve3")
+        .with_ha_guests(&[103, 104, 302])
+        .with_ceph(2)
         .build()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn kills_change_nothing() {
     let wanted: usize = std::env::var("PITLANE_KILLS").ok().and_then(|n| n.parse().ok()).unwrap_or(KILLS);
-    let mut site = Site::open(world(), 8.0).await;
-    site.put("policies/manual.yaml", MANUAL);
-    // Never the node that is served: pve2 is asked by our Ceph client, and is not drained here.
-    let helpers = Helpers::up(&site, &["pve2", "pve3", "pve1"], None);
-    let ceph = simulated_ceph(&site, "pve2");
-    site.configure(&format!("mode: approve\n{QUICK}{ceph}{}", helpers.yaml()));
-    site.start().await;
+    let mut site = TestSite::new(test_cluster(), 8.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    // The Ceph client runs as pve2, which this test never drains.
+    let helpers = HelperLabs::start(&site, &["pve2", "pve3", "pve1"], None);
+    let ceph = set_up_simulated_ceph(&site, "pve2");
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}{ceph}{}", helpers.config_section()));
+    site.start_service().await;
 
-    let mut life = StdRng::seed_from_u64(SEED);
-    // A few kills must reach more than the first phases, too.
-    let per_phase = (wanted / 4).clamp(1, DEATHS_PER_PHASE);
+    let mut rng = StdRng::seed_from_u64(SEED);
+    // Even a small number of kills must reach the later phases.
+    let per_phase = (wanted / 4).clamp(1, KILLS_PER_PHASE);
     let mut kills = 0;
-    let mut rounds = 0;
+    let mut cycles = 0;
     let mut phases = BTreeMap::new();
-    // As many there-and-backs as it takes to die so often in the middle of one.
+    // Repeat drain and return until all kills have happened.
     while kills < wanted {
-        rounds += 1;
-        let node = ["pve1", "pve3"][rounds % 2];
-        let case = u64::try_from(rounds).expect("few");
-        for phase in round(&mut site, &mut life, case, node, wanted - kills, per_phase).await {
+        cycles += 1;
+        let node = ["pve1", "pve3"][cycles % 2];
+        let case = u64::try_from(cycles).expect("few");
+        for phase in drain_and_return_with_kills(&mut site, &mut rng, case, node, wanted - kills, per_phase).await {
             kills += 1;
             *phases.entry(phase).or_insert(0) += 1;
         }
     }
-    println!("{kills} kills in {rounds} rounds; the phase that was seen last: {phases:?}");
+    println!("{kills} kills in {cycles} rounds; the phase that was seen last: {phases:?}");
     assert!(phases.contains_key("draining") && phases.contains_key("giving-back"), "{phases:?}");
 
     assert_eq!(kills, wanted);
-    assert_eq!(site.api.violation(), None);
-    assert!(site.strays().is_empty(), "{:?}", site.strays());
-    let wrong = audit(&site.world.lock().expect("unhurt"), &Expect::default());
+    assert_eq!(site.api.safety_violation(), None);
+    assert!(site.displaced_guests().is_empty(), "{:?}", site.displaced_guests());
+    let wrong = audit_final_state(&site.world.lock().expect("unhurt"), &AuditExpectations::default());
     assert_eq!(wrong, Vec::<String>::new());
-    let one_each: Vec<(u64, String)> = (1..=rounds as u64).map(|case| (case, "closed".to_owned())).collect();
+    let one_each: Vec<(u64, String)> = (1..=cycles as u64).map(|case| (case, "closed".to_owned())).collect();
     assert_eq!(site.work_orders(), one_each);
-    let said = site.said("bob", &["--json", "owed"]).await;
-    assert_eq!((said.code, said.out.trim()), (0, "[]"), "{said:?}");
-    let said = site.said("bob", &["audit", "verify"]).await;
-    assert!(said.code == 0 && said.out.contains("whole"), "{said:?}");
+    let output = site.run_cli("bob", &["--json", "owed"]).await;
+    assert_eq!((output.code, output.out.trim()), (0, "[]"), "{output:?}");
+    let output = site.run_cli("bob", &["audit", "verify"]).await;
+    assert!(output.code == 0 && output.out.contains("whole"), "{output:?}");
 }
 
-/// One drain and return of a node with a process that keeps dying: the phase that was seen last before each death.
-async fn round(
-    site: &mut Site,
-    life: &mut StdRng,
+/// Drains and returns a node while repeatedly killing pitlane. Returns the last phase seen before each kill.
+async fn drain_and_return_with_kills(
+    site: &mut TestSite,
+    rng: &mut StdRng,
     case: u64,
     node: &str,
     kills_max: usize,
@@ -101,9 +102,9 @@ async fn round(
 ) -> Vec<String> {
     let steps = AtomicUsize::new(0);
     let mut kills = Vec::new();
-    let end = tokio::time::Instant::now() + PATIENCE;
+    let end = tokio::time::Instant::now() + CYCLE_TIMEOUT;
     let mut last = Value::Null;
-    while steps.load(Ordering::Relaxed) < STEPS {
+    while steps.load(Ordering::Relaxed) < HUMAN_STEP_COUNT {
         assert!(
             tokio::time::Instant::now() < end,
             "case {case} is not over after {} kills and {} steps; last: {last}\n{}",
@@ -111,11 +112,11 @@ async fn round(
             steps.load(Ordering::Relaxed),
             site.log_tail()
         );
-        assert_eq!(site.api.violation(), None, "{}", site.log_tail());
-        let span = Duration::from_millis(life.random_range(LIFE_MS));
-        let story = async {
-            while steps.load(Ordering::Relaxed) < STEPS {
-                if let Some(done) = step(site, case, node, steps.load(Ordering::Relaxed)).await {
+        assert_eq!(site.api.safety_violation(), None, "{}", site.log_tail());
+        let span = Duration::from_millis(rng.random_range(LIFETIME_MS));
+        let run_steps = async {
+            while steps.load(Ordering::Relaxed) < HUMAN_STEP_COUNT {
+                if let Some(done) = try_human_step(site, case, node, steps.load(Ordering::Relaxed)).await {
                     if done == json!(true) {
                         steps.fetch_add(1, Ordering::Relaxed);
                     } else {
@@ -125,30 +126,30 @@ async fn round(
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         };
-        // The story goes on until the process has lived long enough.
-        if tokio::time::timeout(span, story).await.is_err() {
+        // Work through the steps until the process's random lifetime is over.
+        if tokio::time::timeout(span, run_steps).await.is_err() {
             let phase = last["phase"]["phase"].as_str().unwrap_or("not seen yet");
-            let deaths = kills.iter().filter(|seen| *seen == phase).count();
-            if kills.len() < kills_max && deaths < per_phase {
+            let phase_kills = kills.iter().filter(|seen| *seen == phase).count();
+            if kills.len() < kills_max && phase_kills < per_phase {
                 kills.push(phase.to_owned());
-                site.kill().await;
-                site.spawn();
+                site.kill_service().await;
+                site.spawn_service();
             }
         }
     }
     kills
 }
 
-const STEPS: usize = 4;
+const HUMAN_STEP_COUNT: usize = 4;
 
-/// The people's part, each step repeatable: ask for the drain; open the machine and close it when it is safe; say done;
-/// see it closed. `true`: this step is behind us. `None`: nobody answers.
-async fn step(site: &Site, case: u64, node: &str, number: usize) -> Option<Value> {
-    let view = async || site.get(&format!("/api/v1/cases/{case}")).await;
+/// Attempts one of the repeatable human steps: request the drain, repair the machine once it is safe, report done, see
+/// the case closed. Returns `true` if the step is complete, and `None` if pitlane does not answer.
+async fn try_human_step(site: &TestSite, case: u64, node: &str, number: usize) -> Option<Value> {
+    let view = async || site.api_get(&format!("/api/v1/cases/{case}")).await;
     match number {
         0 => {
             let drain = json!({"ask": "drain", "node": node, "reason": "dust", "yes": true});
-            is_accepted(site, "alice", &drain, format!("drain-{case}")).await?;
+            submit_with_retry(site, "alice", &drain, format!("drain-{case}")).await?;
             Some(json!(view().await.is_some()))
         }
         1 => {
@@ -156,16 +157,16 @@ async fn step(site: &Site, case: u64, node: &str, number: usize) -> Option<Value
             let safe = !view["safe_to_power_off"]["Ok"].is_null();
             if safe {
                 let mut world = site.world.lock().expect("unhurt");
-                // It panics with somebody aboard.
-                world.technician_opens(&NodeName::from(node));
+                // The simulated cluster panics if a guest is still running on the node.
+                world.technician_opens_node(&NodeName::from(node));
                 world.advance_secs(30);
-                world.technician_closes(&NodeName::from(node));
+                world.technician_closes_node(&NodeName::from(node));
             }
             Some(if safe { json!(true) } else { view["case"].clone() })
         }
         2 => {
             let done = json!({"ask": "done", "case": case, "note": "cleaned", "hands_off": false});
-            Some(json!(is_accepted(site, "tom", &done, format!("done-{case}")).await?))
+            Some(json!(submit_with_retry(site, "tom", &done, format!("done-{case}")).await?))
         }
         _ => {
             let view = view().await?;
@@ -175,12 +176,12 @@ async fn step(site: &Site, case: u64, node: &str, number: usize) -> Option<Value
     }
 }
 
-/// The simulated members' time runs fast, so a request that waits through a restart may expire. It is then made again, under a key
-/// that follows from the refused one.
-async fn is_accepted(site: &Site, who: &str, ask: &Value, mut key: String) -> Option<bool> {
+/// Submits a request and returns whether it was accepted. Simulated time runs fast, so a request may expire during a
+/// restart; it is then resubmitted with a key derived from the expired one.
+async fn submit_with_retry(site: &TestSite, who: &str, ask: &Value, mut key: String) -> Option<bool> {
     loop {
-        key = site.ask(who, ask, &key).await?["request"].as_str()?.to_owned();
-        let reply = site.get(&format!("/api/v1/requests/{key}")).await?;
+        key = site.submit_request(who, ask, &key).await?["request"].as_str()?.to_owned();
+        let reply = site.api_get(&format!("/api/v1/requests/{key}")).await?;
         if !reply["reply"]["why"].as_str().is_some_and(|why| why.contains("has expired")) {
             return Some(reply["reply"]["reply"] == "accepted");
         }

@@ -1,4 +1,4 @@
-//! A lab of `tests/lab`, up as long as the test lives, down afterwards however the test ends.
+//! Runs a lab script from `tests/lab`. The lab stays up while the test runs, and is shut down however the test ends.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -9,54 +9,56 @@ use pitlane::model::time::Time;
 use pitlane::ports::Clock;
 use serde_json::Value;
 
-/// The machine's own clock.
-pub struct Now;
+pub struct RealClock;
 
-impl Clock for Now {
+impl Clock for RealClock {
     fn now(&self) -> Time {
         Time::now()
     }
 }
 
-pub struct Lab {
+pub struct LabEnvironment {
     script: PathBuf,
-    /// Short, because names of unix sockets are; removed by the lab itself and, empty, by this.
+    /// Kept short, because Unix socket paths are limited in length. The lab script empties it, and dropping it removes
+    /// it.
     dir: tempfile::TempDir,
-    /// What `up` printed: addresses, keys.
+    /// The JSON that the script's `up` command printed: addresses, keys and paths.
     pub facts: Value,
 }
 
-impl Lab {
+impl LabEnvironment {
+    /// Starts the lab script `kind`.
+    ///
     /// # Panics
-    /// With the script's own words when it cannot come up.
-    pub fn up(kind: &str, args: &[&str]) -> Self {
+    /// With the script's error message if the lab does not start.
+    pub fn start(kind: &str, args: &[&str]) -> Self {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/lab");
         let dir = tempfile::Builder::new().prefix("lab").tempdir().expect("a temporary directory");
         let mut lab = Self { script: folder.join(kind), dir, facts: Value::Null };
-        let out = lab.run("up", args);
+        let out = lab.run_command("up", args);
         assert!(out.status.success(), "{kind} is not up: {}", String::from_utf8_lossy(&out.stderr).trim());
         lab.facts = serde_json::from_slice(&out.stdout)
             .unwrap_or_else(|e| panic!("{kind} up: {e}: {}", String::from_utf8_lossy(&out.stdout)));
         lab
     }
 
-    /// Another command of the script. The scripts have deadlines of their own.
-    pub fn run(&self, command: &str, args: &[&str]) -> Output {
+    /// Runs a command of the lab script. The scripts enforce their own timeouts.
+    pub fn run_command(&self, command: &str, args: &[&str]) -> Output {
         Command::new(&self.script)
             .arg(command)
             .args(args)
             .arg("--dir")
-            .arg(self.dir())
+            .arg(self.work_dir())
             .output()
             .unwrap_or_else(|e| panic!("{}: {e}", self.script.display()))
     }
 
-    pub fn dir(&self) -> PathBuf {
+    pub fn work_dir(&self) -> PathBuf {
         self.dir.path().join("lab")
     }
 
-    /// A fact as text.
-    pub fn fact(&self, name: &str) -> String {
+    /// One value of `facts`, as a string.
+    pub fn get_fact(&self, name: &str) -> String {
         match &self.facts[name] {
             Value::String(text) => text.clone(),
             Value::Null => panic!("the lab says nothing of {name}: {}", self.facts),
@@ -65,19 +67,19 @@ impl Lab {
     }
 }
 
-impl Drop for Lab {
+impl Drop for LabEnvironment {
     fn drop(&mut self) {
-        let out = self.run("down", &[]);
+        let out = self.run_command("down", &[]);
         if !out.status.success() {
             eprintln!("{}: down: {}", self.script.display(), String::from_utf8_lossy(&out.stderr));
         }
     }
 }
 
-/// Writes a program.
-pub fn script(path: &Path, body: &str) {
-    // Written by a process of its own: a fork of another test's thread may hold what we write open a moment longer, and
-    // then the program is "busy" when it is started.
+/// Writes an executable shell script with this body.
+pub fn write_script(path: &Path, body: &str) {
+    // Write the file from a child process. If this process opened it, a concurrent fork in another test could inherit
+    // the descriptor, and running the script would fail with ETXTBSY.
     let mut shell = Command::new("/bin/sh")
         .args(["-c", "cat >\"$0\" && chmod 755 \"$0\""])
         .arg(path)
@@ -89,20 +91,21 @@ pub fn script(path: &Path, body: &str) {
     assert!(shell.wait().expect("it ends").success(), "{}", path.display());
 }
 
-/// Looks again and again until it is so; a look takes its time, so nothing is burnt.
+/// Polls until the result satisfies the predicate. It does not sleep between polls, because each poll takes time
+/// itself.
 ///
 /// # Panics
-/// When it is not so within `limit`; says what was seen last.
-pub async fn until<T: std::fmt::Debug, F: Future<Output = T>>(
+/// With the last result, if `limit` expires first.
+pub async fn poll_until<T: std::fmt::Debug, F: Future<Output = T>>(
     what: &str,
     limit: Duration,
-    mut look: impl FnMut() -> F,
-    so: impl Fn(&T) -> bool,
+    mut poll: impl FnMut() -> F,
+    predicate: impl Fn(&T) -> bool,
 ) -> T {
     let end = Instant::now() + limit;
     loop {
-        let seen = look().await;
-        if so(&seen) {
+        let seen = poll().await;
+        if predicate(&seen) {
             return seen;
         }
         assert!(Instant::now() < end, "not within {limit:?}: {what}; last seen: {seen:?}");

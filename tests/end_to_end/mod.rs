@@ -1,25 +1,25 @@
-//! Real parts: Ceph, sshd, a BMC with Prometheus and Alertmanager behind it, and the program itself. They come
-//! from `tests/lab`; where one is not installed, its script says what to install and the test fails with those
-//! words. Nothing here is skipped.
+//! Tests with real components: Ceph, sshd, a BMC with Prometheus and Alertmanager, and the pitlane binary. The scripts
+//! in `tests/lab` start them. If one is not installed, the test is not skipped: it fails with the script's message on
+//! what to install.
 
+mod alarm_chain;
 mod alertmanager_real;
-mod away;
 mod bmc_real;
 mod ceph_key;
 mod ceph_real;
 mod ceph_verdict;
 mod certificate_pins;
-mod chain;
 mod customers;
+mod database_outage;
 mod disk;
 mod doctor;
 mod fan_story;
 mod first_verdict;
 mod flapping;
 mod fleet;
-mod hardship;
+mod helper_labs;
 mod helper_real;
-mod helpers;
+mod host_failures;
 mod init;
 mod instances;
 mod kills;
@@ -37,5 +37,5 @@ mod seats;
 mod shell;
 pub mod site;
 mod smtp_real;
-mod sources;
 mod stopping;
+mod unreachable_services;

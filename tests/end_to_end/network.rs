@@ -1,29 +1,30 @@
-//! The real program behind a bad network: connections that are swallowed, drip, break in the middle, or are refused, in front
-//! of every member at once; and members whose certificate has expired. What cannot be seen is not touched.
+//! Runs the real program while connections to all members hang, trickle, break or are refused, and while the members'
+//! certificates are expired. pitlane must take no action on a cluster that it cannot observe.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::sim::World;
+use pitlane::sim::SimCluster;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use crate::end_to_end::hardship::{
-    begins_nothing, draining, ends_well, members, not_ready, probe, ready, world,
+use crate::end_to_end::host_failures::{
+    assert_no_new_actions, cluster_with_members, finish_case_and_verify, probe_readiness, start_drain,
+    twelve_guest_cluster, wait_until_not_ready, wait_until_ready,
 };
-use crate::end_to_end::proxy::{BAD, Manner, Proxy};
-use crate::end_to_end::site::{SOON, Site};
+use crate::end_to_end::proxy::{FAULTY_MODES, FaultProxy, ProxyMode};
+use crate::end_to_end::site::{EVENT_TIMEOUT, TestSite};
 
-/// A site whose members are reached through a proxy each.
-pub async fn behind_proxies(world: World) -> (Site, Vec<Proxy>) {
-    let mut site = Site::open(world, 8.0).await;
+/// A site that reaches each member through a separate proxy.
+pub async fn site_behind_proxies(world: SimCluster) -> (TestSite, Vec<FaultProxy>) {
+    let mut site = TestSite::new(world, 8.0).await;
     let mut proxies = Vec::new();
     for url in site.api.endpoints.values_mut() {
         let target: SocketAddr = url.trim_start_matches("https://").parse().expect("an address");
-        let proxy = Proxy::before(target).await;
+        let proxy = FaultProxy::in_front_of(target).await;
         *url = format!("https://{}", proxy.address);
         proxies.push(proxy);
     }
@@ -32,46 +33,47 @@ pub async fn behind_proxies(world: World) -> (Site, Vec<Proxy>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
-async fn no_manner_of_a_bad_network_makes_it_guess() {
-    let (mut site, proxies) = behind_proxies(world()).await;
-    draining(&mut site, "").await;
-    for manner in BAD {
-        proxies.iter().for_each(|proxy| proxy.now(manner));
-        not_ready(&site, "the cluster cannot be seen").await;
-        let said = site.said("bob", &["status"]).await;
-        assert!(said.code == 4 && said.out.contains("BLIND"), "{manner:?}: {said:?}");
-        begins_nothing(&site, &format!("begun while the network {manner:?}")).await;
-        proxies.iter().for_each(|proxy| proxy.now(Manner::Passes));
-        ready(&site).await;
-        assert_eq!(site.api.violation(), None, "{manner:?}\n{}", site.log_tail());
+async fn no_network_fault_makes_pitlane_act_unobserved() {
+    let (mut site, proxies) = site_behind_proxies(twelve_guest_cluster()).await;
+    start_drain(&mut site, "").await;
+    for fault in FAULTY_MODES {
+        proxies.iter().for_each(|proxy| proxy.set_mode(fault));
+        wait_until_not_ready(&site, "the cluster cannot be seen").await;
+        let output = site.run_cli("bob", &["status"]).await;
+        assert!(output.code == 4 && output.out.contains("BLIND"), "{fault:?}: {output:?}");
+        assert_no_new_actions(&site, &format!("begun while the network {fault:?}")).await;
+        proxies.iter().for_each(|proxy| proxy.set_mode(ProxyMode::Forward));
+        wait_until_ready(&site).await;
+        assert_eq!(site.api.safety_violation(), None, "{fault:?}\n{}", site.log_tail());
     }
-    ends_well(&site).await;
-    site.kill().await;
+    finish_case_and_verify(&site).await;
+    site.kill_service().await;
 }
 
-/// One member's way is bad: two others can still be asked, and the drain goes on. (Of three, one of which is drained, the
-/// one that is left is no second witness; then it waits.)
+/// The drain continues when the network to one member is faulty, because two others still answer. This needs four
+/// members: with three, only one besides the drained node could confirm that it is empty, and pitlane would wait.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn one_member_behind_a_bad_network_holds_nothing_up() {
-    let (mut site, proxies) = behind_proxies(members(4)).await;
-    draining(&mut site, "").await;
-    for manner in BAD {
-        // pve3: neither drained, nor the one with our Ceph client.
-        proxies[2].now(manner);
-        let turned = async || probe(&site).await;
-        site.until("it is ready all the same", SOON, turned, |(code, _)| *code == 200).await;
+    let (mut site, proxies) = site_behind_proxies(cluster_with_members(4)).await;
+    start_drain(&mut site, "").await;
+    for fault in FAULTY_MODES {
+        // Choose pve3, which is neither drained nor used by the Ceph client.
+        proxies[2].set_mode(fault);
+        let turned = async || probe_readiness(&site).await;
+        site.wait_until("it is ready all the same", EVENT_TIMEOUT, turned, |(code, _)| *code == 200).await;
     }
-    proxies[2].now(Manner::Swallows);
-    site.phase(1, "handed-over", Duration::from_secs(240)).await;
-    proxies[2].now(Manner::Passes);
-    ends_well(&site).await;
-    site.kill().await;
+    proxies[2].set_mode(ProxyMode::Blackhole);
+    site.wait_for_phase(1, "handed-over", Duration::from_secs(240)).await;
+    proxies[2].set_mode(ProxyMode::Forward);
+    finish_case_and_verify(&site).await;
+    site.kill_service().await;
 }
 
-/// An authority of our own: the cluster's key is not ours to borrow.
-struct Authority(Issuer<'static, KeyPair>, String);
+/// A certificate authority and its PEM. The test needs its own, because the simulated cluster does not expose its CA
+/// key.
+struct TestAuthority(Issuer<'static, KeyPair>, String);
 
-impl Authority {
+impl TestAuthority {
     fn new() -> Self {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -80,8 +82,8 @@ impl Authority {
         Self(Issuer::new(params, key), pem)
     }
 
-    /// Good until so many days from now; negative: it has expired.
-    fn leaf(&self, days: i32) -> Arc<rustls::ServerConfig> {
+    /// A TLS configuration whose certificate expires in `days` days; if negative, it has already expired.
+    fn server_config(&self, days: i32) -> Arc<rustls::ServerConfig> {
         let mut params = CertificateParams::new(vec!["127.0.0.1".to_owned()]).expect("a name");
         let now = std::time::SystemTime::now();
         let day = Duration::from_secs(24 * 3600);
@@ -98,8 +100,8 @@ impl Authority {
     }
 }
 
-/// Speaks TLS with one certificate to whoever comes, and with the member behind.
-async fn with_certificate(
+/// Starts a proxy to `target` that presents whichever certificate `tls` currently holds. Returns its address.
+async fn start_tls_proxy(
     tls: tokio::sync::watch::Receiver<Arc<rustls::ServerConfig>>,
     target: SocketAddr,
     ca: String,
@@ -107,7 +109,7 @@ async fn with_certificate(
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = listener.local_addr().expect("bound");
     let mut roots = rustls::RootCertStore::empty();
-    for root in rustls_pemfile_of(&ca) {
+    for root in parse_pem_certificates(&ca) {
         roots.add(root).expect("an authority");
     }
     let client = rustls::ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
@@ -127,35 +129,35 @@ async fn with_certificate(
     address
 }
 
-fn rustls_pemfile_of(pem: &str) -> Vec<CertificateDer<'static>> {
+fn parse_pem_certificates(pem: &str) -> Vec<CertificateDer<'static>> {
     use rustls::pki_types::pem::PemObject;
     CertificateDer::pem_slice_iter(pem.as_bytes()).map(|one| one.expect("a certificate")).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn expired_certificates_are_named_and_new_ones_are_taken_by_themselves() {
-    let mut site = Site::open(world(), 8.0).await;
-    let authority = Authority::new();
-    let (good, expired) = (authority.leaf(30), authority.leaf(-1));
+async fn expired_certificates_are_reported_and_renewed_ones_accepted() {
+    let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
+    let authority = TestAuthority::new();
+    let (good, expired) = (authority.server_config(30), authority.server_config(-1));
     let (certificate, presented) = tokio::sync::watch::channel(good.clone());
     let ca = site.api.ca_pem.clone();
     for url in site.api.endpoints.values_mut() {
         let target: SocketAddr = url.trim_start_matches("https://").parse().expect("an address");
-        *url = format!("https://{}", with_certificate(presented.clone(), target, ca.clone()).await);
+        *url = format!("https://{}", start_tls_proxy(presented.clone(), target, ca.clone()).await);
     }
-    site.put("ca.pem", &format!("{ca}{}", authority.1));
-    draining(&mut site, "").await;
+    site.write_file("ca.pem", &format!("{ca}{}", authority.1));
+    start_drain(&mut site, "").await;
 
     certificate.send_replace(expired);
-    // Connections that are open stay good, as they do in life; new ones are not made.
-    site.kill().await;
-    site.spawn();
-    not_ready(&site, "the cluster cannot be seen").await;
-    let said = site.said("bob", &["status"]).await;
-    assert!(said.code == 4 && said.out.to_lowercase().contains("expired"), "{said:?}");
-    begins_nothing(&site, "begun with members whose certificate has expired").await;
+    // Expiry affects only new connections, so restart pitlane to drop the open ones.
+    site.kill_service().await;
+    site.spawn_service();
+    wait_until_not_ready(&site, "the cluster cannot be seen").await;
+    let output = site.run_cli("bob", &["status"]).await;
+    assert!(output.code == 4 && output.out.to_lowercase().contains("expired"), "{output:?}");
+    assert_no_new_actions(&site, "begun with members whose certificate has expired").await;
     certificate.send_replace(good);
-    ready(&site).await;
-    ends_well(&site).await;
-    site.kill().await;
+    wait_until_ready(&site).await;
+    finish_case_and_verify(&site).await;
+    site.kill_service().await;
 }

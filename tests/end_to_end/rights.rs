@@ -1,18 +1,18 @@
-//! What `pitlane init` gives, taken away piece by piece: `config check --send` names each piece, and the verdict says what a drain
-//! would suffer from. Proxmox is simulated, the helpers are real ones behind real sshds.
+//! Removes the permissions that `pitlane init` grants, one at a time. `config check --send` must name each, and the
+//! verdict must show its effect on a drain. Proxmox is simulated; the helpers are real and run behind real sshds.
 
 use std::collections::BTreeSet;
 use std::fs;
 
 use pitlane::model::time::Time;
-use pitlane::sim::World;
+use pitlane::sim::SimCluster;
 use serde_json::{Value, json};
 
-use crate::end_to_end::helpers::{Helpers, simulated_ceph};
-use crate::end_to_end::site::{Said, Site};
+use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
+use crate::end_to_end::site::{CliOutput, TestSite};
 
-/// Each privilege of the two roles, and how the verdict answers without it. Only a warning lets a node leave.
-const ROLES: [(&str, &str); 6] = [
+/// Each privilege of the two roles, and the verdict's answer when it is missing. Only `warn` still lets a node leave.
+const PRIVILEGES: [(&str, &str); 6] = [
     ("Sys.Audit", "unknown"),
     ("VM.Audit", "block"),
     ("VM.Migrate", "block"),
@@ -21,38 +21,38 @@ const ROLES: [(&str, &str); 6] = [
     ("SDN.Audit", "warn"),
 ];
 
-async fn site() -> Site {
-    let world = World::builder(3).vm(101, "pve1").vm(201, "pve2").vm(301, "pve3").ceph(2);
-    Site::open(world.at(Time::now()).build(), 1.0).await
+async fn open_test_site() -> TestSite {
+    let world = SimCluster::builder(3).with_vm(101, "pve1").with_vm(201, "pve2").with_vm(301, "pve3").with_ceph(2);
+    TestSite::new(world.starting_at(Time::now()).build(), 1.0).await
 }
 
-fn json_of(said: &Said) -> Value {
-    serde_json::from_str(&said.out).unwrap_or_else(|why| panic!("{why}: {said:?}"))
+fn parse_json_output(output: &CliOutput) -> Value {
+    serde_json::from_str(&output.out).unwrap_or_else(|why| panic!("{why}: {output:?}"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_privilege_that_the_token_lacks_is_named_and_only_needed_ones_stop_a_drain() {
-    let site = site().await;
-    site.configure("mode: act\nceph: {setup: none}\n");
+    let site = open_test_site().await;
+    site.write_config("mode: act\nceph: {setup: none}\n");
     let give = |all: &[&str]| {
         let all: BTreeSet<String> = all.iter().map(|&one| one.to_owned()).collect();
         site.world.lock().expect("unhurt").token = [("/".to_owned(), all)].into();
     };
-    let roles: Vec<&str> = ROLES.iter().map(|(privilege, _)| *privilege).collect();
+    let roles: Vec<&str> = PRIVILEGES.iter().map(|(privilege, _)| *privilege).collect();
     give(&roles);
-    let said = site.said("alice", &["--json", "config", "check", "--send"]).await;
-    assert_eq!(said.code, 0, "{said:?}");
-    assert_eq!(json_of(&said)["token"], json!({"lacks": [], "also_lacks": [], "too_much": []}));
+    let output = site.run_cli("alice", &["--json", "config", "check", "--send"]).await;
+    assert_eq!(output.code, 0, "{output:?}");
+    assert_eq!(parse_json_output(&output)["token"], json!({"lacks": [], "also_lacks": [], "too_much": []}));
 
-    for (privilege, answer) in ROLES {
+    for (privilege, answer) in PRIVILEGES {
         give(&roles.iter().copied().filter(|one| *one != privilege).collect::<Vec<_>>());
-        let said = site.said("alice", &["config", "check", "--send"]).await;
-        assert_eq!(said.code, i32::from(answer != "warn"), "{privilege}: {said:?}");
-        assert!(said.out.contains(&format!("lacks {privilege} on /")), "{said:?}");
+        let output = site.run_cli("alice", &["config", "check", "--send"]).await;
+        assert_eq!(output.code, i32::from(answer != "warn"), "{privilege}: {output:?}");
+        assert!(output.out.contains(&format!("lacks {privilege} on /")), "{output:?}");
 
-        let judged = json_of(&site.said("alice", &["--json", "check", "pve1", "--standalone"]).await);
+        let judged = parse_json_output(&site.run_cli("alice", &["--json", "check", "pve1", "--standalone"]).await);
         let text = judged.to_string();
-        let checks = find(&judged, "checks").unwrap_or_else(|| panic!("{text}"));
+        let checks = find_nested(&judged, "checks").unwrap_or_else(|| panic!("{text}"));
         let check = checks.as_array().into_iter().flatten().find(|check| check["name"] == "privileges");
         let check = check.unwrap_or_else(|| panic!("{text}"));
         assert_eq!(check["answer"], answer, "{privilege}: {check}");
@@ -61,39 +61,36 @@ async fn each_privilege_that_the_token_lacks_is_named_and_only_needed_ones_stop_
 }
 
 /// The first value under this key, at any depth.
-fn find<'a>(value: &'a Value, key: &str) -> Option<&'a Value> {
+fn find_nested<'a>(value: &'a Value, key: &str) -> Option<&'a Value> {
     match value {
-        Value::Object(map) => map.get(key).or_else(|| map.values().find_map(|inner| find(inner, key))),
-        Value::Array(all) => all.iter().find_map(|inner| find(inner, key)),
+        Value::Object(map) => map.get(key).or_else(|| map.values().find_map(|inner| find_nested(inner, key))),
+        Value::Array(all) => all.iter().find_map(|inner| find_nested(inner, key)),
         _ => None,
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_helper_that_is_missing_old_or_closed_to_us_is_named_with_its_member() {
-    let site = site().await;
-    let helpers = Helpers::up(&site, &["pve1", "pve2", "pve3"], None);
-    site.configure(&format!("mode: act\n{}{}", helpers.yaml(), simulated_ceph(&site, "pve3")));
-    let check = async || site.said("alice", &["--json", "config", "check", "--send"]).await;
-    let helper = |node: &str, version: u64, old: bool| json!({"node": node, "version": version, "old": old, "error": null});
+async fn a_missing_outdated_or_inaccessible_helper_is_reported_with_its_member() {
+    let site = open_test_site().await;
+    let helpers = HelperLabs::start(&site, &["pve1", "pve2", "pve3"], None);
+    site.write_config(&format!("mode: act\n{}{}", helpers.config_section(), set_up_simulated_ceph(&site, "pve3")));
+    let check = async || site.run_cli("alice", &["--json", "config", "check", "--send"]).await;
+    let helper =
+        |node: &str, version: u64, old: bool| json!({"node": node, "version": version, "old": old, "error": null});
 
-    let said = check().await;
-    let found = json_of(&said);
-    assert_eq!(
-        found["helpers"],
-        json!([helper("pve1", 2, false), helper("pve2", 2, false), helper("pve3", 2, false)])
-    );
+    let output = check().await;
+    let found = parse_json_output(&output);
+    assert_eq!(found["helpers"], json!([helper("pve1", 2, false), helper("pve2", 2, false), helper("pve3", 2, false)]));
     assert_eq!(found["ceph"]["lacks"], json!([]), "{found}");
 
-    let old = fs::read_to_string("src/adapters/helper/pitlane-hand")
-        .expect("ours")
-        .replace("\nVERSION=2\n", "\nVERSION=1\n");
-    crate::end_to_end::lab::script(&site.path("old-hand"), old.trim_start_matches("#!/bin/sh\n"));
-    helpers.authorize("pve1", |line| line.replace("src/adapters/helper/pitlane-hand", "nowhere"));
-    helpers.authorize("pve2", |_| String::new());
+    let old =
+        fs::read_to_string("src/adapters/helper/pitlane-hand").expect("ours").replace("\nVERSION=2\n", "\nVERSION=1\n");
+    crate::end_to_end::lab::write_script(&site.path("old-hand"), old.trim_start_matches("#!/bin/sh\n"));
+    helpers.edit_authorized_key("pve1", |line| line.replace("src/adapters/helper/pitlane-hand", "nowhere"));
+    helpers.edit_authorized_key("pve2", |_| String::new());
     let script = format!("{}/src/adapters/helper/pitlane-hand", env!("CARGO_MANIFEST_DIR"));
-    helpers.authorize("pve3", |line| line.replace(&script, &site.path("old-hand").display().to_string()));
-    let found = json_of(&check().await);
+    helpers.edit_authorized_key("pve3", |line| line.replace(&script, &site.path("old-hand").display().to_string()));
+    let found = parse_json_output(&check().await);
     let errors: Vec<&str> =
         found["helpers"].as_array().into_iter().flatten().filter_map(|one| one["error"].as_str()).collect();
     assert_eq!(
@@ -101,12 +98,10 @@ async fn the_helper_that_is_missing_old_or_closed_to_us_is_named_with_its_member
         ["not configured: pitlane-hand is not installed on pve1", "refused: pve2 does not accept our key"]
     );
     assert_eq!(found["helpers"][2], helper("pve3", 1, true));
-    let said = site.said("alice", &["config", "check", "--send"]).await;
-    for words in [
-        "not installed on pve1",
-        "pve2 does not accept our key",
-        "pve3: version 1 is older than this pitlane's, 2",
-    ] {
-        assert!(said.out.contains(words), "{words}: {said:?}");
+    let output = site.run_cli("alice", &["config", "check", "--send"]).await;
+    for words in
+        ["not installed on pve1", "pve2 does not accept our key", "pve3: version 1 is older than this pitlane's, 2"]
+    {
+        assert!(output.out.contains(words), "{words}: {output:?}");
     }
 }

@@ -1,25 +1,26 @@
-//! A round over six simulated nodes: the real program, a real sshd for each node, and a person at the command line or in a real
-//! browser. The window closes in the middle, and a fan fails on an old node meanwhile.
+//! Runs a round over six simulated nodes with the real program, a real sshd per node, and an operator at the command
+//! line or in a real browser. The maintenance window closes midway, and a fan then fails on a node that is not updated
+//! yet.
 //!
-//! The cluster runs in real time, because a calendar counts only while the members' clocks agree with pitlane's.
+//! The cluster runs in real time, because a calendar applies only while the members' clocks agree with pitlane's.
 
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
 use pitlane::model::time::Time;
-use pitlane::sim::World;
-use pitlane::sim::world::Actor;
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::SimActor;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use crate::end_to_end::helpers::{Helpers, tool};
-use crate::end_to_end::site::{MANUAL, QUICK, SOON, Site};
+use crate::end_to_end::helper_labs::{HelperLabs, sim_tool_path};
+use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
 const NODES: [&str; 6] = ["pve1", "pve2", "pve3", "pve4", "pve5", "pve6"];
 const KERNEL: &str = "7.0.14-2-pve";
-const FILE: &str = "round: december\nwork: upgrade\nwhen: nights\nsoak: 2s\nfirst: {soak: 5s}\n";
-const FAN: &str = r#"policy: fan
+const ROUND_FILE: &str = "round: december\nwork: upgrade\nwhen: nights\nsoak: 2s\nfirst: {soak: 5s}\n";
+const FAN_POLICY: &str = r#"policy: fan
 match: ['alarm_class="fan"']
 confirm: {steady_for: 1s, or_episodes: 3, within: 2s, clears_after: 1s}
 respond: {action: drain, mode: act}
@@ -28,86 +29,86 @@ prove: {soak: 2s, checks: [alerts_clear, node_services]}
 "#;
 
 #[derive(Clone, Copy)]
-enum Operator {
-    AtTheCommandLine,
-    InABrowser,
+enum OperatorInterface {
+    CommandLine,
+    Browser,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "ten minutes: tests/run long_end_to_end"]
 async fn a_round_from_the_command_line() {
-    round(Operator::AtTheCommandLine).await;
+    run_round(OperatorInterface::CommandLine).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "ten minutes: tests/run long_end_to_end"]
 async fn a_round_from_the_pages() {
-    round(Operator::InABrowser).await;
+    run_round(OperatorInterface::Browser).await;
 }
 
-async fn round(operator: Operator) {
-    let mut site = Site::open(six(), 1.0).await;
-    let _helpers = configure(&site).await;
-    site.start().await;
-    operator.does("start", &site).await;
+async fn run_round(operator: OperatorInterface) {
+    let mut site = TestSite::new(six_node_cluster(), 1.0).await;
+    let _helpers = set_up_round(&site).await;
+    site.start_service().await;
+    operator.perform_step("start", &site).await;
 
-    site.phase(2, "handed-over", 5 * SOON).await;
-    window(&site, false);
-    site.kill().await;
-    site.start().await;
-    stands(&site, "2 of 6 done, next window").await;
-    operator.does("wait", &site).await;
+    site.wait_for_phase(2, "handed-over", 5 * EVENT_TIMEOUT).await;
+    write_calendar(&site, false);
+    site.kill_service().await;
+    site.start_service().await;
+    wait_for_round_status(&site, "2 of 6 done, next window").await;
+    operator.perform_step("wait", &site).await;
 
     let since = Time::now();
-    fan(&site, since, "firing").await;
-    let sick = site.phase(3, "handed-over", 3 * SOON).await;
+    send_fan_alert(&site, since, "firing").await;
+    let sick = site.wait_for_phase(3, "handed-over", 3 * EVENT_TIMEOUT).await;
     assert_eq!((&sick["case"]["node"], &sick["case"]["policy"]), (&json!("pve5"), &json!("fan")));
-    fan(&site, since, "resolved").await;
-    types(&site, "done 3 --wait").await;
-    window(&site, true);
-    types(&site, "reload").await;
-    stands(&site, "2 of 6 done, halted").await;
-    operator.does("resume", &site).await;
+    send_fan_alert(&site, since, "resolved").await;
+    run_as_operator(&site, "done 3 --wait").await;
+    write_calendar(&site, true);
+    run_as_operator(&site, "reload").await;
+    wait_for_round_status(&site, "2 of 6 done, halted").await;
+    operator.perform_step("resume", &site).await;
 
-    stands(&site, "6 of 6 done, finished").await;
-    operator.does("report", &site).await;
-    assert_eq!((site.strays(), site.work_orders()), (Default::default(), vec![(3, "closed".to_owned())]));
+    wait_for_round_status(&site, "6 of 6 done, finished").await;
+    operator.perform_step("report", &site).await;
+    assert_eq!((site.displaced_guests(), site.work_orders()), (Default::default(), vec![(3, "closed".to_owned())]));
     let world = site.world.lock().expect("unhurt");
-    let did = world.effects_of(Actor::Pitlane);
+    let did = world.count_effects_by(SimActor::Pitlane);
     assert_eq!((did["upgrade"], did["reboot"]), (6, 6));
     assert!(world.nodes.values().all(|node| node.system.software.kernel == KERNEL));
 }
 
-impl Operator {
-    async fn does(self, step: &str, site: &Site) {
+impl OperatorInterface {
+    async fn perform_step(self, step: &str, site: &TestSite) {
         let says = async |command: &str, expected: &str| {
-            let out = types(site, command).await;
+            let out = run_as_operator(site, command).await;
             assert!(out.contains(expected), "{command}: {out}");
             out
         };
         match (self, step) {
-            (Self::InABrowser, _) => {
+            (Self::Browser, _) => {
                 let top = Path::new(env!("CARGO_MANIFEST_DIR"));
                 let mut python = Command::new(top.join("target/labs/python/bin/python"));
-                runs(python.arg("-B").arg(top.join("tests/pages/rounds.py")).args([step, &site.url])).await;
+                run_checked(python.arg("-B").arg(top.join("tests/pages/rounds.py")).args([step, &site.url])).await;
             }
             (_, "start") => {
                 says("round plan round.yaml", &format!("1 package and a reboot (kernel {KERNEL})")).await;
                 says("round show", "There was no round yet").await;
                 let plan = says("round start round.yaml", "No guest stops.").await;
-                types(site, plan.trim().rsplit("pitlane ").next().expect("the command that approves")).await;
+                run_as_operator(site, plan.trim().rsplit("pitlane ").next().expect("the command that approves")).await;
             }
             (_, "wait") => drop(says("status", "Round december: 2 of 6 done, next window").await),
-            (_, "resume") => drop(types(site, "round resume december").await),
+            (_, "resume") => drop(run_as_operator(site, "round resume december").await),
             _ => drop(says("round report december", "on pve1, pve2, pve3, pve4, pve5 and pve6").await),
         }
     }
 }
 
-fn six() -> World {
-    let mut world = World::builder(6).at(Time::now());
+fn six_node_cluster() -> SimCluster {
+    let mut world = SimCluster::builder(6).starting_at(Time::now());
     for (id, node) in (101..).zip(NODES) {
-        world = world.guest(id, node, |guest| guest.memory_used = 1 << 28);
+        world = world.with_guest(id, node, |guest| guest.memory_used = 1 << 28);
     }
     let mut world = world.build();
     for node in world.nodes.values_mut() {
@@ -117,12 +118,11 @@ fn six() -> World {
     world
 }
 
-/// The second key's forced command asks the simulated node.
-async fn configure(site: &Site) -> Helpers {
-    let (helpers, work) = (Helpers::up(site, &NODES, None), site.path("bin/pitlane-work"));
-    symlink(tool("sim-tool"), &work).expect("our own directory");
-    runs(Command::new("ssh-keygen").args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(site.path("work")))
-        .await;
+/// Starts the helpers and writes the configuration. The work key's forced command acts on the simulated node.
+async fn set_up_round(site: &TestSite) -> HelperLabs {
+    let (helpers, work) = (HelperLabs::start(site, &NODES, None), site.path("bin/pitlane-work"));
+    symlink(sim_tool_path("sim-tool"), &work).expect("our own directory");
+    run_checked(Command::new("ssh-keygen").args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(site.path("work"))).await;
     let key = fs::read_to_string(site.path("work.pub")).expect("it was just made");
     for node in NODES {
         let command = format!(
@@ -130,55 +130,52 @@ async fn configure(site: &Site) -> Helpers {
             site.path(&format!("root-{node}")).display(),
             work.display()
         );
-        helpers.authorize(node, |lines| format!("{lines}restrict,command=\"{command}\" {key}"));
+        helpers.edit_authorized_key(node, |lines| format!("{lines}restrict,command=\"{command}\" {key}"));
     }
-    site.put("policies/manual.yaml", MANUAL);
-    site.put("policies/fan.yaml", FAN);
-    site.put("round.yaml", FILE);
-    window(site, true);
-    let limits = QUICK.replace("drains_per_day_max: 100", "drains_per_day_max: 1");
-    site.configure(&format!(
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_file("policies/fan.yaml", FAN_POLICY);
+    site.write_file("round.yaml", ROUND_FILE);
+    write_calendar(site, true);
+    let limits = QUICK_CONFIG.replace("drains_per_day_max: 100", "drains_per_day_max: 1");
+    site.write_config(&format!(
         "mode: act\n{limits}ceph: {{setup: none}}\n{}  work_key: work\n",
-        helpers.yaml()
+        helpers.config_section()
     ));
     helpers
 }
 
-/// Two hours each day: around now, or five hours later.
-fn window(site: &Site, open: bool) {
+/// Writes a calendar with a daily two-hour window: around the current time if `open`, otherwise five hours later.
+fn write_calendar(site: &TestSite, open: bool) {
     let hour = |n: i64| {
-        (Time::now() + jiff::SignedDuration::from_hours(n + if open { 0 } else { 5 }))
-            .strftime("%H:%M")
-            .to_string()
+        (Time::now() + jiff::SignedDuration::from_hours(n + if open { 0 } else { 5 })).strftime("%H:%M").to_string()
     };
-    let hours =
-        format!("{{days: [mon, tue, wed, thu, fri, sat, sun], from: '{}', to: '{}'}}", hour(-1), hour(1));
-    site.put("policies/nights.calendar.yaml", &format!("calendar: nights\nzone: UTC\nopen: [{hours}]\n"));
+    let hours = format!("{{days: [mon, tue, wed, thu, fri, sat, sun], from: '{}', to: '{}'}}", hour(-1), hour(1));
+    site.write_file("policies/nights.calendar.yaml", &format!("calendar: nights\nzone: UTC\nopen: [{hours}]\n"));
 }
 
-async fn fan(site: &Site, since: Time, status: &str) {
+async fn send_fan_alert(site: &TestSite, since: Time, status: &str) {
     let ends = if status == "firing" { "0001-01-01T00:00:00Z".to_owned() } else { Time::now().to_string() };
     let labels = json!({"alertname": "FanFailed", "alarm_class": "fan", "node": "pve5", "name": "FAN3"});
     let alert = json!({"status": status, "labels": labels, "startsAt": since, "endsAt": ends, "fingerprint": "00000000000000f3"});
-    let post =
-        reqwest::Client::new().post(format!("{}/alerts/alertmanager", site.url)).bearer_auth("alertmanager");
+    let post = reqwest::Client::new().post(format!("{}/alerts/alertmanager", site.url)).bearer_auth("alertmanager");
     let answer = post.json(&json!({"version": "4", "status": status, "alerts": [alert]})).send().await;
     answer.and_then(reqwest::Response::error_for_status).expect("the alert is taken");
 }
 
-async fn stands(site: &Site, expected: &str) {
-    let so =
+async fn wait_for_round_status(site: &TestSite, expected: &str) {
+    let predicate =
         |view: &Option<Value>| view.as_ref().is_some_and(|view| view["line"].to_string().contains(expected));
-    site.until(expected, 8 * SOON, async || site.get("/api/v1/rounds/december").await, so).await;
+    site.wait_until(expected, 8 * EVENT_TIMEOUT, async || site.api_get("/api/v1/rounds/december").await, predicate)
+        .await;
 }
 
-async fn types(site: &Site, command: &str) -> String {
-    let said = site.said("alice", &command.split(' ').collect::<Vec<_>>()).await;
+async fn run_as_operator(site: &TestSite, command: &str) -> String {
+    let said = site.run_cli("alice", &command.split(' ').collect::<Vec<_>>()).await;
     assert_eq!(said.code, 0, "{command}: {said:?}");
     said.out
 }
 
-async fn runs(command: &mut Command) {
+async fn run_checked(command: &mut Command) {
     let output = command.kill_on_drop(true).output().await.expect("tests/run installs it");
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
 }

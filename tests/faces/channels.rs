@@ -1,13 +1,13 @@
-//! `config check --send`: a test notice reaches each channel as every notice does.
+//! `config check --send` delivers a test notice to each channel in the same way as a real notice.
 
 use std::fs;
 
-use super::said;
-use crate::contracts::notify_services::serve;
+use super::run_pitlane;
+use crate::contracts::notify_services::start_fake_service;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_test_notice_goes_through_the_template_and_no_channel_is_no_mistake() {
-    let (url, arrived) = serve(|one| match one.path.contains("good") {
+async fn a_test_notice_uses_the_template_and_having_no_channel_is_valid() {
+    let (url, arrived) = start_fake_service(|one| match one.path.contains("good") {
         true => (200, None, r#"{"ok":true}"#.to_owned()),
         false => (200, None, r#"{"ok":false,"description":"Unauthorized"}"#.to_owned()),
     })
@@ -16,7 +16,7 @@ async fn a_test_notice_goes_through_the_template_and_no_channel_is_no_mistake() 
     let check = |text: &str| {
         fs::write(dir.path().join("pitlane.yaml"), text).expect("writable");
         let words = ["config", "check", "--send", "--config", "pitlane.yaml"];
-        let (code, out, err) = tokio::task::block_in_place(|| said(dir.path(), &words));
+        let (code, out, err) = tokio::task::block_in_place(|| run_pitlane(dir.path(), &words));
         (code, out + &err)
     };
     let (code, text) = check("");

@@ -1,23 +1,22 @@
-//! The files that the documents show, given to the real program: what an operator copies must work.
+//! Runs the real program on the examples in the documentation, so that what an operator copies works.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use super::said;
+use super::run_pitlane;
 
-/// The YAML block of a document that begins with this comment.
-fn block(document: &str, title: &str) -> String {
+/// The document's YAML block whose first line is the comment `# {title}`.
+fn yaml_example(document: &str, title: &str) -> String {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(document);
     let text = fs::read_to_string(&path).expect("the document");
-    let start =
-        text.find(&format!("```yaml\n# {title}\n")).unwrap_or_else(|| panic!("{document} shows no {title}"));
+    let start = text.find(&format!("```yaml\n# {title}\n")).unwrap_or_else(|| panic!("{document} shows no {title}"));
     let block = &text[start + "```yaml\n".len()..];
     block[..block.find("\n```").expect("the block ends")].to_owned() + "\n"
 }
 
-/// A file that only we may read.
-fn put(dir: &Path, name: &str, text: &str) {
+/// Writes a file with mode 0600, creating its directory.
+fn write_private_file(dir: &Path, name: &str, text: &str) {
     let path = dir.join(name);
     fs::create_dir_all(path.parent().expect("below the directory")).expect("writable");
     fs::write(&path, text).expect("writable");
@@ -27,14 +26,14 @@ fn put(dir: &Path, name: &str, text: &str) {
 #[test]
 fn the_configuration_of_the_manual_is_good_and_leaves_nothing_out() {
     let dir = tempfile::tempdir().expect("a directory");
-    let put = |name: &str, text: &str| put(dir.path(), name, text);
-    // Where the unit would make a directory for it, this machine has none.
+    let put = |name: &str, text: &str| write_private_file(dir.path(), name, text);
+    // The systemd unit creates `/run/pitlane`, which does not exist here, so move the kill file.
     let switch = ("# kill_file: /run/pitlane/stop", "kill_file: stop              ");
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/pitlane.example.yaml");
     let config = fs::read_to_string(example).expect("the example");
     assert!(config.contains(switch.0), "the manual names the kill file");
     put("pitlane.yaml", &config.replace(switch.0, switch.1));
-    put("tokens.yaml", &block("ACCESS.md", "pitlane tokens"));
+    put("tokens.yaml", &yaml_example("ACCESS.md", "pitlane tokens"));
     put("secrets/proxmox", "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n");
     for name in ["secrets/ceph.client.pitlane.keyring", "known_hosts"] {
         put(name, "");
@@ -46,17 +45,17 @@ fn the_configuration_of_the_manual_is_good_and_leaves_nothing_out() {
         let shipped = Path::new(env!("CARGO_MANIFEST_DIR")).join("policies").join(name);
         put(&format!("policies/{name}"), &fs::read_to_string(shipped).expect("shipped"));
     }
-    let (code, out, err) = said(dir.path(), &["config", "check", "--config", "pitlane.yaml"]);
+    let (code, out, err) = run_pitlane(dir.path(), &["config", "check", "--config", "pitlane.yaml"]);
     assert_eq!(code, 0, "{out}{err}");
     assert!(!out.contains("Note:"), "something is missing in the manual:\n{out}");
 }
 
 #[test]
-fn the_files_of_a_fleet_are_good_and_a_key_in_the_wrong_one_is_told() {
+fn the_fleet_example_is_valid_and_a_key_in_the_wrong_file_is_reported() {
     let dir = tempfile::tempdir().expect("a directory");
-    let put = |name: &str, text: &str| put(dir.path(), name, text);
-    put("pitlane.yaml", &block("FLEET.md", "pitlane fleet"));
-    put("tokens.yaml", &block("ACCESS.md", "pitlane tokens"));
+    let put = |name: &str, text: &str| write_private_file(dir.path(), name, text);
+    put("pitlane.yaml", &yaml_example("FLEET.md", "pitlane fleet"));
+    put("tokens.yaml", &yaml_example("ACCESS.md", "pitlane tokens"));
     put("clusters/token", "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n");
     let cluster = |host: u8, more: &str| {
         format!(
@@ -66,18 +65,15 @@ fn the_files_of_a_fleet_are_good_and_a_key_in_the_wrong_one_is_told() {
     put("clusters/berlin.yaml", &cluster(11, ""));
     put("clusters/paris.yaml", &cluster(21, "mode: approve\n"));
     let check = ["config", "check", "--config", "pitlane.yaml"];
-    let (code, out, err) = said(dir.path(), &check);
+    let (code, out, err) = run_pitlane(dir.path(), &check);
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("2 clusters") && out.contains("paris: mode approve"), "{out}");
     put("clusters/paris.yaml", &cluster(21, "state: elsewhere\n"));
-    let (code, out, _) = said(dir.path(), &check);
-    assert!(
-        code == 2 && out.contains("clusters/paris.yaml:1:") && out.contains("fleet's file"),
-        "{code} {out}"
-    );
+    let (code, out, _) = run_pitlane(dir.path(), &check);
+    assert!(code == 2 && out.contains("clusters/paris.yaml:1:") && out.contains("fleet's file"), "{code} {out}");
 }
 
-/// The program reads each of them as far as it can without doing anything: `--help` ends it.
+/// Appends `--help` to each command, so that the program parses it without executing it.
 #[test]
 fn every_command_that_a_page_names_exists() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
@@ -88,16 +84,13 @@ fn every_command_that_a_page_names_exists() {
             Some(ending) if ending == "md" => fs::read_to_string(&page).expect("text"),
             _ => continue,
         };
-        for shown in
-            text.split('`').filter(|shown| shown.starts_with("pitlane ") && !shown.contains("COMMAND"))
-        {
+        for shown in text.split('`').filter(|shown| shown.starts_with("pitlane ") && !shown.contains("COMMAND")) {
             let command = shown.split(['>', '<', '|']).next().unwrap_or_default().replace(['[', ']'], "");
-            // Quoted words are texts for people.
-            let plain =
-                command.split('"').enumerate().map(|(n, part)| if n % 2 == 0 { part } else { "text" });
+            // Quoted arguments are free text, so replace each with a single word.
+            let plain = command.split('"').enumerate().map(|(n, part)| if n % 2 == 0 { part } else { "text" });
             let plain: String = plain.collect();
             let words: Vec<&str> = plain.split_whitespace().skip(1).chain(["--help"]).collect();
-            let (code, _, err) = said(Path::new("/"), &words);
+            let (code, _, err) = run_pitlane(Path::new("/"), &words);
             assert_eq!(code, 0, "{}: `{shown}`: {err}", page.display());
             checked += 1;
         }
@@ -109,9 +102,9 @@ fn every_command_that_a_page_names_exists() {
 fn the_policy_of_the_manual_passes_its_own_tests() {
     let dir = tempfile::tempdir().expect("a directory");
     for name in ["gpu.yaml", "gpu.test.yaml"] {
-        fs::write(dir.path().join(name), block("POLICIES.md", name)).expect("writable");
+        fs::write(dir.path().join(name), yaml_example("POLICIES.md", name)).expect("writable");
     }
-    let (code, out, err) = said(dir.path(), &["policy", "test", "."]);
+    let (code, out, err) = run_pitlane(dir.path(), &["policy", "test", "."]);
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("4 of 4 tests passed."), "{out}");
 }

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use pitlane::config::policy;
 
-use super::{pitlane, said};
+use super::{isolated_command, run_pitlane};
 
 #[test]
 fn a_wrong_command_line_is_usage_and_says_what_to_write() {
@@ -16,10 +16,7 @@ fn a_wrong_command_line_is_usage_and_says_what_to_write() {
         (&["check"], "pitlane check --standalone"),
         (&["drain", "pve1", "--timeout", "90"], "such as 10m"),
         (&["approve", "1"], "--plan <HASH>"),
-        (
-            &["approve", "1", "--plan", "abc", "--url", "http://127.0.0.1:1", "--token-file", "t"],
-            "first 12 characters",
-        ),
+        (&["approve", "1", "--plan", "abc", "--url", "http://127.0.0.1:1", "--token-file", "t"], "first 12 characters"),
         (&["--url", "http://127.0.0.1:1", "check", "pve1"], "--token-file FILE"),
         (&["check", "pve1"], "--url URL"),
         (&["check", "pve1", "--url", "", "--token-file", "t"], "PITLANE_URL, is empty"),
@@ -28,7 +25,7 @@ fn a_wrong_command_line_is_usage_and_says_what_to_write() {
         (&["owed", "--offline"], "--config FILE"),
     ] {
         fs::write(dir.path().join("t"), "token\n").expect("writable");
-        let (code, _, err) = said(dir.path(), words);
+        let (code, _, err) = run_pitlane(dir.path(), words);
         assert_eq!(code, 2, "{words:?}: {err}");
         assert!(err.contains(expected), "{words:?}: {err}");
     }
@@ -37,7 +34,7 @@ fn a_wrong_command_line_is_usage_and_says_what_to_write() {
 #[test]
 fn help_tells_the_exit_codes() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (code, out, _) = said(dir.path(), &["--help"]);
+    let (code, out, _) = run_pitlane(dir.path(), &["--help"]);
     assert_eq!(code, 0);
     for words in ["Exit codes:", "4  cannot see", "--drain <NODE>"] {
         assert!(out.contains(words), "{words} is not in\n{out}");
@@ -45,18 +42,18 @@ fn help_tells_the_exit_codes() {
 }
 
 #[test]
-fn a_service_that_does_not_answer_is_not_seen() {
+fn an_unreachable_service_gives_exit_code_4() {
     let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("t"), "token\n").expect("writable");
     let at = ["--url", "http://127.0.0.1:1", "--token-file", "t"];
     for command in [&["check", "pve1"][..], &["status"], &["--drain", "pve1"], &["pause"]] {
         let words: Vec<&str> = at.iter().chain(command).copied().collect();
-        let (code, _, err) = said(dir.path(), &words);
+        let (code, _, err) = run_pitlane(dir.path(), &words);
         assert_eq!(code, 4, "{words:?}: {err}");
         assert!(err.contains("does not answer"), "{err}");
     }
     let (code, out, _) =
-        said(dir.path(), &["--json", "status", "--url", "http://127.0.0.1:1", "--token-file", "t"]);
+        run_pitlane(dir.path(), &["--json", "status", "--url", "http://127.0.0.1:1", "--token-file", "t"]);
     let json: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert_eq!((code, &json["exit"]), (4, &serde_json::json!(4)));
 }
@@ -66,19 +63,14 @@ fn all_mistakes_of_a_configuration_come_in_one_run() {
     let dir = tempfile::tempdir().expect("a directory");
     fs::create_dir(dir.path().join("policies")).expect("writable");
     fs::write(dir.path().join("policies/fan.yaml"), "policy: fan\nmatch: ['x']\n").expect("writable");
-    fs::write(dir.path().join("c.yaml"), "mdoe: act\npolicies: policies\nhttp: {listen: here}\n")
-        .expect("writable");
-    let (code, out, _) = said(dir.path(), &["config", "check", "--config", "c.yaml"]);
+    fs::write(dir.path().join("c.yaml"), "mdoe: act\npolicies: policies\nhttp: {listen: here}\n").expect("writable");
+    let (code, out, _) = run_pitlane(dir.path(), &["config", "check", "--config", "c.yaml"]);
     assert_eq!(code, 2);
-    for line in [
-        "c.yaml:1:1: mdoe",
-        "c.yaml:3:16: http.listen",
-        "policies/fan.yaml:2:9: match.0",
-        "confirm is missing",
-    ] {
+    for line in ["c.yaml:1:1: mdoe", "c.yaml:3:16: http.listen", "policies/fan.yaml:2:9: match.0", "confirm is missing"]
+    {
         assert!(out.contains(line), "{line} is not in\n{out}");
     }
-    let (code, out, _) = said(dir.path(), &["config", "check", "--config", "c.yaml", "--json"]);
+    let (code, out, _) = run_pitlane(dir.path(), &["config", "check", "--config", "c.yaml", "--json"]);
     let json: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert_eq!((code, &json["mistakes"][0]["line"]), (2, &serde_json::json!(1)));
 }
@@ -86,18 +78,18 @@ fn all_mistakes_of_a_configuration_come_in_one_run() {
 #[test]
 fn policies_are_listed_tested_and_described() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (code, out, _) = said(dir.path(), &["policy", "test"]);
+    let (code, out, _) = run_pitlane(dir.path(), &["policy", "test"]);
     assert_eq!(code, 0, "{out}");
     assert!(out.contains("of 9 tests passed") || out.contains("tests passed."), "{out}");
-    let (code, out, _) = said(dir.path(), &["policy", "list"]);
+    let (code, out, _) = run_pitlane(dir.path(), &["policy", "list"]);
     assert!(code == 0 && out.contains("fan") && out.contains("manual"), "{out}");
     for words in [&["policy", "schema"][..], &["policy", "schema", "--tests"], &["config", "schema"]] {
-        let (code, out, _) = said(dir.path(), words);
+        let (code, out, _) = run_pitlane(dir.path(), words);
         let schema: serde_json::Value = serde_json::from_str(&out).expect("JSON");
         assert!(code == 0 && schema["properties"].is_object(), "{words:?}");
     }
     fs::write(dir.path().join("a.test.yaml"), "policy: a\n").expect("writable");
-    let (code, out, _) = said(dir.path(), &["policy", "test", "a.test.yaml"]);
+    let (code, out, _) = run_pitlane(dir.path(), &["policy", "test", "a.test.yaml"]);
     assert!(code == 2 && out.contains("a.test.yaml:1:1: "), "{code} {out}");
 }
 
@@ -107,9 +99,8 @@ fn a_failing_policy_test_fails() {
     let shipped = |name: &str| format!("{}/policies/{name}", env!("CARGO_MANIFEST_DIR"));
     fs::copy(shipped("fan.yaml"), dir.path().join("fan.yaml")).expect("writable");
     let tests = fs::read_to_string(shipped("fan.test.yaml")).expect("shipped");
-    fs::write(dir.path().join("fan.test.yaml"), tests.replace("component: FAN5", "component: FAN6"))
-        .expect("writable");
-    let (code, out, _) = said(dir.path(), &["policy", "test", "."]);
+    fs::write(dir.path().join("fan.test.yaml"), tests.replace("component: FAN5", "component: FAN6")).expect("writable");
+    let (code, out, _) = run_pitlane(dir.path(), &["policy", "test", "."]);
     assert_eq!(code, 1, "{out}");
     assert!(out.contains("expected \"FAN6\", found \"FAN5\""), "{out}");
 }
@@ -118,35 +109,35 @@ fn a_failing_policy_test_fails() {
 fn a_recorded_turn_is_decided_again() {
     let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("bad.json"), "{\"state\": 1}").expect("writable");
-    let (code, _, err) = said(dir.path(), &["explain", "--observed", "bad.json"]);
+    let (code, _, err) = run_pitlane(dir.path(), &["explain", "--observed", "bad.json"]);
     assert!(code == 2 && err.contains("bad.json:1:") && err.contains("GET /api/v1/observed"), "{code} {err}");
     let mistakes = &mut pitlane::config::Mistakes::default();
-    let rules = policy::rules_of(policy::load(None, mistakes));
+    let rules = policy::minimal_rules(policy::load_policies(None, mistakes));
     let at = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
-    let observed = pitlane::model::observed::Observed::nothing(at);
-    let recorded = pitlane::model::shown::Recorded { state: Default::default(), observed, rules };
+    let observed = pitlane::model::observed::Observed::empty_at(at);
+    let recorded = pitlane::model::views::RecordedTurn { state: Default::default(), observed, rules };
     fs::write(dir.path().join("turn.json"), serde_json::to_vec(&recorded).expect("JSON")).expect("writable");
-    let (code, out, err) = said(dir.path(), &["explain", "--observed", "turn.json", "--node", "pve1"]);
+    let (code, out, err) = run_pitlane(dir.path(), &["explain", "--observed", "turn.json", "--node", "pve1"]);
     assert!(code == 0 && out.contains("Decided as of 2026-01-01 12:00:00Z"), "{code} {out} {err}");
     assert!(out.contains("NO, pve1 may not leave now") && out.contains("No steps."), "{out}");
-    let (code, _, err) = said(dir.path(), &["explain", "--observed", "nowhere.json"]);
+    let (code, _, err) = run_pitlane(dir.path(), &["explain", "--observed", "nowhere.json"]);
     assert!(code == 2 && err.contains("cannot be read"), "{code} {err}");
 }
 
 #[test]
 fn pages_and_completions_are_written() {
     let dir = tempfile::tempdir().expect("a directory");
-    pitlane(dir.path()).args(["man", "pages"]).assert().success();
+    isolated_command(dir.path()).args(["man", "pages"]).assert().success();
     let page = fs::read_to_string(dir.path().join("pages/pitlane-drain.1")).expect("a page for drain");
     assert!(page.contains("when\\-clear"), "{page}");
     for shell in ["bash", "zsh", "fish"] {
-        let (code, out, _) = said(dir.path(), &["completions", shell]);
+        let (code, out, _) = run_pitlane(dir.path(), &["completions", shell]);
         assert!(code == 0 && out.contains("drain"), "{shell}");
     }
 }
 
 #[test]
-fn a_reader_that_has_read_enough_is_no_accident() {
+fn a_closed_stdout_is_not_an_error() {
     let dir = tempfile::tempdir().expect("a directory");
     let mut child = std::process::Command::new(assert_cmd::cargo::cargo_bin("pitlane"))
         .args(["completions", "bash"])
@@ -161,7 +152,7 @@ fn a_reader_that_has_read_enough_is_no_accident() {
 }
 
 #[test]
-fn names_that_do_not_meet_and_secrets_that_others_can_read_are_told() {
+fn mismatched_node_names_and_world_readable_secrets_are_reported() {
     let dir = tempfile::tempdir().expect("a directory");
     let put = |name: &str, text: &str, mode: u32| {
         fs::write(dir.path().join(name), text).expect("writable");
@@ -178,7 +169,7 @@ fn names_that_do_not_meet_and_secrets_that_others_can_read_are_told() {
          {domains: {pve9: feed-a}}\n",
         0o644,
     );
-    let (code, out, err) = said(dir.path(), &["config", "check", "--config", "c.yaml"]);
+    let (code, out, err) = run_pitlane(dir.path(), &["config", "check", "--config", "c.yaml"]);
     assert_eq!(code, 0, "{out}{err}");
     for words in [
         "mapping.map names pve-1",
@@ -194,6 +185,6 @@ fn names_that_do_not_meet_and_secrets_that_others_can_read_are_told() {
     assert!(!out.contains("hand.key:"), "{out}");
     let text = fs::read_to_string(dir.path().join("c.yaml")).expect("just written");
     put("c.yaml", &format!("{text}self: {{node: pve1}}\n"), 0o644);
-    let (code, out, _) = said(dir.path(), &["config", "check", "--config", "c.yaml"]);
+    let (code, out, _) = run_pitlane(dir.path(), &["config", "check", "--config", "c.yaml"]);
     assert!(code == 0 && !out.contains("mode act needs"), "{out}");
 }

@@ -1,4 +1,5 @@
-//! Channels whose server is known by its certificate's fingerprint alone, while it keeps that certificate and after it took another.
+//! Tests notification channels whose server is trusted only by its certificate's fingerprint, before and after the
+//! certificate changes.
 
 use std::fs;
 use std::sync::{Arc, Mutex};
@@ -7,49 +8,49 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use super::said;
-use crate::contracts::tls_certificates::{acceptor, fingerprint, make};
+use super::run_pitlane;
+use crate::contracts::tls_certificates::{certificate_fingerprint, generate_certificate, tls_acceptor};
 
-/// What a server shows to the next client, and what all of them said inside TLS, line by line.
+/// A TLS server with a replaceable certificate. It records every line that clients send inside TLS.
 #[derive(Clone)]
-struct Shown {
+struct RecordingTlsServer {
     acceptor: Arc<Mutex<TlsAcceptor>>,
-    heard: Arc<Mutex<Vec<String>>>,
+    received_lines: Arc<Mutex<Vec<String>>>,
 }
 
 #[derive(Clone, Copy)]
-enum Speaks {
+enum ServerProtocol {
     Http,
     Smtp,
     SmtpAndStarttls,
 }
 
-impl Shown {
-    async fn serve(&self, speaks: Speaks) -> u16 {
+impl RecordingTlsServer {
+    async fn start_listener(&self, protocol: ServerProtocol) -> u16 {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let port = listener.local_addr().expect("bound").port();
-        let shown = self.clone();
+        let server = self.clone();
         tokio::spawn(async move {
             while let Ok((tcp, _)) = listener.accept().await {
-                tokio::spawn(shown.clone().answer(tcp, speaks));
+                tokio::spawn(server.clone().handle_connection(tcp, protocol));
             }
         });
         port
     }
 
-    async fn answer(self, mut tcp: TcpStream, speaks: Speaks) {
-        if let Speaks::SmtpAndStarttls = speaks {
+    async fn handle_connection(self, mut tcp: TcpStream, protocol: ServerProtocol) {
+        if let ServerProtocol::SmtpAndStarttls = protocol {
             let mut clear = Vec::new();
-            mail(&mut tcp, "220 mail.example.org\r\n", &mut |line| clear.push(line.to_owned())).await;
+            serve_smtp(&mut tcp, "220 mail.example.org\r\n", &mut |line| clear.push(line.to_owned())).await;
             assert!(clear.iter().all(|line| line.starts_with("EHLO") || line == "STARTTLS"), "{clear:?}");
         }
         let acceptor = self.acceptor.lock().expect("unhurt").clone();
         let Ok(mut tls) = acceptor.accept(tcp).await else { return };
-        let mut hear = |line: &str| self.heard.lock().expect("unhurt").push(line.to_owned());
-        match speaks {
-            Speaks::Smtp => mail(&mut tls, "220 mail.example.org\r\n", &mut hear).await,
-            Speaks::SmtpAndStarttls => mail(&mut tls, "", &mut hear).await,
-            Speaks::Http => {
+        let mut hear = |line: &str| self.received_lines.lock().expect("unhurt").push(line.to_owned());
+        match protocol {
+            ServerProtocol::Smtp => serve_smtp(&mut tls, "220 mail.example.org\r\n", &mut hear).await,
+            ServerProtocol::SmtpAndStarttls => serve_smtp(&mut tls, "", &mut hear).await,
+            ServerProtocol::Http => {
                 let mut lines = BufReader::new(&mut tls).lines();
                 if let Ok(Some(line)) = lines.next_line().await {
                     hear(&line);
@@ -61,12 +62,8 @@ impl Shown {
     }
 }
 
-/// Takes every letter, until the client leaves or wants TLS.
-async fn mail(
-    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
-    greeting: &str,
-    hear: &mut impl FnMut(&str),
-) {
+/// Plays an SMTP server that accepts every message, until the client disconnects or sends STARTTLS.
+async fn serve_smtp(stream: &mut (impl AsyncRead + AsyncWrite + Unpin), greeting: &str, hear: &mut impl FnMut(&str)) {
     let mut stream = BufReader::new(stream);
     let _ = stream.write_all(greeting.as_bytes()).await;
     let (mut line, mut text) = (String::new(), false);
@@ -91,15 +88,18 @@ async fn mail(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_channel_is_believed_by_its_fingerprint_until_it_shows_another_certificate() {
-    let (first, renewed) = (make(&["-subj", "/CN=desk"]), make(&["-subj", "/CN=desk"]));
-    let shown = Shown { acceptor: Arc::new(Mutex::new(acceptor(&first, None))), heard: Arc::default() };
+async fn a_channel_is_trusted_by_its_fingerprint_until_its_certificate_changes() {
+    let (first, renewed) = (generate_certificate(&["-subj", "/CN=desk"]), generate_certificate(&["-subj", "/CN=desk"]));
+    let server = RecordingTlsServer {
+        acceptor: Arc::new(Mutex::new(tls_acceptor(&first, None))),
+        received_lines: Arc::default(),
+    };
     let (chat, mail, relay) = (
-        shown.serve(Speaks::Http).await,
-        shown.serve(Speaks::Smtp).await,
-        shown.serve(Speaks::SmtpAndStarttls).await,
+        server.start_listener(ServerProtocol::Http).await,
+        server.start_listener(ServerProtocol::Smtp).await,
+        server.start_listener(ServerProtocol::SmtpAndStarttls).await,
     );
-    let pin = fingerprint(&first);
+    let pin = certificate_fingerprint(&first);
     let people = "user: pitlane, password_file: word, from: pitlane@example.org, to: [ann@example.org]";
     let text = format!(
         "notify:
@@ -114,7 +114,7 @@ async fn a_channel_is_believed_by_its_fingerprint_until_it_shows_another_certifi
     fs::write(dir.path().join("word"), "secret\n").expect("writable");
     let send = || {
         let words = ["config", "check", "--send", "--config", "pitlane.yaml"];
-        let (code, out, err) = tokio::task::block_in_place(|| said(dir.path(), &words));
+        let (code, out, err) = tokio::task::block_in_place(|| run_pitlane(dir.path(), &words));
         (code, out + &err)
     };
     let (code, text) = send();
@@ -122,15 +122,15 @@ async fn a_channel_is_believed_by_its_fingerprint_until_it_shows_another_certifi
     for channel in ["chat", "mail", "relay"] {
         assert!(text.contains(&format!("{channel}: a test notice was taken")), "{text}");
     }
-    let heard = std::mem::take(&mut *shown.heard.lock().expect("unhurt"));
+    let heard = std::mem::take(&mut *server.received_lines.lock().expect("unhurt"));
     assert_eq!(heard.iter().filter(|line| line.starts_with("AUTH PLAIN ")).count(), 2, "{heard:?}");
     assert_eq!(heard.iter().filter(|line| *line == ".").count(), 2, "{heard:?}");
 
-    *shown.acceptor.lock().expect("unhurt") = acceptor(&renewed, None);
+    *server.acceptor.lock().expect("unhurt") = tls_acceptor(&renewed, None);
     let (code, text) = send();
     assert_eq!(code, 1, "{text}");
-    let refusal = format!("its certificate is not pinned, SHA-256 {}", fingerprint(&renewed));
+    let refusal = format!("its certificate is not pinned, SHA-256 {}", certificate_fingerprint(&renewed));
     assert_eq!(text.matches(&refusal).count(), 3, "{text}");
-    let heard = shown.heard.lock().expect("unhurt");
+    let heard = server.received_lines.lock().expect("unhurt");
     assert!(heard.is_empty(), "who is not believed hears nothing: {heard:?}");
 }

@@ -1,5 +1,6 @@
-//! Letters, answers, saved guest configurations, rounds, outages and posts that the released version stored open whole, from SQLite
-//! and from PostgreSQL. `store verify` and the journal show none of them, so the API is asked what the release was asked.
+//! Letters, answers, saved guest configurations, rounds, outages and posts stored by the released version must load
+//! without loss from SQLite and PostgreSQL. Neither `store verify` nor the journal shows them, so API responses are
+//! compared with those that the release gave.
 
 use std::fs;
 use std::path::Path;
@@ -9,37 +10,37 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use pitlane::adapters::store;
-use pitlane::config::customers::ListReader;
-use pitlane::config::{self, Config, Mistakes};
+use pitlane::config::customers::CustomerListReader;
+use pitlane::config::{self, ClusterConfig, Mistakes};
 use pitlane::model::access::{KnownToken, Role};
-use pitlane::model::customers::{AnswerLink, Answers, Letter, Letterhead, LinkOpened};
-use pitlane::model::maintenance::Maintenance;
-use pitlane::model::news::{Post, Shift};
-use pitlane::model::record::{Record, Select};
-use pitlane::model::recovery::{CardCounts, ClusterSetup, Outage, Trial, VendorCase, Will};
+use pitlane::model::customers::{AnswerHistory, AnswerLink, CustomerLetter, Letterhead, LinkOpened};
+use pitlane::model::maintenance::PublicMaintenance;
+use pitlane::model::record::{Record, RecordFilter};
+use pitlane::model::recovery::{CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, RestoreTest, VendorCase};
 use pitlane::model::round::Round;
-use pitlane::model::shown::Shown;
+use pitlane::model::status_page::{OperatorShift, StatusPost};
 use pitlane::model::time::Time;
-use pitlane::ports::{Archive, FileLock, Mailing, Records, Store};
+use pitlane::model::views::TurnSnapshot;
+use pitlane::ports::{ArchivePort, FileLock, LetterPorts, RecordPort, StorePort};
 use pitlane::reconcile::{self, Reconciler};
-use pitlane::service::telemetry::Metrics;
-use pitlane::sim::world::{Call, Mishap};
-use pitlane::sim::{SimulatedPorts, World};
-use pitlane::web::{self, Access, App};
+use pitlane::service::telemetry::ServiceMetrics;
+use pitlane::sim::world::{InjectedFailure, PortCall};
+use pitlane::sim::{SimCluster, SimulatedPorts};
+use pitlane::web::{self, AcceptedTokens, WebContext};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::watch;
 use tower::ServiceExt as _;
 
-use super::released::{data, restore_dump, unpack};
-use crate::postgres::leading;
+use super::released::{released_data_path, restore_dump, unpack_released_states};
+use crate::postgres::open_store_as_leader;
 
 const TOKEN: &str = "operator";
 
 struct ReleasedState {
     name: &'static str,
     written_at: &'static str,
-    /// How many records of each kind it has.
+    /// The expected number of records of each kind.
     records: &'static str,
 }
 
@@ -62,24 +63,24 @@ const RECOVERY: ReleasedState = ReleasedState {
 };
 
 #[tokio::test]
-async fn the_records_of_a_state_directory_open_whole() {
-    let (all, mut lost) = (unpack(), Vec::new());
+async fn the_records_of_a_state_directory_load_without_loss() {
+    let (all, mut lost) = (unpack_released_states(), Vec::new());
     for state in [ROUND, PLANNED_WORK, RECOVERY] {
         let (dir, cluster) = (all.path().join(state.name), state.unreachable_cluster());
-        let store = store::open(&dir.join("state"), Arc::new(cluster.clone())).expect(state.name);
+        let store = store::open_store(&dir.join("state"), Arc::new(cluster.clone())).expect(state.name);
         lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
     }
     assert!(lost.is_empty(), "{}", lost.join("\n"));
 }
 
 #[tokio::test]
-async fn the_records_of_a_database_open_whole() {
-    let (all, mut lost) = (unpack(), Vec::new());
+async fn the_records_of_a_database_load_without_loss() {
+    let (all, mut lost) = (unpack_released_states(), Vec::new());
     for (state, dump) in [(PLANNED_WORK, "planned-work.sql"), (RECOVERY, "recovery-begun.sql")] {
         let (dir, cluster) = (all.path().join(state.name), state.unreachable_cluster());
         let restored = restore_dump(dump).await;
-        let (store, _lease) = leading(&restored.fleet, &"lab".into(), Arc::new(cluster.clone())).await;
-        let lines = store.lines(None, 0, 10_000).await.expect("the journal");
+        let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(cluster.clone())).await;
+        let lines = store.export_journal_lines(None, 0, 10_000).await.expect("the journal");
         let journal: String = lines.into_iter().map(|(_, line)| line + "\n").collect();
         assert_eq!(journal, fs::read_to_string(dir.join("journal")).expect("unpacked"), "{dump}");
         lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
@@ -88,68 +89,75 @@ async fn the_records_of_a_database_open_whole() {
 }
 
 impl ReleasedState {
-    /// Its clock stands at the moment at which the state was written.
+    /// An unreachable simulated cluster whose clock is fixed at the time the state was written.
     fn unreachable_cluster(&self) -> SimulatedPorts {
-        let mut world = World::builder(1).at(self.written_at.parse().expect("an instant")).build();
-        world.spoil_until(Call::PveFirst, Mishap::Unreachable, Time::MAX);
+        let mut world = SimCluster::builder(1).starting_at(self.written_at.parse().expect("an instant")).build();
+        world.inject_failure_until(PortCall::PveFirst, InjectedFailure::Unreachable, Time::MAX);
         SimulatedPorts::new(world)
     }
 
     async fn find_lost_facts<S>(&self, dir: &Path, store: S, cluster: &SimulatedPorts) -> Vec<String>
     where
-        S: Store + Archive + Records + 'static,
+        S: StorePort + ArchivePort + RecordPort + 'static,
     {
         let mut lost = Vec::new();
         assert_eq!(read_all_records(&store, &mut lost).await, self.records, "{}", self.name);
-        let config = config::load(&dir.join("pitlane.yaml")).unwrap_or_else(|wrong| panic!("{wrong}"));
-        let router = serve(&config, Arc::new(store), cluster).await;
-        let questions = fs::read_to_string(data("answers.txt")).expect("the table of answers");
+        let config = config::load_cluster_config(&dir.join("pitlane.yaml")).unwrap_or_else(|wrong| panic!("{wrong}"));
+        let router = build_router(&config, Arc::new(store), cluster).await;
+        let questions = fs::read_to_string(released_data_path("answers.txt")).expect("the table of answers");
         for line in questions.lines().filter(|line| line.starts_with(self.name)) {
             let words: Vec<&str> = line.split_whitespace().collect();
             let [_, file, route, ignored @ ..] = &words[..] else { panic!("{line}") };
             let then = fs::read(dir.join("answers").join(file)).expect(file);
             let then = serde_json::from_slice(&then).expect(file);
-            compare(&then, &get(&router, route).await, &format!("{} {file}", self.name), ignored, &mut lost);
+            collect_losses(
+                &then,
+                &get_json(&router, route).await,
+                &format!("{} {file}", self.name),
+                ignored,
+                &mut lost,
+            );
         }
         lost
     }
 }
 
-/// Returns how many there are of each kind.
-async fn read_all_records(store: &dyn Records, lost: &mut Vec<String>) -> String {
+/// Checks the records of every kind, and returns their counts as text.
+async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> String {
     let counts = [
         read_records::<AnswerLink>(store, lost).await,
-        read_records::<Answers>(store, lost).await,
+        read_records::<AnswerHistory>(store, lost).await,
         read_records::<CardCounts>(store, lost).await,
         read_records::<ClusterSetup>(store, lost).await,
-        read_records::<Letter>(store, lost).await,
+        read_records::<CustomerLetter>(store, lost).await,
         read_records::<LinkOpened>(store, lost).await,
-        read_records::<Maintenance>(store, lost).await,
+        read_records::<PublicMaintenance>(store, lost).await,
         read_records::<Outage>(store, lost).await,
-        read_records::<Trial>(store, lost).await,
+        read_records::<RestoreTest>(store, lost).await,
         read_records::<Round>(store, lost).await,
-        read_records::<Post>(store, lost).await,
-        read_records::<Shift>(store, lost).await,
+        read_records::<StatusPost>(store, lost).await,
+        read_records::<OperatorShift>(store, lost).await,
         read_records::<VendorCase>(store, lost).await,
-        read_records::<Will>(store, lost).await,
+        read_records::<GuestRecoveryInfo>(store, lost).await,
     ];
     counts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Each record parses, and loses no field when it is written again.
-async fn read_records<R: Record>(store: &dyn Records, lost: &mut Vec<String>) -> Option<String> {
-    let documents = store.documents(R::KIND, Select::All).await.expect(R::KIND);
+/// Checks that each record of kind `R` parses and loses no field when it is serialized again. Returns the kind and its
+/// count, if there are any.
+async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>) -> Option<String> {
+    let documents = store.read_documents(R::KIND, RecordFilter::All).await.expect(R::KIND);
     for document in &documents {
         let record: R = serde_json::from_str(document).expect(R::KIND);
         let (then, now) = (serde_json::from_str(document), serde_json::to_value(&record));
         let name = format!("{} {}", R::KIND, record.key());
-        compare(&with_present_names(R::KIND, then.expect("JSON")), &now.expect("JSON"), &name, &[], lost);
+        collect_losses(&to_current_layout(R::KIND, then.expect("JSON")), &now.expect("JSON"), &name, &[], lost);
     }
     (!documents.is_empty()).then(|| format!("{} {}", R::KIND, documents.len()))
 }
 
-/// Moves what a record keeps in another place than the release did.
-fn with_present_names(kind: &str, mut record: Value) -> Value {
+/// Moves fields of a released record to where the current format keeps them.
+fn to_current_layout(kind: &str, mut record: Value) -> Value {
     let fields = record.as_object_mut().filter(|_| kind == ClusterSetup::KIND);
     if let Some(Value::Object(bridges)) = fields.and_then(|fields| fields.remove("bridges")) {
         for (node, bridges) in bridges {
@@ -159,30 +167,30 @@ fn with_present_names(kind: &str, mut record: Value) -> Value {
     record
 }
 
-/// Every key of `then` is still there with the same value. New keys and reworded sentences are no loss.
-fn compare(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut Vec<String>) {
+/// Adds to `lost` every key of `then` that is missing or different in `now`. New keys and reworded sentences are
+/// allowed.
+fn collect_losses(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut Vec<String>) {
     match (then, now) {
         (Value::Object(then), Value::Object(now)) => {
             for (key, value) in then.iter().filter(|(key, _)| !ignored.contains(&key.as_str())) {
                 match now.get(key) {
-                    Some(now) => compare(value, now, &format!("{path}.{key}"), ignored, lost),
+                    Some(now) => collect_losses(value, now, &format!("{path}.{key}"), ignored, lost),
                     None => lost.push(format!("{path}.{key} is gone")),
                 }
             }
         }
-        // A block may gain commands, which moves its closing line down.
+        // A list of commands may have grown, so compare only its last line.
         (Value::Array(then), Value::Array(now)) if path.ends_with(".commands") && now.len() >= then.len() => {
             if let Some((then, now)) = then.last().zip(now.last()) {
-                compare(then, now, &format!("{path}[last]"), ignored, lost);
+                collect_losses(then, now, &format!("{path}[last]"), ignored, lost);
             }
         }
         (Value::Array(then), Value::Array(now)) if now.len() >= then.len() => {
             for (index, (then, in_place)) in then.iter().zip(now).enumerate() {
-                // Cards are sorted by how harmful they are judged to be.
-                let same_card =
-                    now.iter().find(|card| path.ends_with(".cards") && card["guest"] == then["guest"]);
+                // Cards are sorted by severity, which may have changed, so match them by guest.
+                let same_card = now.iter().find(|card| path.ends_with(".cards") && card["guest"] == then["guest"]);
                 let now = same_card.unwrap_or(in_place);
-                compare(then, now, &format!("{path}[{index}]"), ignored, lost);
+                collect_losses(then, now, &format!("{path}[{index}]"), ignored, lost);
             }
         }
         (Value::String(sentence), Value::String(now)) if sentence.contains(' ') && !now.is_empty() => {}
@@ -191,13 +199,13 @@ fn compare(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut V
     }
 }
 
-/// The API over this store, before any turn.
-async fn serve<S>(config: &Config, store: Arc<S>, cluster: &SimulatedPorts) -> axum::Router
+/// Builds the API's router over this store, without running a turn.
+async fn build_router<S>(config: &ClusterConfig, store: Arc<S>, cluster: &SimulatedPorts) -> axum::Router
 where
-    S: Store + Archive + Records + 'static,
+    S: StorePort + ArchivePort + RecordPort + 'static,
 {
-    let (cluster, mailing) = (Arc::new(cluster.clone()), mailing(config, store.clone()));
-    let world = reconcile::World {
+    let (cluster, mailing) = (Arc::new(cluster.clone()), build_mailing(config, store.clone()));
+    let world = reconcile::Ports {
         pve: cluster.clone(),
         helper: None,
         ceph: None,
@@ -210,50 +218,50 @@ where
         store: store.clone(),
         fleet: None,
         clock: cluster.clone(),
-        meter: Arc::new(Metrics::new().expect("metrics")),
+        meter: Arc::new(ServiceMetrics::new().expect("metrics")),
         records: store.clone(),
         mailing: mailing.clone(),
         kill_files: Vec::new(),
     };
-    let state = Arc::new(store.load().await.expect("the state"));
+    let state = Arc::new(store.load_state().await.expect("the state"));
     let sha256 = Sha256::digest(TOKEN).into();
     let token = KnownToken { name: TOKEN.into(), role: Role::Operate, sha256, clusters: None };
-    let app = App {
+    let app = WebContext {
         cluster: None,
         store: store.clone(),
         archive: store.clone(),
         records: store,
-        shown: watch::channel(Arc::new(Shown { state, ..Shown::nothing() })).1,
+        last_turn: watch::channel(Arc::new(TurnSnapshot { state, ..TurnSnapshot::before_first_turn() })).1,
         mailing: watch::channel(mailing).1,
-        looker: Arc::new(Reconciler::new(world, config.rules.clone(), Arc::default())),
+        live_queries: Arc::new(Reconciler::new(world, config.rules.clone(), Arc::default())),
         clock: cluster,
         rules: Arc::new(config.rules.clone()),
         wake: Arc::default(),
         registry: prometheus::Registry::new(),
-        access: Arc::new(Access::new(vec![token], false)),
-        pace: Arc::default(),
+        access: Arc::new(AcceptedTokens::new(vec![token], false)),
+        rate_limiter: Arc::default(),
         configuration: None,
         jobs: Arc::default(),
         status_page: Arc::default(),
         needed_rights: &[],
     };
-    app.status_page.settings.send_replace(config.public.as_ref().map(|public| public.page(&config.texts)));
-    web::router(app, axum::Router::new())
+    app.status_page.settings.send_replace(config.public.as_ref().map(|public| public.to_page_settings(&config.texts)));
+    web::cluster_router(app, axum::Router::new())
 }
 
-fn mailing(config: &Config, records: Arc<dyn Records>) -> Option<Arc<Mailing>> {
+fn build_mailing(config: &ClusterConfig, records: Arc<dyn RecordPort>) -> Option<Arc<LetterPorts>> {
     let (file, texts) = (config.customers.as_ref()?.file.as_ref()?, config.texts.clone());
-    let list = ListReader::of(config, texts.clone())?.file(file, &mut Mistakes::default());
-    Some(Arc::new(Mailing {
+    let list = CustomerListReader::from_config(config, texts.clone())?.read_file(file, &mut Mistakes::default());
+    Some(Arc::new(LetterPorts {
         customers: Box::new(Arc::new(list.expect("the list of customers"))),
         channels: Default::default(),
         records,
-        letterhead: Letterhead { provider: config.public.as_ref()?.provider(), texts, secret: String::new() },
+        letterhead: Letterhead { provider: config.public.as_ref()?.to_provider(), texts, secret: String::new() },
         test_to: None,
     }))
 }
 
-async fn get(router: &axum::Router, route: &str) -> Value {
+async fn get_json(router: &axum::Router, route: &str) -> Value {
     let request = Request::get(route).header(header::AUTHORIZATION, format!("Bearer {TOKEN}"));
     let answer = router.clone().oneshot(request.body(Body::empty()).expect("a request")).await;
     let (head, body) = answer.expect("a router always answers").into_parts();

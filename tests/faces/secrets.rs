@@ -1,5 +1,5 @@
-//! Every place that can hold a secret holds a marked one; then everything goes wrong, at the highest log level. Nothing
-//! that the program writes may hold a mark: no log, no answer, no database, no exported turn.
+//! Every configurable secret contains a marker, and every outside system fails while pitlane logs at trace level. The
+//! marker must not appear in any log, response, database or exported turn.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -14,26 +14,29 @@ use std::time::{Duration, Instant};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
-use super::reload::left_open;
-use super::running::{hash, until};
-use super::{pitlane, said};
+use super::reload::store_open_cases;
+use super::test_service::{sha256_hex, wait_until};
+use super::{isolated_command, run_pitlane};
 
-/// In each secret, and nowhere else.
-const MARK: &str = "Sesame9f41c0";
+/// A string that occurs in every secret and nowhere else.
+const SECRET_MARKER: &str = "Sesame9f41c0";
 
-/// How a stranger at one of our addresses behaves.
+/// How a mock of an outside system misbehaves.
 #[derive(Clone, Copy)]
-enum Manner {
-    /// "401", with a page that repeats what it was asked, secrets and all.
-    Repeats,
-    /// A mail server that dislikes every login.
-    Mail,
-    /// Closes the connection as it comes: to TLS a refusal.
-    Closes,
+enum ServerBehaviour {
+    /// Responds with 401 and a body that echoes the request, including its secrets.
+    EchoesRequest,
+    /// An SMTP server that rejects every login and echoes it.
+    RejectsSmtpLogin,
+    /// Closes each connection at once, which fails the TLS handshake.
+    ClosesConnection,
 }
 
-/// A server of strangers on a port of its own; counts who came.
-fn stranger(manner: Manner, tls: Option<Arc<rustls::ServerConfig>>) -> (SocketAddr, Arc<AtomicUsize>) {
+/// Starts a misbehaving server. Returns its address and a counter of the requests that carried a secret.
+fn start_failing_server(
+    behaviour: ServerBehaviour,
+    tls: Option<Arc<rustls::ServerConfig>>,
+) -> (SocketAddr, Arc<AtomicUsize>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let (at, met) = (listener.local_addr().expect("bound"), Arc::new(AtomicUsize::new(0)));
     let count = met.clone();
@@ -42,13 +45,13 @@ fn stranger(manner: Manner, tls: Option<Arc<rustls::ServerConfig>>) -> (SocketAd
             let (tls, count) = (tls.clone(), count.clone());
             std::thread::spawn(move || {
                 let _ = stream.set_read_timeout(Some(Duration::from_secs(10)));
-                match (manner, tls) {
-                    (Manner::Closes, _) => {}
-                    (Manner::Mail, _) => mail(stream, &count),
-                    (Manner::Repeats, None) => repeat(stream, &count),
-                    (Manner::Repeats, Some(tls)) => {
+                match (behaviour, tls) {
+                    (ServerBehaviour::ClosesConnection, _) => {}
+                    (ServerBehaviour::RejectsSmtpLogin, _) => reject_smtp_login(stream, &count),
+                    (ServerBehaviour::EchoesRequest, None) => echo_request(stream, &count),
+                    (ServerBehaviour::EchoesRequest, Some(tls)) => {
                         let Ok(session) = rustls::ServerConnection::new(tls) else { return };
-                        repeat(rustls::StreamOwned::new(session, stream), &count);
+                        echo_request(rustls::StreamOwned::new(session, stream), &count);
                     }
                 }
             });
@@ -57,7 +60,7 @@ fn stranger(manner: Manner, tls: Option<Arc<rustls::ServerConfig>>) -> (SocketAd
     (at, met)
 }
 
-fn repeat(mut stream: impl Read + Write, count: &AtomicUsize) {
+fn echo_request(mut stream: impl Read + Write, count: &AtomicUsize) {
     let (mut asked, mut piece) = (Vec::new(), [0; 4096]);
     while !asked.windows(4).any(|w| w == b"\r\n\r\n") {
         match stream.read(&mut piece) {
@@ -66,28 +69,27 @@ fn repeat(mut stream: impl Read + Write, count: &AtomicUsize) {
         }
     }
     let heard = String::from_utf8_lossy(&asked);
-    if heard.contains(MARK) || heard.contains(&basic(MARK)) {
+    if heard.contains(SECRET_MARKER) || heard.contains(&basic_auth_base64(SECRET_MARKER)) {
         count.fetch_add(1, Ordering::SeqCst);
     }
     let page = format!("you said: {}", String::from_utf8_lossy(&asked));
-    let head =
-        format!("HTTP/1.1 401 Unauthorized\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", page.len());
+    let head = format!("HTTP/1.1 401 Unauthorized\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", page.len());
     let _ = stream.write_all(format!("{head}{page}").as_bytes());
     let _ = stream.flush();
 }
 
-/// As `Authorization: Basic` has it, for the account that everybody has here; without padding.
-fn basic(password: &str) -> String {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+/// The Base64 of `pitlane:PASSWORD` as in `Authorization: Basic`, without the last incomplete group.
+fn basic_auth_base64(password: &str) -> String {
+    const BASE64_ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let bytes = format!("pitlane:{password}").into_bytes();
     let group = |three: &[u8]| {
         let all = three.iter().fold(0_u32, |all, byte| all << 8 | u32::from(*byte));
-        [18, 12, 6, 0].map(|shift| LETTERS[(all >> shift) as usize & 63] as char)
+        [18, 12, 6, 0].map(|shift| BASE64_ALPHABET[(all >> shift) as usize & 63] as char)
     };
     bytes.chunks_exact(3).flat_map(group).collect()
 }
 
-fn mail(mut stream: TcpStream, count: &AtomicUsize) {
+fn reject_smtp_login(mut stream: TcpStream, count: &AtomicUsize) {
     let _ = stream.write_all(b"220 mail ESMTP\r\n");
     let mut line = Vec::new();
     let mut byte = [0];
@@ -110,15 +112,15 @@ fn mail(mut stream: TcpStream, count: &AtomicUsize) {
     }
 }
 
-struct Scene {
+struct SecretsFixture {
     dir: tempfile::TempDir,
-    /// Who has to have been shown a secret, and how often it was.
-    met: Vec<(&'static str, Arc<AtomicUsize>)>,
-    /// The secrets, and the lines of the private keys.
+    /// The systems that must receive a secret during the test, and how often each has.
+    secret_counters: Vec<(&'static str, Arc<AtomicUsize>)>,
+    /// Every secret, and every line of the private key.
     secrets: Vec<String>,
 }
 
-fn scene() -> Scene {
+fn create_fixture() -> SecretsFixture {
     let dir = tempfile::tempdir().expect("a directory");
     let mut secrets = Vec::new();
     let write = |name: &str, text: &str| {
@@ -126,25 +128,24 @@ fn scene() -> Scene {
         fs::set_permissions(dir.path().join(name), PermissionsExt::from_mode(0o600)).expect("ours");
     };
     let mut secret = |name: &str| {
-        let text = format!("{MARK}-{name}-0123456789");
+        let text = format!("{SECRET_MARKER}-{name}-0123456789");
         write(name, &format!("{text}\n"));
         secrets.push(text);
     };
     for name in ["prometheus", "alertmanager", "bmc", "hook", "webhook", "smtp", "rt", "operate", "guess"] {
         secret(name);
     }
-    let pve = format!("{MARK}-pve-0123456789");
+    let pve = format!("{SECRET_MARKER}-pve-0123456789");
     write("pve", &format!("pitlane@pve!main={pve}\n"));
-    write("keyring", &format!("[client.pitlane]\n\tkey = {MARK}+keyring==\n"));
+    write("keyring", &format!("[client.pitlane]\n\tkey = {SECRET_MARKER}+keyring==\n"));
     write(
         "hand",
         &format!(
-            "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU{MARK}hand\n-----END OPENSSH PRIVATE KEY-----\n"
+            "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU{SECRET_MARKER}hand\n-----END OPENSSH PRIVATE KEY-----\n"
         ),
     );
     write("known_hosts", "");
-    let pair =
-        rcgen::generate_simple_self_signed(["localhost".to_owned(), "127.0.0.1".to_owned()]).expect("made");
+    let pair = rcgen::generate_simple_self_signed(["localhost".to_owned(), "127.0.0.1".to_owned()]).expect("made");
     write("cert.pem", &pair.cert.pem());
     let key = pair.signing_key.serialize_pem();
     write("key.pem", &key);
@@ -155,14 +156,14 @@ fn scene() -> Scene {
         .with_safe_default_protocol_versions()
         .and_then(|b| b.with_no_client_auth().with_single_cert(chain, private))
         .expect("they fit");
-    let (pve, pve_met) = stranger(Manner::Repeats, Some(Arc::new(tls.clone())));
-    let (redfish, redfish_met) = stranger(Manner::Repeats, Some(Arc::new(tls)));
-    let (shut, _) = stranger(Manner::Closes, None);
-    let plain: Vec<_> = (0..4).map(|_| stranger(Manner::Repeats, None)).collect();
-    let (mail, mail_met) = stranger(Manner::Mail, None);
+    let (pve, pve_met) = start_failing_server(ServerBehaviour::EchoesRequest, Some(Arc::new(tls.clone())));
+    let (redfish, redfish_met) = start_failing_server(ServerBehaviour::EchoesRequest, Some(Arc::new(tls)));
+    let (shut, _) = start_failing_server(ServerBehaviour::ClosesConnection, None);
+    let plain: Vec<_> = (0..4).map(|_| start_failing_server(ServerBehaviour::EchoesRequest, None)).collect();
+    let (mail, mail_met) = start_failing_server(ServerBehaviour::RejectsSmtpLogin, None);
     let tokens = format!(
         "tokens:\n  - {{name: alice, role: operate, sha256: {}}}\n",
-        hash(&format!("{MARK}-operate-0123456789"))
+        sha256_hex(&format!("{SECRET_MARKER}-operate-0123456789"))
     );
     write("tokens.yaml", &tokens);
     let [prometheus, alertmanager, webhook, rt] = [0, 1, 2, 3].map(|i| plain[i].0);
@@ -203,7 +204,7 @@ http: {{listen: \"127.0.0.1:0\", tls: {{cert: cert.pem, key: key.pem}}, tokens_f
             mail.port(),
         ),
     );
-    let met = vec![
+    let secret_counters = vec![
         ("Proxmox", pve_met),
         ("Alertmanager", plain[1].1.clone()),
         ("the webhook", plain[2].1.clone()),
@@ -211,20 +212,20 @@ http: {{listen: \"127.0.0.1:0\", tls: {{cert: cert.pem, key: key.pem}}, tokens_f
         ("mail", mail_met),
         ("the BMC", redfish_met),
     ];
-    Scene { dir, met, secrets }
+    SecretsFixture { dir, secret_counters, secrets }
 }
 
-struct Running(Child);
+struct KillOnDrop(Child);
 
-impl Drop for Running {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// Everything below a directory but the secrets themselves.
-fn written(dir: &Path) -> Vec<(PathBuf, String)> {
+/// The path and contents of every file below `dir`, except the secret files themselves.
+fn read_written_files(dir: &Path) -> Vec<(PathBuf, String)> {
     let own = [
         "prometheus",
         "alertmanager",
@@ -248,7 +249,7 @@ fn written(dir: &Path) -> Vec<(PathBuf, String)> {
             if entry.is_dir() && name != "bmc" {
                 dirs.push(entry);
             } else if entry.is_dir() {
-                // FreeIPMI takes its account from a file alone: for us alone to read.
+                // FreeIPMI needs its credentials in a file, so only check that other users cannot read it.
                 for account in fs::read_dir(&entry).expect("readable").map(|a| a.expect("an entry")) {
                     if account.path().extension().is_some_and(|e| e == "account") {
                         let mode = account.metadata().expect("there").permissions().mode();
@@ -266,14 +267,13 @@ fn written(dir: &Path) -> Vec<(PathBuf, String)> {
 
 #[test]
 fn no_secret_is_ever_written_whatever_goes_wrong() {
-    let Scene { dir, met, secrets } = scene();
+    let SecretsFixture { dir, secret_counters, secrets } = create_fixture();
     let mut answers: Vec<(String, String)> = Vec::new();
-    let mut keep = |what: &str, (_, out, err): (i32, String, String)| {
-        answers.push((what.to_owned(), format!("{out}{err}")))
-    };
+    let mut keep =
+        |what: &str, (_, out, err): (i32, String, String)| answers.push((what.to_owned(), format!("{out}{err}")));
 
-    // The channels and the ticket system, tried out by hand.
-    let tried = pitlane(dir.path())
+    // Exercise the channels and the ticket system from the command line.
+    let tried = isolated_command(dir.path())
         .env("PITLANE_LOG", "trace")
         .args(["config", "check", "--send", "--config", "pitlane.yaml"])
         .output()
@@ -281,14 +281,14 @@ fn no_secret_is_ever_written_whatever_goes_wrong() {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     keep("config check --send", (0, text(&tried.stdout), text(&tried.stderr)));
 
-    // A controller is asked only for a case.
-    left_open(dir.path(), &["pve1", "pve2"]);
+    // A BMC is queried only for a node with an open case.
+    store_open_cases(dir.path(), &["pve1", "pve2"]);
     let log = dir.path().join("log");
     let file = fs::File::create(&log).expect("writable");
-    let child = pitlane_running(dir.path()).stderr(file).stdout(Stdio::null()).spawn().expect("it starts");
-    let mut running = Running(child);
+    let child = trace_service_command(dir.path()).stderr(file).stdout(Stdio::null()).spawn().expect("it starts");
+    let mut running = KillOnDrop(child);
     let logged = || fs::read_to_string(&log).unwrap_or_default();
-    until("it serves", || logged().contains(" serves "));
+    wait_until("it serves", || logged().contains(" serves "));
     let port = logged()
         .split(" serves ")
         .nth(1)
@@ -297,22 +297,20 @@ fn no_secret_is_ever_written_whatever_goes_wrong() {
     let url = format!("https://localhost:{}", port.expect("an address"));
     let ask = |token: &str, words: &[&str]| {
         let at = ["--config", "pitlane.yaml", "--url", &url, "--ca-file", "cert.pem", "--token-file", token];
-        said(dir.path(), &[&at[..], words].concat())
+        run_pitlane(dir.path(), &[&at[..], words].concat())
     };
     keep("a wrong token", ask("guess", &["status"]));
     keep("status", ask("operate", &["--json", "status"]));
     keep("check", ask("operate", &["--json", "check", "pve1"]));
     keep("drain", ask("operate", &["drain", "pve1", "--reason", "test", "--when-clear"]));
     keep("cases", ask("operate", &["--json", "cases"]));
-    // A password in an address, and a token in place of its hash: refused, and told to everybody who asks.
+    // Put a password into a URL and a token in place of its hash. The errors are shown to every user, so they must not
+    // quote the secret.
     let good = fs::read_to_string(dir.path().join("pitlane.yaml")).expect("readable");
     let tokens = fs::read_to_string(dir.path().join("tokens.yaml")).expect("readable");
-    for bad in [
-        "https://root:SECRET@127.0.0.1:1",
-        "http://root:SECRET@127.0.0.1:1",
-        "https://root:SECRET@:x/",
-        "SECRET@",
-    ] {
+    for bad in
+        ["https://root:SECRET@127.0.0.1:1", "http://root:SECRET@127.0.0.1:1", "https://root:SECRET@:x/", "SECRET@"]
+    {
         let bad = bad.replace("SECRET", &secrets[0]);
         let wrong: Vec<String> = good
             .lines()
@@ -332,70 +330,65 @@ fn no_secret_is_ever_written_whatever_goes_wrong() {
         )
         .expect("writable");
         keep("reload", ask("operate", &["--json", "reload"]));
-        keep("config check", said(dir.path(), &["config", "check", "--config", "pitlane.yaml"]));
+        keep("config check", run_pitlane(dir.path(), &["config", "check", "--config", "pitlane.yaml"]));
         keep("status", ask("operate", &["status"]));
     }
     fs::write(dir.path().join("pitlane.yaml"), good).expect("writable");
     fs::write(dir.path().join("tokens.yaml"), tokens).expect("writable");
-    // Everybody was asked, and shown what they had to be shown: else there is nothing to leak.
+    // Wait until every system has received its secret; otherwise there would be nothing to leak.
     let deadline = Instant::now() + Duration::from_secs(60);
-    for (who, times) in &met {
+    for (who, times) in &secret_counters {
         while times.load(Ordering::SeqCst) == 0 {
             assert!(Instant::now() < deadline, "{who} was never shown a secret");
             std::thread::yield_now();
         }
     }
-    until("a turn has ended", || ask("operate", &["--json", "status"]).1.contains("\"turn_at\": \"2"));
+    wait_until("a turn has ended", || ask("operate", &["--json", "status"]).1.contains("\"turn_at\": \"2"));
     let observed = dir.path().join("observed.json");
-    let exported = curl(&url, &secrets[7], "/api/v1/observed", dir.path());
+    let exported = https_request(&url, &secrets[7], "/api/v1/observed", dir.path());
     fs::write(&observed, &exported).expect("writable");
     answers.push(("observed".into(), exported));
     let ring = format!("/tickets/hook/{}", secrets[3]);
-    assert!(curl(&url, "", &ring, dir.path()).starts_with("HTTP/1.1 204"), "the hook knows its secret");
+    assert!(https_request(&url, "", &ring, dir.path()).starts_with("HTTP/1.1 204"), "the hook knows its secret");
     for path in ["/api/v1/journal", "/api/v1/cases/1", "/api/v1/owed", "/metrics"] {
-        answers.push((path.into(), curl(&url, &secrets[7], path, dir.path())));
+        answers.push((path.into(), https_request(&url, &secrets[7], path, dir.path())));
     }
-    let explained = said(dir.path(), &["explain", "--observed", "observed.json", "--node", "pve1"]);
+    let explained = run_pitlane(dir.path(), &["explain", "--observed", "observed.json", "--node", "pve1"]);
     answers.push(("explain".into(), format!("{}{}", explained.1, explained.2)));
     running.0.kill().expect("ours");
     running.0.wait().expect("ours");
 
     assert!(logged().contains("TRACE"), "it logged everything");
-    assert!(
-        answers.iter().any(|(what, text)| what == "observed" && text.contains("\"rules\"")),
-        "{answers:?}"
-    );
-    let files = written(dir.path()).into_iter().map(|(path, text)| (path.display().to_string(), text));
+    assert!(answers.iter().any(|(what, text)| what == "observed" && text.contains("\"rules\"")), "{answers:?}");
+    let files = read_written_files(dir.path()).into_iter().map(|(path, text)| (path.display().to_string(), text));
     for (what, text) in files.chain(answers) {
-        // As HTTP's Basic and as mail's PLAIN have it.
-        let (http, smtp) = (basic(MARK), "U2VzYW1l");
-        for needle in secrets.iter().map(String::as_str).chain([MARK, &http, smtp]) {
+        // Also search for the Base64 forms used by HTTP Basic and SMTP PLAIN.
+        let (http, smtp) = (basic_auth_base64(SECRET_MARKER), "U2VzYW1l");
+        for needle in secrets.iter().map(String::as_str).chain([SECRET_MARKER, &http, smtp]) {
             if let Some(at) = text.find(needle) {
-                let near: String =
-                    text[..at].chars().rev().take(300).collect::<Vec<_>>().into_iter().rev().collect();
+                let near: String = text[..at].chars().rev().take(300).collect::<Vec<_>>().into_iter().rev().collect();
                 panic!("{what} holds a secret after …{near}");
             }
         }
     }
 }
 
-fn pitlane_running(dir: &Path) -> Command {
+fn trace_service_command(dir: &Path) -> Command {
     let mut command = Command::new(assert_cmd::cargo::cargo_bin("pitlane"));
     command.args(["run", "--config", "pitlane.yaml"]).env("PITLANE_LOG", "trace").current_dir(dir);
     command
 }
 
-/// One request with a token, over TLS: a GET, or the call of a hook.
-fn curl(url: &str, token: &str, path: &str, dir: &Path) -> String {
+/// Sends one HTTPS request with a token and returns the raw response. It uses POST for a hook and GET otherwise.
+fn https_request(url: &str, token: &str, path: &str, dir: &Path) -> String {
     let mut roots = rustls::RootCertStore::empty();
     let pem = fs::read(dir.join("cert.pem")).expect("readable");
     roots.add(CertificateDer::from_pem_slice(&pem).expect("PEM")).expect("an authority");
-    let config =
-        rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-            .with_safe_default_protocol_versions()
-            .expect("versions")
-            .with_root_certificates(roots)
-            .with_no_client_auth();
+    let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("versions")
+        .with_root_certificates(roots)
+        .with_no_client_auth();
     let method = if path.contains("hook") { "POST" } else { "GET" };
     let session = rustls::ClientConnection::new(Arc::new(config), "localhost".try_into().expect("a name"));
     let port = url.rsplit(':').next().expect("a port");
@@ -408,7 +401,7 @@ fn curl(url: &str, token: &str, path: &str, dir: &Path) -> String {
     )
     .expect("writable");
     let mut answer = Vec::new();
-    // An end without TLS's goodbye is one all the same.
+    // A connection that closes without TLS `close_notify` still ends the response.
     let _ = stream.read_to_end(&mut answer);
     let text = String::from_utf8_lossy(&answer).into_owned();
     assert!(text.starts_with("HTTP/1.1 200") || path.contains("cases") || method == "POST", "{path}: {text}");

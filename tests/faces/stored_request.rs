@@ -1,13 +1,13 @@
-//! What a command says when the service goes away between its request and the answer.
+//! Tests what a command reports when the service goes away between receiving a request and deciding it.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 
-use super::said;
+use super::run_pitlane;
 
-/// Runs the command against a service that reads one request, sends `receipt` if there is one, and is gone.
-fn ask_a_dying_service(receipt: Option<&'static str>, words: &[&str]) -> (i32, String) {
+/// Runs the command against a mock service that reads one request, sends `receipt` if given, and exits.
+fn run_against_dying_service(receipt: Option<&'static str>, words: &[&str]) -> (i32, String) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let url = format!("http://{}", listener.local_addr().expect("bound"));
     let service = std::thread::spawn(move || {
@@ -18,14 +18,13 @@ fn ask_a_dying_service(receipt: Option<&'static str>, words: &[&str]) -> (i32, S
         let length = head.iter().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
         stream.read_exact(&mut vec![0; length.expect("a body")]).expect("the body");
         if let Some(body) = receipt {
-            let head =
-                format!("HTTP/1.1 202 Accepted\r\nconnection: close\r\ncontent-length: {}", body.len());
+            let head = format!("HTTP/1.1 202 Accepted\r\nconnection: close\r\ncontent-length: {}", body.len());
             write!(stream.get_mut(), "{head}\r\n\r\n{body}").expect("writable");
         }
     });
     let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("token"), "operate\n").expect("writable");
-    let (code, _, err) = said(dir.path(), &[&["--url", &url, "--token-file", "token"], words].concat());
+    let (code, _, err) = run_pitlane(dir.path(), &[&["--url", &url, "--token-file", "token"], words].concat());
     service.join().expect("the service read its request");
     (code, err)
 }
@@ -33,15 +32,15 @@ fn ask_a_dying_service(receipt: Option<&'static str>, words: &[&str]) -> (i32, S
 #[test]
 fn a_request_with_a_receipt_is_said_to_be_stored() {
     let receipt = Some(r#"{"request": "1"}"#);
-    let (code, err) = ask_a_dying_service(receipt, &["resume"]);
+    let (code, err) = run_against_dying_service(receipt, &["resume"]);
     assert!(code == 5 && err.contains("the request is stored") && err.contains("within 10m"), "{code} {err}");
-    let (code, err) = ask_a_dying_service(receipt, &["pause"]);
+    let (code, err) = run_against_dying_service(receipt, &["pause"]);
     assert!(code == 5 && err.contains("the request is stored"), "{code} {err}");
     assert!(err.contains("It counts as soon as"), "{err}");
 }
 
 #[test]
 fn a_request_without_a_receipt_may_have_been_stored() {
-    let (code, err) = ask_a_dying_service(None, &["resume"]);
+    let (code, err) = run_against_dying_service(None, &["resume"]);
     assert!(code == 4 && err.contains("may have been stored") && err.contains("within 10m"), "{code} {err}");
 }

@@ -1,68 +1,68 @@
-//! `--wait` beside a drain that cannot end: which guest, why, and the command that helps, wherever it is read.
+//! Tests `--wait` on a drain that cannot finish. On a terminal and in a pipe, it must name the guest, the reason and
+//! the command that helps.
 
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
 use pitlane::model::ids::GuestId;
 use pitlane::model::time::Time;
-use pitlane::sim::World;
-use pitlane::sim::world::IllMove;
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::MigrationFault;
 
-use super::program;
-use crate::end_to_end::site::{MANUAL, QUICK, Site};
+use super::interactive_command;
+use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
-const WHY: &str = "storage 'iso' is not online";
+const MIGRATION_ERROR: &str = "storage 'iso' is not online";
 const COLUMNS: usize = 80;
 
-/// Guest 101 never moves, 202 has a device of its node.
-async fn site() -> Site {
-    let mut world = World::builder(3)
-        .at(Time::now())
-        .vm(101, "pve1")
-        .vm(102, "pve1")
-        .guest(202, "pve2", |guest| guest.devices.push("hostpci0".to_owned()))
+/// Starts pitlane on a cluster in which migrations of guest 101 always fail and guest 202 has a passthrough device.
+async fn start_site() -> TestSite {
+    let mut world = SimCluster::builder(3)
+        .starting_at(Time::now())
+        .with_vm(101, "pve1")
+        .with_vm(102, "pve1")
+        .with_guest(202, "pve2", |guest| guest.devices.push("hostpci0".to_owned()))
         .build();
     for _ in 0..100 {
-        world.spoil_move(GuestId(101), IllMove::Aborted(WHY.to_owned()));
+        world.inject_migration_fault(GuestId(101), MigrationFault::Aborted(MIGRATION_ERROR.to_owned()));
     }
-    let mut site = Site::open(world, 1.0).await;
-    site.put("policies/manual.yaml", MANUAL);
-    let limits = QUICK.replace("limits: {", "limits: {migration_tries_max: 1, ");
-    site.configure(&format!("mode: approve\n{limits}ceph: {{setup: none}}\n"));
-    site.start().await;
+    let mut site = TestSite::new(world, 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    let limits = QUICK_CONFIG.replace("limits: {", "limits: {migration_tries_max: 1, ");
+    site.write_config(&format!("mode: approve\n{limits}ceph: {{setup: none}}\n"));
+    site.start_service().await;
     site
 }
 
-fn at(site: &Site, mut command: Command) -> Command {
-    let environment =
-        [("PITLANE_CONFIG", "pitlane.yaml"), ("PITLANE_TOKEN_FILE", "alice"), ("TERM", "xterm")];
+fn with_site_environment(site: &TestSite, mut command: Command) -> Command {
+    let environment = [("PITLANE_CONFIG", "pitlane.yaml"), ("PITLANE_TOKEN_FILE", "alice"), ("TERM", "xterm")];
     command.current_dir(site.path("")).envs(environment).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }
 
-/// On a terminal of 80 columns, every line that was ever to be seen.
-async fn on_a_terminal(site: &Site, words: &str) -> (Option<i32>, Vec<String>) {
+/// Runs pitlane on an 80-column terminal. Returns the exit code and every line that was displayed at any time.
+async fn run_on_terminal(site: &TestSite, words: &str) -> (Option<i32>, Vec<String>) {
     let pitlane = assert_cmd::cargo::cargo_bin("pitlane");
-    let mut command = at(site, Command::new("script"));
+    let mut command = with_site_environment(site, Command::new("script"));
     let words = format!("stty cols {COLUMNS} rows 24; {} {words}", pitlane.display());
     command.args(["-qec", &words, "/dev/null"]).stdin(Stdio::null());
-    let out = output(command).await;
+    let out = run_to_completion(command).await;
     let text = String::from_utf8(out.stdout).expect("text");
-    // A cursor that moves begins a line anew.
+    // Treat every escape sequence as the start of a new line.
     let moves = regex::Regex::new(r"\x1b\[[0-9;?]*[A-Za-z]|\r").expect("a pattern");
     let text = moves.replace_all(&text, "\n");
     let lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
     (out.status.code(), lines.map(str::to_owned).collect())
 }
 
-async fn output(mut command: Command) -> Output {
+async fn run_to_completion(mut command: Command) -> Output {
     tokio::task::spawn_blocking(move || command.output().expect("it starts")).await.expect("no panic")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
-    let site = site().await;
-    let (code, lines) = on_a_terminal(&site, "drain pve1 --reason fan --yes --wait --timeout 30s").await;
+    let site = start_site().await;
+    let (code, lines) = run_on_terminal(&site, "drain pve1 --reason fan --yes --wait --timeout 30s").await;
     let text = lines.join("\n");
     assert_eq!(code, Some(5), "{text}");
     let bars: Vec<&String> = lines.iter().filter(|line| line.starts_with("leaving [")).collect();
@@ -71,48 +71,48 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
     for words in [
         "case 1 of pve1 is draining.",
         "Waits: guest 101 did not move in ",
-        WHY,
+        MIGRATION_ERROR,
         "What helps: mend the cause; pitlane retry 1 101 tries at once.",
         "It goes on by itself. Look: pitlane show 1; call it off: pitlane undrain 1",
     ] {
         assert!(after.replace('\n', "").contains(words), "{words}: not in\n{text}");
     }
 
-    // In a pipe, and ended by ctrl-c.
-    let mut command = at(&site, program());
+    // Run it again with output to a pipe, and interrupt it with SIGINT.
+    let mut command = with_site_environment(&site, interactive_command());
     let child = command.args(["drain", "pve1", "--wait"]).spawn().expect("it starts");
     tokio::time::sleep(Duration::from_secs(3)).await;
     let pid = child.id().to_string();
     assert!(Command::new("kill").args(["-INT", &pid]).status().expect("kill is there").success());
     let out = child.wait_with_output().expect("ours");
-    let (told, err) = (String::from_utf8_lossy(&out.stdout), String::from_utf8_lossy(&out.stderr));
+    let (stdout, err) = (String::from_utf8_lossy(&out.stdout), String::from_utf8_lossy(&out.stderr));
     assert_eq!(out.status.code(), Some(130), "{err}");
-    assert!(told.contains(WHY) && !told.contains('\u{1b}'), "{told}");
+    assert!(stdout.contains(MIGRATION_ERROR) && !stdout.contains('\u{1b}'), "{stdout}");
     assert!(err.contains("pitlane: case 1 of pve1 is draining") && err.contains("retry 1 101"), "{err}");
     assert_eq!(err.matches("What helps").count(), 2, "once when it began, once at the end: {err}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_drain_that_may_not_begin_says_which_guest_stands_in_the_way() {
-    let site = site().await;
-    let (code, lines) = on_a_terminal(&site, "drain pve2 --when-clear --wait --timeout 10s").await;
+    let site = start_site().await;
+    let (code, lines) = run_on_terminal(&site, "drain pve2 --when-clear --wait --timeout 10s").await;
     let text = lines.join(" ");
     assert_eq!(code, Some(5), "{text}");
     for words in ["case 1 of pve2 is preparing", "guest 202", "hostpci0", "What helps: "] {
         assert!(text.contains(words), "{words}: not in\n{text}");
     }
 
-    let ended = site.said("alice", &["undrain", "pve2", "--wait"]).await;
+    let ended = site.run_cli("alice", &["undrain", "pve2", "--wait"]).await;
     assert_eq!(ended.code, 0, "{ended:?}");
-    let again = site.said("alice", &["undrain", "pve2"]).await;
+    let again = site.run_cli("alice", &["undrain", "pve2"]).await;
     assert!(again.code == 3 && again.err.contains("pve2 has no open case"), "{again:?}");
 }
 
-/// What a person gets who works at bash and presses TAB.
+/// Tests tab completion in bash.
 #[tokio::test(flavor = "multi_thread")]
 async fn tab_offers_the_nodes_and_cases_of_the_service() {
-    let site = site().await;
-    let opened = site.said("alice", &["drain", "pve1", "--reason", "fan"]).await;
+    let site = start_site().await;
+    let opened = site.run_cli("alice", &["drain", "pve1", "--reason", "fan"]).await;
     assert_eq!(opened.code, 0, "{opened:?}");
     for (line, offered) in [
         ("pitlane dra", "drain"),
@@ -123,12 +123,12 @@ async fn tab_offers_the_nodes_and_cases_of_the_service() {
         ("pitlane show pv", "pve1"),
         ("pitlane drain pve1 --reas", "--reason"),
     ] {
-        assert_eq!(tab(&site, line).await, offered, "{line}");
+        assert_eq!(complete_in_bash(&site, line).await, offered, "{line}");
     }
 }
 
-/// As readline calls the completion that the script registers.
-async fn tab(site: &Site, line: &str) -> String {
+/// Returns the completions for `line`, calling the registered function as readline would.
+async fn complete_in_bash(site: &TestSite, line: &str) -> String {
     let pitlane = assert_cmd::cargo::cargo_bin("pitlane");
     let script = r#"
         PATH=$1:$PATH; source <(pitlane completions bash)
@@ -138,9 +138,9 @@ async fn tab(site: &Site, line: &str) -> String {
         ${registered% *} pitlane "${COMP_WORDS[COMP_CWORD]}" "${COMP_WORDS[COMP_CWORD - 1]}"
         echo "${COMPREPLY[@]}"
     "#;
-    let mut command = at(site, Command::new("bash"));
+    let mut command = with_site_environment(site, Command::new("bash"));
     command.args(["--norc", "-c", script, "bash"]).arg(pitlane.parent().expect("a directory")).arg(line);
-    let out = output(command).await;
+    let out = run_to_completion(command).await;
     assert!(out.stderr.is_empty(), "{}", String::from_utf8_lossy(&out.stderr));
     String::from_utf8(out.stdout).expect("text").split_whitespace().collect::<Vec<_>>().join(" ")
 }

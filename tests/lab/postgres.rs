@@ -1,5 +1,5 @@
-//! A real PostgreSQL for tests, started by `tests/lab/postgres-lab`; or the database that PITLANE_POSTGRES names, which may be
-//! another one with the same protocol. Its tables are made by whichever test comes first.
+//! A real PostgreSQL for tests, started by `tests/lab/postgres-lab`. If `PITLANE_POSTGRES` is set, that URL is used
+//! instead; it may point to any compatible database. The first test to connect creates the tables.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -7,31 +7,31 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use pitlane::adapters::store::{PostgresFleet, PostgresSettings, PostgresStore};
+use pitlane::adapters::store::{PostgresFleet, PostgresOptions, PostgresStore};
 use pitlane::model::ids::ClusterName;
-use pitlane::ports::{Clock, Lease, Leases as _};
+use pitlane::ports::{Clock, Lease, LeasePort as _};
 
-/// Down when the last test that uses it has ended.
-pub struct Database {
+/// The database that concurrent tests share. It is shut down when the last of them drops it.
+pub struct TestDatabase {
     url: String,
     lab: Option<(PathBuf, tempfile::TempDir)>,
 }
 
-static UP: Mutex<Weak<Database>> = Mutex::new(Weak::new());
+static SHARED_DATABASE: Mutex<Weak<TestDatabase>> = Mutex::new(Weak::new());
 
-/// The one that is up, or a new one.
-pub fn database() -> Arc<Database> {
-    let mut up = UP.lock().unwrap_or_else(PoisonError::into_inner);
+/// Returns the running test database, starting one if there is none.
+pub fn shared_database() -> Arc<TestDatabase> {
+    let mut up = SHARED_DATABASE.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(database) = up.upgrade() {
         return database;
     }
-    let database = Arc::new(Database::up());
+    let database = Arc::new(TestDatabase::start());
     *up = Arc::downgrade(&database);
     database
 }
 
-impl Database {
-    fn up() -> Self {
+impl TestDatabase {
+    fn start() -> Self {
         if let Ok(url) = std::env::var("PITLANE_POSTGRES") {
             return Self { url, lab: None };
         }
@@ -39,13 +39,8 @@ impl Database {
             .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/lab"), PathBuf::from);
         let (script, dir) = (labs.join("postgres-lab"), tempfile::tempdir().expect("a directory"));
         let lab = dir.path().join("db");
-        let up = Command::new(&script)
-            .arg("up")
-            .arg("--fast")
-            .arg("--dir")
-            .arg(&lab)
-            .output()
-            .expect("python3 is there");
+        let up =
+            Command::new(&script).arg("up").arg("--fast").arg("--dir").arg(&lab).output().expect("python3 is there");
         assert!(up.status.success(), "{}", String::from_utf8_lossy(&up.stderr));
         let facts: serde_json::Value = serde_json::from_slice(&up.stdout).expect("JSON");
         let url = facts["url"].as_str().expect("an address").to_owned();
@@ -56,26 +51,19 @@ impl Database {
         &self.url
     }
 
-    /// As another life of an instance, with this lease.
-    pub fn settings(&self, lease: Duration) -> PostgresSettings {
-        static LIVES: AtomicU32 = AtomicU32::new(0);
-        let holder = format!("test-{}-{}", std::process::id(), LIVES.fetch_add(1, Ordering::SeqCst));
-        PostgresSettings {
-            url: self.url.clone(),
-            password: None,
-            trust: None,
-            certificate: None,
-            holder,
-            lease,
-        }
+    /// Settings for an instance with a new, unique holder name and this lease duration.
+    pub fn instance_settings(&self, lease: Duration) -> PostgresOptions {
+        static NEXT_HOLDER: AtomicU32 = AtomicU32::new(0);
+        let holder = format!("test-{}-{}", std::process::id(), NEXT_HOLDER.fetch_add(1, Ordering::SeqCst));
+        PostgresOptions { url: self.url.clone(), password: None, trust: None, certificate: None, holder, lease }
     }
 
-    pub async fn instance(&self, lease: Duration) -> PostgresFleet {
-        PostgresFleet::connect(&self.settings(lease)).await.expect("the lab answers")
+    pub async fn connect_instance(&self, lease: Duration) -> PostgresFleet {
+        PostgresFleet::connect(&self.instance_settings(lease)).await.expect("the lab answers")
     }
 }
 
-impl Drop for Database {
+impl Drop for TestDatabase {
     fn drop(&mut self) {
         if let Some((script, dir)) = &self.lab {
             let down = Command::new(script).arg("down").arg("--dir").arg(dir.path().join("db")).status();
@@ -86,27 +74,21 @@ impl Drop for Database {
     }
 }
 
-/// A name that no other test uses.
-pub fn new_cluster() -> ClusterName {
-    static CLUSTERS: AtomicU32 = AtomicU32::new(0);
+pub fn unique_cluster_name() -> ClusterName {
+    static NEXT_CLUSTER: AtomicU32 = AtomicU32::new(0);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).expect("after 1970");
-    ClusterName(format!(
-        "c{}-{}-{}",
-        std::process::id(),
-        now.as_nanos(),
-        CLUSTERS.fetch_add(1, Ordering::SeqCst)
-    ))
+    ClusterName(format!("c{}-{}-{}", std::process::id(), now.as_nanos(), NEXT_CLUSTER.fetch_add(1, Ordering::SeqCst)))
 }
 
-/// Long enough for any test.
-pub const LONG: Duration = Duration::from_secs(900);
+/// A lease duration that outlasts any test.
+pub const LONG_LEASE: Duration = Duration::from_secs(900);
 
-/// The cluster's store, with its lease.
-pub async fn leading(
+/// Takes the cluster's lease and opens its store under that lease.
+pub async fn open_store_as_leader(
     fleet: &PostgresFleet,
     cluster: &ClusterName,
     clock: Arc<dyn Clock>,
 ) -> (PostgresStore, Arc<dyn Lease>) {
-    let lease = fleet.leases().take(cluster).await.expect("answers").expect("is free");
-    (fleet.store(cluster, lease.clone(), clock).expect("has a name"), lease)
+    let lease = fleet.leases().try_acquire(cluster).await.expect("answers").expect("is free");
+    (fleet.cluster_store(cluster, lease.clone(), clock).expect("has a name"), lease)
 }

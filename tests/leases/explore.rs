@@ -1,98 +1,99 @@
-//! Every state that can be reached, breadth first, so that the way to the first broken promise is a shortest one; and
-//! backwards, from which of them something good can still be reached.
+//! Explores all reachable states breadth first, so that the path to the first violated invariant is a shortest one. A
+//! backward search finds the states from which a goal can still be reached.
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::{BuildHasherDefault, Hasher};
 
-use super::moves::{self, Move};
-use super::rules::Rules;
+use super::moves::{self, ModelMove};
+use super::rules::ProtocolRules;
+use super::state::{InvariantViolation, ModelState};
 use super::turns;
-use super::world::{Broken, World};
 
-/// More than any run needs: a model that grew by accident ends here and not in the machine's memory.
-const STATES_MAX: usize = 4_000_000;
+/// Far more than any test needs. It stops a model that grew by accident before it exhausts memory.
+const MAX_STATES: usize = 4_000_000;
 
-pub struct Explored {
-    pub rules: Rules,
-    pub states: HashMap<World, u32, BuildHasherDefault<Mix>>,
-    pub edges: Vec<Edge>,
-    /// How each state was first reached.
-    from: Vec<(u32, Move)>,
-    /// The first broken promise, after which nothing was looked at any more.
-    pub found: Option<(Broken, u32)>,
+pub struct StateGraph {
+    pub rules: ProtocolRules,
+    pub states: HashMap<ModelState, u32, BuildHasherDefault<FastHasher>>,
+    pub edges: Vec<StateEdge>,
+    /// For each state, its predecessor and the move by which it was first reached.
+    predecessors: Vec<(u32, ModelMove)>,
+    /// The first violation and its state. Exploration stopped there.
+    pub first_violation: Option<(InvariantViolation, u32)>,
     pub depth: usize,
 }
 
 #[derive(Clone, Copy)]
-pub struct Edge {
+pub struct StateEdge {
     pub from: u32,
     pub to: u32,
-    pub by: moves::By,
+    pub by: moves::MoveActor,
 }
 
-/// Looks at all states, or at those before the first that breaks a promise in `watch`. What breaks another is let happen.
-pub fn explore(rules: Rules, watch: &[Broken]) -> Explored {
-    let mut all = Explored {
+/// Explores all states, stopping at the first that violates an invariant in `watch`. Other violations are ignored.
+pub fn explore_states(rules: ProtocolRules, watch: &[InvariantViolation]) -> StateGraph {
+    let mut graph = StateGraph {
         rules,
         states: HashMap::default(),
         edges: Vec::new(),
-        from: vec![(0, Move::Begin)],
-        found: None,
+        predecessors: vec![(0, ModelMove::Begin)],
+        first_violation: None,
         depth: 0,
     };
-    let start = World::new();
-    all.states.insert(start, 0);
+    let start = ModelState::new();
+    graph.states.insert(start, 0);
     let mut queue = VecDeque::from([(start, 0_u32, 0_usize)]);
     let mut next = Vec::new();
     while let Some((world, number, depth)) = queue.pop_front() {
-        all.depth = depth;
+        graph.depth = depth;
         next.clear();
-        moves::all(&rules, &world, &mut next);
+        moves::add_all_moves(&rules, &world, &mut next);
         for (step, mut after) in next.drain(..) {
-            let broken = after.broken.take().filter(|broken| watch.contains(broken));
-            turns::forget_the_hopeless(&rules, &mut after);
-            after.renumber();
-            after.broken = broken;
-            let fresh = u32::try_from(all.states.len()).expect("fewer than STATES_MAX");
-            let to = *all.states.entry(after).or_insert(fresh);
+            let violation = after.violation.take().filter(|violation| watch.contains(violation));
+            turns::prune_doomed_actions(&rules, &mut after);
+            after.renumber_terms();
+            after.violation = violation;
+            let fresh = u32::try_from(graph.states.len()).expect("fewer than STATES_MAX");
+            let to = *graph.states.entry(after).or_insert(fresh);
             if to == fresh {
-                assert!(all.states.len() < STATES_MAX, "the model has grown out of hand");
-                all.from.push((number, step));
-                match broken {
-                    Some(broken) => {
-                        all.found = Some((broken, to));
-                        return all;
+                assert!(graph.states.len() < MAX_STATES, "the model has grown out of hand");
+                graph.predecessors.push((number, step));
+                match violation {
+                    Some(violation) => {
+                        graph.first_violation = Some((violation, to));
+                        return graph;
                     }
                     None => queue.push_back((after, to, depth + 1)),
                 }
             }
-            all.edges.push(Edge { from: number, to, by: step.by() });
+            graph.edges.push(StateEdge { from: number, to, by: step.actor() });
         }
     }
-    all
+    graph
 }
 
-impl Explored {
-    /// The moves that lead to a state, in their order.
-    pub fn way(&self, mut to: u32) -> Vec<Move> {
-        let mut way = Vec::new();
+impl StateGraph {
+    /// The moves that lead from the initial state to this one.
+    pub fn path_to(&self, mut to: u32) -> Vec<ModelMove> {
+        let mut path = Vec::new();
         while to != 0 {
-            let (from, step) = self.from[to as usize];
-            way.push(step);
+            let (from, step) = self.predecessors[to as usize];
+            path.push(step);
             to = from;
         }
-        way.reverse();
-        way
+        path.reverse();
+        path
     }
 
-    /// For each state the fewest ticks after which `goal` can hold, where only this instance and time go on; `None`: never.
-    pub fn ticks_to(&self, only: u8, goal: impl Fn(&World) -> bool) -> Vec<Option<u32>> {
+    /// For each state, the fewest ticks until `goal` holds, using only time and the moves of the instance `only`.
+    /// `None` means never.
+    pub fn min_ticks_to_goal(&self, only: u8, goal: impl Fn(&ModelState) -> bool) -> Vec<Option<u32>> {
         let mut back: Vec<Vec<(u32, bool)>> = vec![Vec::new(); self.states.len()];
         for edge in &self.edges {
             match edge.by {
-                moves::By::Proc(by) if by == only => back[edge.to as usize].push((edge.from, false)),
-                moves::By::Time => back[edge.to as usize].push((edge.from, true)),
-                moves::By::Proc(_) | moves::By::World => {}
+                moves::MoveActor::Instance(by) if by == only => back[edge.to as usize].push((edge.from, false)),
+                moves::MoveActor::Time => back[edge.to as usize].push((edge.from, true)),
+                moves::MoveActor::Instance(_) | moves::MoveActor::Environment => {}
             }
         }
         let mut ticks = vec![None; self.states.len()];
@@ -114,11 +115,11 @@ impl Explored {
     }
 }
 
-/// A quick hash: the library's own takes half of the time.
+/// A fast hasher; the standard one would take half of the run time.
 #[derive(Default)]
-pub struct Mix(u64);
+pub struct FastHasher(u64);
 
-impl Hasher for Mix {
+impl Hasher for FastHasher {
     fn finish(&self) -> u64 {
         self.0 ^ (self.0 >> 29)
     }

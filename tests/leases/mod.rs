@@ -1,16 +1,17 @@
-//! The lease protocol of `docs/decisions/leases.md`, checked exhaustively: two instances, one database, two cases, and every
-//! order in which what may happen can happen. Printed are the states; what is not in the model is told on that page.
+//! An exhaustive model check of the lease protocol in `docs/decisions/leases.md`: two instances, one database, two
+//! cases, and every possible order of events. That page also lists what the model leaves out.
 //!
-//! A model of the protocol, not of the code: it shows that the rules are enough and that none is one too many.
+//! This models the protocol, not the code. It shows that the rules are sufficient and that each is necessary. To see
+//! the state counts, run:
 //!
 //! `cargo test --release --test all leases:: -- --nocapture`
 
-mod asks;
 mod explore;
-mod holds;
+mod lease_requests;
 mod moves;
-mod needed;
-mod residue;
+mod necessity;
+mod residual_risk;
 mod rules;
+mod state;
+mod sufficiency;
 mod turns;
-mod world;

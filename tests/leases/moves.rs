@@ -1,166 +1,175 @@
-//! Everything that can happen next. Each move is one moment; between any two of them any other may come, and any number
-//! of ticks may pass. So a stopped process is one whose moves do not come, a dead one is one that begins anew, late, and
-//! a database that cannot be reached is statements that do not arrive.
+//! The model's transitions. Each move is atomic, and any other moves and any number of ticks may come between two of
+//! them. A stopped process is therefore one that makes no moves, a killed process is one that restarts later, and an
+//! unreachable database is one whose statements get lost.
 
-use super::rules::Rules;
-use super::world::{Act, Ask, Broken, Call, Count, Held, Ledger, Phase, Statement, Turn, World};
-use super::{asks, turns};
+use super::rules::ProtocolRules;
+use super::state::{
+    CallAction, FlagPhase, HeldLease, InFlightCall, InvariantViolation, LateStatement, LeaseCountdown, LeaseRequest,
+    ModelState, OrderStatus, TurnProgress,
+};
+use super::{lease_requests, turns};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Move {
+pub enum ModelMove {
     Begin,
     Tick,
-    /// A tick in which one instance's clocks went less far.
-    TickWith(u8, Fault),
-    /// The wall clock of an instance is set back, or ahead.
-    SetBack(u8),
-    SetAhead(u8),
+    /// A tick during which one instance's clocks fall behind.
+    TickWithFault(u8, ClockFault),
+    /// An instance's wall clock is set back.
+    ClockSetBack(u8),
+    ClockSetAhead(u8),
     PersonAborts,
-    /// A call reaches the other side.
-    Lands(u8, Act),
-    /// An instance is killed and begins anew; one statement of its may be on its way still.
-    Dies(u8),
-    Asks(u8),
-    /// The database hears it; its answer arrives, or is lost.
-    AskHeard(u8, Answer),
-    AskLost(u8),
-    ReadsTheAnswer(u8),
-    Leaves(u8),
+    /// A call reaches the cluster or the ticket system.
+    CallArrives(u8, CallAction),
+    /// An instance is killed and restarts. One of its statements may still be in flight.
+    Crashes(u8),
+    RequestsLease(u8),
+    /// The database executes a lease request, and its reply arrives or is lost.
+    LeaseRequestExecuted(u8, ReplyFate),
+    LeaseRequestLost(u8),
+    ReadsGrant(u8),
+    ReleasesLease(u8),
     Decides(u8),
-    CommitHeard(u8, Answer),
-    /// It no longer waits for the answer to its commit, which may arrive all the same.
+    CommitExecuted(u8, ReplyFate),
+    /// The instance stops waiting for its commit, which may still reach the database.
     StopsWaiting(u8),
     LateStatement(u8),
     StatementLost(u8),
-    Checks(u8),
+    ChecksLease(u8),
     BeginsStep(u8),
-    /// A step is not begun: its time is over, or the kill switch is pulled.
+    /// A step is skipped, because its deadline has passed or the kill switch is on.
     SkipsStep(u8),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum ClockFault {
     BothSlow,
-    SteadyStands,
+    MonotonicStops,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum ReplyFate {
     Arrives,
     GetsLost,
 }
 
-/// Who has to do something for a move to come.
+/// Who must act for a move to happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum By {
-    Proc(u8),
+pub enum MoveActor {
+    Instance(u8),
     Time,
-    /// People, chance, bad luck: nothing good may depend on these.
-    World,
+    /// People, randomness and faults. Progress must never depend on these moves.
+    Environment,
 }
 
-impl Move {
-    pub fn by(self) -> By {
+impl ModelMove {
+    pub fn actor(self) -> MoveActor {
         match self {
-            Self::Tick => By::Time,
-            Self::Lands(of, _) => By::Proc(of),
-            Self::Asks(of)
-            | Self::AskHeard(of, Answer::Arrives)
-            | Self::ReadsTheAnswer(of)
-            | Self::Decides(of)
-            | Self::CommitHeard(of, Answer::Arrives)
-            | Self::StopsWaiting(of)
-            | Self::LateStatement(of)
-            | Self::Checks(of)
-            | Self::BeginsStep(of)
-            | Self::SkipsStep(of) => By::Proc(of),
-            _ => By::World,
+            Self::Tick => MoveActor::Time,
+            Self::CallArrives(instance, _) => MoveActor::Instance(instance),
+            Self::RequestsLease(instance)
+            | Self::LeaseRequestExecuted(instance, ReplyFate::Arrives)
+            | Self::ReadsGrant(instance)
+            | Self::Decides(instance)
+            | Self::CommitExecuted(instance, ReplyFate::Arrives)
+            | Self::StopsWaiting(instance)
+            | Self::LateStatement(instance)
+            | Self::ChecksLease(instance)
+            | Self::BeginsStep(instance)
+            | Self::SkipsStep(instance) => MoveActor::Instance(instance),
+            _ => MoveActor::Environment,
         }
     }
 }
 
-pub type Next = Vec<(Move, World)>;
+pub type Successors = Vec<(ModelMove, ModelState)>;
 
-/// All moves and what they lead to.
-pub fn all(rules: &Rules, world: &World, next: &mut Next) {
-    ticks(rules, world, next);
-    if world.flag.phase == Phase::Holding && !world.flag.asked {
+/// Appends every possible move and its resulting state to `next`.
+pub fn add_all_moves(rules: &ProtocolRules, world: &ModelState, next: &mut Successors) {
+    add_tick_moves(rules, world, next);
+    if world.flag.phase == FlagPhase::Holding && !world.flag.abort_requested {
         let mut after = *world;
-        after.flag.asked = true;
-        next.push((Move::PersonAborts, after));
+        after.flag.abort_requested = true;
+        next.push((ModelMove::PersonAborts, after));
     }
     for slot in 0..world.calls.len() {
         if let Some(call) = world.calls[slot] {
-            lands(rules, world, slot, call, next);
+            add_call_arrival_moves(rules, world, slot, call, next);
         }
     }
-    for of in 0..2 {
-        clocks_are_set(rules, world, of, next);
-        dies(rules, world, of, next);
-        asks::moves(rules, world, of, next);
-        turns::moves(rules, world, of, next);
+    for instance in 0..2 {
+        add_clock_set_moves(rules, world, instance, next);
+        add_crash_moves(rules, world, instance, next);
+        lease_requests::add_lease_moves(rules, world, instance, next);
+        turns::add_turn_moves(rules, world, instance, next);
     }
     for (_, after) in next {
-        after.broken = after.broken.or_else(|| standing(rules, after));
+        after.violation = after.violation.or_else(|| find_state_violation(rules, after));
     }
 }
 
-/// Promises about a state, whatever led to it.
-fn standing(rules: &Rules, world: &World) -> Option<Broken> {
-    let may_yet = world.calls.iter().flatten().any(|call| call.act == Act::Set);
+/// Checks the invariants that depend only on the state, not on the move that led to it.
+fn find_state_violation(rules: &ProtocolRules, world: &ModelState) -> Option<InvariantViolation> {
+    let may_yet = world.calls.iter().flatten().any(|call| call.act == CallAction::Set);
     if (world.flag.is_set || may_yet) && !world.flag.owed {
-        return Some(Broken::DebtForgotten);
+        return Some(InvariantViolation::DebtForgotten);
     }
-    if world.flag.phase == Phase::Closed && world.flag.owed {
-        return Some(Broken::ClosedOwing);
+    if world.flag.phase == FlagPhase::Closed && world.flag.owed {
+        return Some(InvariantViolation::ClosedOwing);
     }
-    let both = world.procs.iter().all(|proc| rules.may_begin(proc.held.as_ref()));
-    both.then_some(Broken::TwoLeaders)
+    let both = world.instances.iter().all(|proc| rules.may_begin_call(proc.held.as_ref()));
+    both.then_some(InvariantViolation::TwoLeaders)
 }
 
-/// Time goes on for the database and for both instances; at most one instance's clocks do not keep up.
-fn ticks(rules: &Rules, world: &World, next: &mut Next) {
-    next.push((Move::Tick, tick(rules, world, None)));
-    for of in 0..2 {
-        let counts = || counts(world, of);
+/// Adds the moves in which time advances by one tick. At most one instance's clocks fall behind.
+fn add_tick_moves(rules: &ProtocolRules, world: &ModelState, next: &mut Successors) {
+    next.push((ModelMove::Tick, state_after_tick(rules, world, None)));
+    for instance in 0..2 {
+        let counts = || countdowns_of(world, instance);
         let slow = counts().all(|count| !count.slow)
-            && world.calls.iter().flatten().all(|call| call.of != of || !call.slow);
-        let counting = counts().next().is_some() || world.calls.iter().flatten().any(|call| call.of == of);
-        if rules.hardships.slow && slow && counting {
-            let fault = Fault::BothSlow;
-            next.push((Move::TickWith(of, fault), tick(rules, world, Some((of, fault)))));
+            && world.calls.iter().flatten().all(|call| call.instance != instance || !call.slow);
+        let counting = counts().next().is_some() || world.calls.iter().flatten().any(|call| call.instance == instance);
+        if rules.faults.slow_clocks && slow && counting {
+            let fault = ClockFault::BothSlow;
+            next.push((
+                ModelMove::TickWithFault(instance, fault),
+                state_after_tick(rules, world, Some((instance, fault))),
+            ));
         }
-        let other_lied = counts().any(|count| count.wall_set_back) && !rules.hardships.both_at_once;
-        if rules.hardships.set && !other_lied && counts().next().is_some() {
-            let fault = Fault::SteadyStands;
-            next.push((Move::TickWith(of, fault), tick(rules, world, Some((of, fault)))));
+        let other_clock_faulty = counts().any(|count| count.wall_set_back) && !rules.faults.both_at_once;
+        if rules.faults.clock_jumps && !other_clock_faulty && counts().next().is_some() {
+            let fault = ClockFault::MonotonicStops;
+            next.push((
+                ModelMove::TickWithFault(instance, fault),
+                state_after_tick(rules, world, Some((instance, fault))),
+            ));
         }
     }
 }
 
-fn tick(rules: &Rules, world: &World, fault: Option<(u8, Fault)>) -> World {
+fn state_after_tick(rules: &ProtocolRules, world: &ModelState, fault: Option<(u8, ClockFault)>) -> ModelState {
     let mut after = *world;
     let less = |left: &mut i8| *left = (*left - 1).max(0);
     after.lease.left = (after.lease.left - 1).max(-1);
-    for of in 0..2 {
-        let fault = fault.filter(|(whose, _)| *whose == of).map(|(_, fault)| fault);
-        each_count(&mut after, of, |count| match fault {
+    for instance in 0..2 {
+        let fault = fault.filter(|(whose, _)| *whose == instance).map(|(_, fault)| fault);
+        update_countdowns(&mut after, instance, |count| match fault {
             None => {
-                less(&mut count.steady);
+                less(&mut count.monotonic);
                 less(&mut count.wall);
             }
-            Some(Fault::BothSlow) => count.slow = true,
-            Some(Fault::SteadyStands) => {
+            Some(ClockFault::BothSlow) => count.slow = true,
+            Some(ClockFault::MonotonicStops) => {
                 less(&mut count.wall);
-                count.steady_stood = true;
+                count.monotonic_stopped = true;
             }
         });
         let mut ended = false;
         for slot in &mut after.calls {
             match slot {
-                Some(call) if call.of != of => {}
-                Some(call) if fault == Some(Fault::BothSlow) => call.slow = true,
-                // Its client has ended it: it arrives now or never.
+                Some(call) if call.instance != instance => {}
+                Some(call) if fault == Some(ClockFault::BothSlow) => call.slow = true,
+                // The call has timed out at its client, so it can no longer arrive.
                 Some(call) if call.left == 0 => {
                     ended |= call.awaited;
                     *slot = None;
@@ -170,14 +179,13 @@ fn tick(rules: &Rules, world: &World, fault: Option<(u8, Fault)>) -> World {
             }
         }
         if ended {
-            turns::goes_on(&mut after, of);
+            turns::continue_after_call(&mut after, instance);
         }
-        let proc = &mut after.procs[usize::from(of)];
+        let proc = &mut after.instances[usize::from(instance)];
         if proc.held.is_some() {
-            proc.watched = (proc.watched + 1).min(rules.patience);
+            proc.observed_ticks = (proc.observed_ticks + 1).min(rules.observation_ticks);
         }
-        if let (Turn::Checked { stopped, .. }, Some(max)) =
-            (&mut proc.turn, rules.hardships.stops_before_sending)
+        if let (TurnProgress::Checked { stopped, .. }, Some(max)) = (&mut proc.turn, rules.faults.stops_before_sending)
         {
             *stopped = (*stopped + 1).min(max.saturating_add(1));
         }
@@ -185,88 +193,101 @@ fn tick(rules: &Rules, world: &World, fault: Option<(u8, Fault)>) -> World {
     after
 }
 
-fn clocks_are_set(rules: &Rules, world: &World, of: u8, next: &mut Next) {
-    if !rules.hardships.set || counts(world, of).next().is_none() {
+fn add_clock_set_moves(rules: &ProtocolRules, world: &ModelState, instance: u8, next: &mut Successors) {
+    if !rules.faults.clock_jumps || countdowns_of(world, instance).next().is_none() {
         return;
     }
-    let other_lied = counts(world, of).any(|count| count.steady_stood) && !rules.hardships.both_at_once;
-    if !other_lied {
+    let other_clock_faulty =
+        countdowns_of(world, instance).any(|count| count.monotonic_stopped) && !rules.faults.both_at_once;
+    if !other_clock_faulty {
         let mut after = *world;
-        each_count(&mut after, of, |count| {
+        update_countdowns(&mut after, instance, |count| {
             count.wall = rules.ttl;
             count.wall_set_back = true;
         });
-        next.push((Move::SetBack(of), after));
+        next.push((ModelMove::ClockSetBack(instance), after));
     }
     let mut after = *world;
-    each_count(&mut after, of, |count| count.wall = 0);
-    next.push((Move::SetAhead(of), after));
+    update_countdowns(&mut after, instance, |count| count.wall = 0);
+    next.push((ModelMove::ClockSetAhead(instance), after));
 }
 
-/// What an instance counts: its lease, and one that it has asked for.
-fn counts(world: &World, of: u8) -> impl Iterator<Item = Count> {
-    let proc = &world.procs[usize::from(of)];
-    let asked = match proc.ask {
-        Ask::Not => None,
-        Ask::Take(count) | Ask::Renew(Held { count, .. }) | Ask::Granted(Held { count, .. }) => Some(count),
+/// The instance's countdowns: for the lease that it holds, and for one that it has requested.
+fn countdowns_of(world: &ModelState, instance: u8) -> impl Iterator<Item = LeaseCountdown> {
+    let proc = &world.instances[usize::from(instance)];
+    let asked = match proc.request {
+        LeaseRequest::Idle => None,
+        LeaseRequest::Take(count)
+        | LeaseRequest::Renew(HeldLease { count, .. })
+        | LeaseRequest::Granted(HeldLease { count, .. }) => Some(count),
     };
     proc.held.map(|held| held.count).into_iter().chain(asked)
 }
 
-fn each_count(world: &mut World, of: u8, change: impl Fn(&mut Count)) {
-    let proc = &mut world.procs[usize::from(of)];
+fn update_countdowns(world: &mut ModelState, instance: u8, change: impl Fn(&mut LeaseCountdown)) {
+    let proc = &mut world.instances[usize::from(instance)];
     if let Some(held) = &mut proc.held {
         change(&mut held.count);
     }
-    match &mut proc.ask {
-        Ask::Not => {}
-        Ask::Take(count) | Ask::Renew(Held { count, .. }) | Ask::Granted(Held { count, .. }) => change(count),
+    match &mut proc.request {
+        LeaseRequest::Idle => {}
+        LeaseRequest::Take(count)
+        | LeaseRequest::Renew(HeldLease { count, .. })
+        | LeaseRequest::Granted(HeldLease { count, .. }) => change(count),
     }
 }
 
-/// Killed, and started again whenever its next move comes. Calls live on: a helper may outlive its process.
-fn dies(rules: &Rules, world: &World, of: u8, next: &mut Next) {
-    let proc = world.procs[usize::from(of)];
-    let mut adrift = vec![proc.adrift];
-    match proc.ask {
-        _ if !rules.hardships.late => {}
-        Ask::Take(_) => adrift.push(Some(Statement::Take)),
-        Ask::Renew(held) => adrift.push(Some(Statement::Renew { term: held.term })),
-        Ask::Not | Ask::Granted(_) => {}
+/// Adds the moves in which the instance is killed and restarts. Its calls stay in flight, because a helper may outlive
+/// its process.
+fn add_crash_moves(rules: &ProtocolRules, world: &ModelState, instance: u8, next: &mut Successors) {
+    let proc = world.instances[usize::from(instance)];
+    let mut late_statement = vec![proc.late_statement];
+    match proc.request {
+        _ if !rules.faults.late_statements => {}
+        LeaseRequest::Take(_) => late_statement.push(Some(LateStatement::Take)),
+        LeaseRequest::Renew(held) => late_statement.push(Some(LateStatement::Renew { term: held.term })),
+        LeaseRequest::Idle | LeaseRequest::Granted(_) => {}
     }
-    if let (Turn::Committing(commit), true) = (proc.turn, rules.hardships.late) {
-        adrift.push(Some(Statement::Commit(commit)));
+    if let (TurnProgress::Committing(commit), true) = (proc.turn, rules.faults.late_statements) {
+        late_statement.push(Some(LateStatement::Commit(commit)));
     }
-    for adrift in adrift {
+    for late_statement in late_statement {
         let mut after = *world;
-        after.procs[usize::from(of)] = World::new().procs[0];
-        after.procs[usize::from(of)].adrift = adrift;
+        after.instances[usize::from(instance)] = ModelState::new().instances[0];
+        after.instances[usize::from(instance)].late_statement = late_statement;
         for call in after.calls.iter_mut().flatten() {
-            call.awaited &= call.of != of;
+            call.awaited &= call.instance != instance;
         }
         if after != *world {
-            next.push((Move::Dies(of), after));
+            next.push((ModelMove::Crashes(instance), after));
         }
     }
 }
 
-/// It arrives, whoever sent it.
-fn lands(rules: &Rules, world: &World, slot: usize, call: Call, next: &mut Next) {
+/// Adds the moves in which this call arrives, even if its sender has died.
+fn add_call_arrival_moves(
+    rules: &ProtocolRules,
+    world: &ModelState,
+    slot: usize,
+    call: InFlightCall,
+    next: &mut Successors,
+) {
     let mut after = *world;
     after.calls[slot] = None;
-    reaches(rules, &mut after, call);
-    let step = Move::Lands(call.of, call.act);
+    apply_call(rules, &mut after, call);
+    let step = ModelMove::CallArrives(call.instance, call.act);
     if call.awaited {
-        turns::goes_on(&mut after, call.of);
-        if call.act == Act::OpenOrder {
-            // What it answered is written down, now or late, or not at all.
+        turns::continue_after_call(&mut after, call.instance);
+        if call.act == CallAction::OpenOrder {
+            // The call's result is recorded at once, late, or never.
             let mut recorded = after;
-            turns::record(&mut recorded, rules, call.of, call.term);
+            turns::record_order_opened(&mut recorded, rules, call.instance, call.term);
             next.push((step, recorded));
-            let adrift = &mut after.procs[usize::from(call.of)].adrift;
-            if rules.hardships.late && adrift.is_none() {
+            let late_statement = &mut after.instances[usize::from(call.instance)].late_statement;
+            if rules.faults.late_statements && late_statement.is_none() {
                 let mut late = after;
-                late.procs[usize::from(call.of)].adrift = Some(Statement::Record { term: call.term });
+                late.instances[usize::from(call.instance)].late_statement =
+                    Some(LateStatement::Record { term: call.term });
                 next.push((step, late));
             }
         }
@@ -274,37 +295,37 @@ fn lands(rules: &Rules, world: &World, slot: usize, call: Call, next: &mut Next)
     next.push((step, after));
 }
 
-fn reaches(rules: &Rules, after: &mut World, call: Call) {
+fn apply_call(rules: &ProtocolRules, after: &mut ModelState, call: InFlightCall) {
     let acted = match call.act {
-        Act::Set => {
+        CallAction::Set => {
             after.flag.is_set = true;
-            after.flag.acted
+            after.flag.last_term
         }
-        Act::Clear => {
+        CallAction::Clear => {
             after.flag.is_set = false;
-            after.flag.acted
+            after.flag.last_term
         }
-        Act::OpenOrder => {
-            // The ticket system knows a step's id and opens nothing twice for it.
-            let known = rules.same_id && after.order.tickets > 0;
+        CallAction::OpenOrder => {
+            // The ticket system recognizes a step's id and opens only one ticket for it.
+            let known = rules.stable_step_ids && after.order.tickets > 0;
             after.order.tickets += u8::from(!known);
-            after.order.acted
+            after.order.last_term
         }
     };
     if call.term < acted {
-        after.broken = Some(Broken::Ghost);
+        after.violation = Some(InvariantViolation::StaleEffect);
     } else if after.order.tickets > 1 {
-        after.broken = Some(Broken::TwoTickets);
+        after.violation = Some(InvariantViolation::TwoTickets);
     }
     after.order.tickets = after.order.tickets.min(2);
 }
 
-/// Nothing is left to do, however the world got here.
-pub fn settled(world: &World) -> bool {
-    let flag = match (world.flag.asked, world.flag.phase) {
-        (false, Phase::Holding) => world.flag.owed && world.flag.is_set,
-        (_, Phase::Closed) => !world.flag.owed && !world.flag.is_set,
-        (true, Phase::Holding) | (_, Phase::GivingBack) => false,
+/// Whether both cases have reached their goal and nothing is left to do.
+pub fn is_settled(world: &ModelState) -> bool {
+    let flag = match (world.flag.abort_requested, world.flag.phase) {
+        (false, FlagPhase::Holding) => world.flag.owed && world.flag.is_set,
+        (_, FlagPhase::Closed) => !world.flag.owed && !world.flag.is_set,
+        (true, FlagPhase::Holding) | (_, FlagPhase::GivingBack) => false,
     };
-    flag && world.order.ledger == Ledger::Done && world.order.tickets == 1
+    flag && world.order.status == OrderStatus::Done && world.order.tickets == 1
 }

@@ -1,114 +1,115 @@
-//! The protocol as it is meant, and each way to build it wrong: what is switched off is what a test shows to be needed.
+//! The protocol's rules as switches. [`PROTOCOL`] is the intended design, and tests switch off one rule at a time to
+//! show that it is needed.
 
-use super::world::{Count, Held, Left};
+use super::state::{HeldLease, LeaseCountdown, TicksLeft};
 
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
-    pub ttl: Left,
-    pub margin: Left,
-    /// So much has to be left for a call to be begun.
-    pub call: Left,
-    pub calls_last: Lasts,
-    /// Asked immediately before each call: does the lease outlive it?
-    pub steps_expire: bool,
-    /// … and is it the lease under which the step was committed, not only one of ours?
+pub struct ProtocolRules {
+    pub ttl: TicksLeft,
+    pub margin: TicksLeft,
+    /// How many ticks of the lease must remain for a call to start.
+    pub call_ticks: TicksLeft,
+    pub call_timeout: CallTimeout,
+    /// Immediately before each call, the instance checks that the lease will outlast it.
+    pub checks_lease_before_call: bool,
+    /// The check before a call also requires the term under which the step was committed.
     pub steps_keep_their_term: bool,
-    /// Each write locks the lease's row and finds holder and term unchanged.
+    /// Each write locks the lease's row and requires its holder and term to be unchanged.
     pub fenced: bool,
-    /// … and finds that nobody has changed the case since it was read.
-    pub revisions: bool,
-    /// The count begins before the statement is sent, not when its answer is read.
+    /// Each write requires that the case has not changed since it was read.
+    pub checks_revisions: bool,
+    /// The lease countdown starts before the request is sent, not when its reply is read.
     pub counts_from_sending: bool,
-    pub reads: Clocks,
-    /// A step's id follows from case and subject alone.
-    pub same_id: bool,
-    /// A lease is given up only between two turns, …
-    pub leaves_between_turns: bool,
-    /// … and while no answer about it is awaited.
-    pub leaves_unasked: bool,
-    /// A debt that is not seen is forgotten after so many ticks of watching, …
-    pub patience: u8,
-    /// … and at once if it was seen before.
+    pub clocks: CountdownClocks,
+    /// A step's id depends only on its case and subject.
+    pub stable_step_ids: bool,
+    /// A lease is released only between two turns.
+    pub releases_between_turns: bool,
+    /// A lease is released only while no take or renew request is pending.
+    pub releases_without_request: bool,
+    /// How many ticks a leader must have observed before it drops a debt that is not visible in the cluster.
+    pub observation_ticks: u8,
+    /// A debt that was visible earlier is dropped as soon as it disappears.
     pub seen_is_paid: bool,
-    pub hardships: Hardships,
+    pub faults: EnabledFaults,
 }
 
-/// When a call ends at its client, whatever has become of the process that began it.
+/// When a call times out at its client, even if the process that started it has died.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lasts {
-    /// After what had to be left for it.
-    Call,
-    /// With the lease, as far as that went when it was begun.
-    TheRest,
-    /// Later: only its process would have ended it with the lease.
-    Longer(Left),
+pub enum CallTimeout {
+    /// After `call_ticks`.
+    Fixed,
+    /// When the lease, as it stood at the start of the call, expires.
+    RestOfLease,
+    /// After this many ticks. This models a call that only its own process would have cancelled in time.
+    Longer(TicksLeft),
 }
 
-/// Which clocks of the instance are asked; where both are, the earlier end counts.
+/// Which clocks an instance uses for its lease countdown. With both, the earlier expiry applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Clocks {
+pub enum CountdownClocks {
     Both,
-    Steady,
+    Monotonic,
     Wall,
 }
 
-/// What the world does to the instances. That they are stopped, die, and do not reach the database needs no switch.
+/// The optional faults. Stopped and killed instances and an unreachable database are always modelled.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Hardships {
-    /// A statement may reach the database when nobody waits for it any more.
-    pub late: bool,
+pub struct EnabledFaults {
+    /// A statement may reach the database after its sender stopped waiting.
+    pub late_statements: bool,
     /// A clock may run slow, by one tick in each lease.
-    pub slow: bool,
-    /// The steady clock may stand (a suspended machine), or the wall clock may be set: one of them in each lease.
-    pub set: bool,
-    /// … both in the same lease.
+    pub slow_clocks: bool,
+    /// The monotonic clock may stop (a suspended machine) or the wall clock may be set, but only one of them per lease.
+    pub clock_jumps: bool,
+    /// Both clocks may be wrong during the same lease.
     pub both_at_once: bool,
-    /// An instance may be stopped between asking and sending for so many ticks.
+    /// For up to how many ticks an instance may be stopped between checking its lease and sending a call.
     pub stops_before_sending: Option<u8>,
 }
 
-/// As many ticks as make each rule matter, and no more.
-pub const PROTOCOL: Rules = Rules {
+/// The intended protocol, with the smallest tick counts at which every rule matters.
+pub const PROTOCOL: ProtocolRules = ProtocolRules {
     ttl: 3,
     margin: 1,
-    call: 1,
-    calls_last: Lasts::Call,
-    steps_expire: true,
+    call_ticks: 1,
+    call_timeout: CallTimeout::Fixed,
+    checks_lease_before_call: true,
     steps_keep_their_term: true,
     fenced: true,
-    revisions: true,
+    checks_revisions: true,
     counts_from_sending: true,
-    reads: Clocks::Both,
-    same_id: true,
-    leaves_between_turns: true,
-    leaves_unasked: true,
-    patience: 0,
+    clocks: CountdownClocks::Both,
+    stable_step_ids: true,
+    releases_between_turns: true,
+    releases_without_request: true,
+    observation_ticks: 0,
     seen_is_paid: true,
-    hardships: Hardships {
-        late: false,
-        slow: false,
-        set: false,
+    faults: EnabledFaults {
+        late_statements: false,
+        slow_clocks: false,
+        clock_jumps: false,
         both_at_once: false,
         stops_before_sending: None,
     },
 };
 
-impl Rules {
-    pub fn fresh(&self) -> Count {
+impl ProtocolRules {
+    pub fn fresh_countdown(&self) -> LeaseCountdown {
         let left = self.ttl - self.margin;
-        Count { steady: left, wall: left, slow: false, steady_stood: false, wall_set_back: false }
+        LeaseCountdown { monotonic: left, wall: left, slow: false, monotonic_stopped: false, wall_set_back: false }
     }
 
-    pub fn left(&self, count: &Count) -> Left {
-        match self.reads {
-            Clocks::Both => count.steady.min(count.wall),
-            Clocks::Steady => count.steady,
-            Clocks::Wall => count.wall,
+    pub fn ticks_left(&self, count: &LeaseCountdown) -> TicksLeft {
+        match self.clocks {
+            CountdownClocks::Both => count.monotonic.min(count.wall),
+            CountdownClocks::Monotonic => count.monotonic,
+            CountdownClocks::Wall => count.wall,
         }
     }
 
-    /// Whoever holds this believes that a call would end in time.
-    pub fn may_begin(&self, held: Option<&Held>) -> bool {
-        held.is_some_and(|held| self.left(&held.count) >= self.call)
+    /// Whether, by the holder's own countdown, enough of the lease remains for a call.
+    pub fn may_begin_call(&self, held: Option<&HeldLease>) -> bool {
+        held.is_some_and(|held| self.ticks_left(&held.count) >= self.call_ticks)
     }
 }

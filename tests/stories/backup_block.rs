@@ -1,25 +1,29 @@
-//! The commands that find a block's backup, in a real bash, with a `pvesm` that prints what the real one prints.
+//! Runs the recovery commands that select a guest's backup in a real bash, with a `pvesm` stub that mimics the real
+//! output.
 
 use std::process::Command;
 
 use pitlane::model::ids::GuestId;
 
-use crate::stories::deadly::Scythe;
-use crate::stories::harness::Teller;
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::harness::StoryRunner;
 
-/// Machine 101 was made on 4 January at 20:00 UTC.
-const SETTING: &str = "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nvm 101 on pve2 disk 8\nmade 101 12h\nct 102 on pve2 disk 8\n";
-const DEAD: &str = "at 1m dies pve2\nat 3m recovery off pve2 X\nuntil 4m";
-const UNLISTED: &str = "lacks VM.Backup\n";
-const OWN: &str = "name: shop\nsmbios1: uuid=00000065-0000-4000-8000-000000000000";
-const OTHER: &str = "name: payroll\nsmbios1: uuid=9f553843-0ff2-4693-96c8-770d97ac9457";
+/// VM 101 was created on 4 January at 20:00 UTC.
+const SETTING: &str =
+    "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nvm 101 on pve2 disk 8\nmade 101 12h\nct 102 on pve2 disk 8\n";
+const NODE_DEATH_EVENTS: &str = "at 1m dies pve2\nat 3m recovery off pve2 X\nuntil 4m";
+const CANNOT_LIST_BACKUPS: &str = "lacks VM.Backup\n";
+const OWN_CONFIG: &str = "name: shop\nsmbios1: uuid=00000065-0000-4000-8000-000000000000";
+const OTHER_GUEST_CONFIG: &str = "name: payroll\nsmbios1: uuid=9f553843-0ff2-4693-96c8-770d97ac9457";
 
-/// Runs the guest's block up to its first change. `backups`: name below `pbs:backup/`, size, configuration.
-async fn find(setting: &str, guest: u32, backups: &[(&str, u64, &str)]) -> String {
-    let script = crate::stories::script::parse(&format!("{SETTING}{setting}{DEAD}")).expect("a script");
-    let mut teller = Teller::new(&script, Scythe::idle()).expect("a setting");
-    teller.run(&script.until).await.expect("a story");
-    let block = teller.commands_of(GuestId(guest)).await.expect("a plan");
+/// Runs the guest's recovery commands up to the first one that changes anything, and returns their output. Each backup
+/// is given as its name below `pbs:backup/`, its size and its guest configuration.
+async fn run_backup_search(setting: &str, guest: u32, backups: &[(&str, u64, &str)]) -> String {
+    let script = crate::stories::script::parse_story_script(&format!("{SETTING}{setting}{NODE_DEATH_EVENTS}"))
+        .expect("a script");
+    let mut teller = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a setting");
+    teller.run_until(&script.until).await.expect("a story");
+    let block = teller.restore_commands_of(GuestId(guest)).await.expect("a plan");
     let search = block
         .iter()
         .skip_while(|line| !line.contains("pvesm list"))
@@ -35,7 +39,7 @@ async fn find(setting: &str, guest: u32, backups: &[(&str, u64, &str)]) -> Strin
          set -e; trap 'echo \"STOPPED at: $BASH_COMMAND\"' ERR\n{}\necho \"takes $backup\"",
         search.join("\n")
     );
-    // Two hours east of UTC.
+    // Use a time zone two hours east of UTC, because vzdump file names are in local time.
     let done = Command::new("bash").args(["-c", &shell]).env("TZ", "EET-2").output().expect("bash");
     String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned()
 }
@@ -43,13 +47,16 @@ async fn find(setting: &str, guest: u32, backups: &[(&str, u64, &str)]) -> Strin
 #[tokio::test]
 async fn without_a_list_the_block_shows_and_takes_the_guests_own_newest_finished_backup() {
     let backups = [
-        ("vm/101/2026-01-04T21:00:00Z", 8 << 30, OWN),
-        ("vm/101/2026-01-05T01:00:00Z", 8 << 30, OWN),
-        ("vm/101/2026-01-05T02:00:00Z", 8 << 30, OTHER),
-        ("vm/101/2026-01-05T07:00:00Z", 1, OWN),
+        ("vm/101/2026-01-04T21:00:00Z", 8 << 30, OWN_CONFIG),
+        ("vm/101/2026-01-05T01:00:00Z", 8 << 30, OWN_CONFIG),
+        ("vm/101/2026-01-05T02:00:00Z", 8 << 30, OTHER_GUEST_CONFIG),
+        ("vm/101/2026-01-05T07:00:00Z", 1, OWN_CONFIG),
     ];
     let own = "pbs:backup/vm/101/2026-01-05T01:00:00Z";
-    assert_eq!(find(UNLISTED, 101, &backups).await, format!("Backup: {own}, name: shop\ntakes {own}\n"));
+    assert_eq!(
+        run_backup_search(CANNOT_LIST_BACKUPS, 101, &backups).await,
+        format!("Backup: {own}, name: shop\ntakes {own}\n")
+    );
 }
 
 #[tokio::test]
@@ -60,12 +67,9 @@ async fn without_a_list_the_block_takes_no_backup_that_is_older_than_the_guest()
         ("vzdump-qemu-101-2026_01_04-21_59_59.vma.zst", false),
         ("vzdump-qemu-101-2026_01_04-22_00_01.vma.zst", true),
     ] {
-        let out = find(UNLISTED, 101, &[(name, 700, OWN)]).await;
-        let end = if is_taken {
-            format!("takes pbs:backup/{name}\n")
-        } else {
-            "STOPPED at: test -n \"$backup\"\n".into()
-        };
+        let out = run_backup_search(CANNOT_LIST_BACKUPS, 101, &[(name, 700, OWN_CONFIG)]).await;
+        let end =
+            if is_taken { format!("takes pbs:backup/{name}\n") } else { "STOPPED at: test -n \"$backup\"\n".into() };
         assert!(out.ends_with(&end), "{name}: {out}");
     }
 }
@@ -74,11 +78,11 @@ async fn without_a_list_the_block_takes_no_backup_that_is_older_than_the_guest()
 async fn a_block_stops_at_a_listed_backup_with_another_guests_configuration() {
     let container = |address: &str| format!("hostname: ct102\nnet0: name=eth0,hwaddr={address}");
     for (guest, name, own, other) in [
-        (101, "vm/101/2026-01-05T01:00:00Z", OWN.to_owned(), OTHER.to_owned()),
+        (101, "vm/101/2026-01-05T01:00:00Z", OWN_CONFIG.to_owned(), OTHER_GUEST_CONFIG.to_owned()),
         (102, "ct/102/2026-01-05T01:00:00Z", container("BC:24:11:01:00:66"), container("BC:24:11:7A:03:1C")),
     ] {
-        assert_eq!(find("", guest, &[(name, 700, &own)]).await, format!("takes pbs:backup/{name}\n"));
-        let out = find("", guest, &[(name, 700, &other)]).await;
+        assert_eq!(run_backup_search("", guest, &[(name, 700, &own)]).await, format!("takes pbs:backup/{name}\n"));
+        let out = run_backup_search("", guest, &[(name, 700, &other)]).await;
         assert!(out.starts_with("STOPPED at: backup_is_of_this_guest=") && !out.contains("takes"), "{out}");
     }
 }

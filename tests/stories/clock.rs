@@ -1,10 +1,11 @@
-//! The clock of one process in a story: the service's own correction, over the clocks of a simulated machine.
+//! The clock of a pitlane process in a story: the service's real clock correction on top of a simulated machine's
+//! clocks.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::SignedDuration;
-use pitlane::model::time::{Time, age};
+use pitlane::model::time::{Time, age_at};
 use pitlane::ports::{Clock, CorrectedClock};
 use pitlane::sim::SimulatedPorts;
 
@@ -14,28 +15,29 @@ pub struct ProcessClock {
 }
 
 impl ProcessClock {
-    pub fn start(ports: &SimulatedPorts) -> Arc<Self> {
+    pub fn new(ports: &SimulatedPorts) -> Arc<Self> {
         let corrected = CorrectedClock::new(Arc::new(MachineClock(ports.clone())));
         Arc::new(Self { ports: ports.clone(), corrected })
     }
 }
 
 impl Clock for ProcessClock {
-    /// The simulated ports date their readings by this time, as the real adapters do.
+    /// Also passes the time to the simulated ports, which timestamp their readings with it as the real adapters do.
     fn now(&self) -> Time {
         let now = self.corrected.now();
-        let mut world = self.ports.world();
+        let mut world = self.ports.lock_cluster();
         world.our_clock = now.as_second() - world.now.as_second();
-        world.ours()
+        world.pitlane_now()
     }
 
-    fn ran(&self) -> Duration {
-        // A turn asks for this before it reads the store, whose clock is the world's.
+    fn monotonic_elapsed(&self) -> Duration {
+        // Update the simulated cluster's copy of this clock: a turn calls this method before it reads the store, which
+        // uses that copy.
         self.now();
-        self.corrected.ran()
+        self.corrected.monotonic_elapsed()
     }
 
-    fn corrected(&self) -> Option<&CorrectedClock> {
+    fn as_corrected(&self) -> Option<&CorrectedClock> {
         Some(&self.corrected)
     }
 }
@@ -44,12 +46,12 @@ struct MachineClock(SimulatedPorts);
 
 impl Clock for MachineClock {
     fn now(&self) -> Time {
-        let world = self.0.world();
+        let world = self.0.lock_cluster();
         world.now + SignedDuration::from_secs(world.machine_clock)
     }
 
-    fn ran(&self) -> Duration {
-        let world = self.0.world();
-        age(world.now, Time::UNIX_EPOCH) - Duration::from_secs(world.machine_suspended)
+    fn monotonic_elapsed(&self) -> Duration {
+        let world = self.0.lock_cluster();
+        age_at(world.now, Time::UNIX_EPOCH) - Duration::from_secs(world.machine_suspended)
     }
 }

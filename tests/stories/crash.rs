@@ -1,67 +1,74 @@
-//! Death at every boundary, at every pair of them, and by seed with blind sources: always the same end.
+//! Crashes pitlane at every crash point, at every pair of them, and at random points while reads fail at random. The
+//! end state must always be the same.
 
 use std::sync::Arc;
 
-use crate::stories::deadly::Scythe;
-use crate::stories::harness::Teller;
-use crate::stories::script::{self, Script};
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::harness::StoryRunner;
+use crate::stories::script::{self, StoryScript};
 
-/// A debug build is twenty times slower and takes only samples; `tests/run deaths` tries all in a release build.
-const SEEDS: u64 = if cfg!(debug_assertions) { 2 } else { 5_000 };
-const PAIRS_APART: usize = if cfg!(debug_assertions) { 151 } else { 1 };
-const BOUNDARIES_APART: usize = if cfg!(debug_assertions) { 7 } else { 1 };
+/// A debug build is twenty times slower, so it tries only a sample. `tests/run deaths` tries everything in a release
+/// build.
+const DEFAULT_SEED_COUNT: u64 = if cfg!(debug_assertions) { 2 } else { 5_000 };
+const PAIR_STRIDE: usize = if cfg!(debug_assertions) { 151 } else { 1 };
+const BOUNDARY_STRIDE: usize = if cfg!(debug_assertions) { 7 } else { 1 };
 
-/// How many boundaries lie between the deaths that are tried, unless the variable sets another number.
-fn apart(variable: &str, usual: usize) -> usize {
-    asked(variable).and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0).unwrap_or(usual)
+/// The distance between the crash points that are tried: the variable's value if it is set, otherwise `usual`.
+fn stride_from_env(variable: &str, usual: usize) -> usize {
+    number_from_env(variable).and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0).unwrap_or(usual)
 }
 
-fn asked(name: &str) -> Option<u64> {
+fn number_from_env(name: &str) -> Option<u64> {
     std::env::var(name).ok().and_then(|n| n.parse().ok())
 }
 
-/// The whole way of a case, short: HA and not, a container, a stopped guest, noout, work order, proof, home.
-pub const WHOLE_WAY: &str = include_str!("crash.script");
-/// A disk changed while its node works on.
-pub const IN_PLACE: &str = include_str!("crash-in-place.script");
-/// A canary, and a resident that makes room.
-pub const ROOM: &str = include_str!("crash-room.script");
-/// A second failure while noout is held, healed, and the case called off.
-const ABORTED: &str = include_str!("crash-aborted.script");
-/// A node that dies with guests aboard and comes back, with approvals by a person.
-const STRANDED: &str = include_str!("crash-stranded.script");
+/// A short but complete case: guests with and without HA, a container, a stopped guest, noout, work order, proof and
+/// return.
+pub const FULL_CASE_SCRIPT: &str = include_str!("crash.script");
+/// A disk is replaced while its node keeps running.
+pub const IN_PLACE_SCRIPT: &str = include_str!("crash-in-place.script");
+/// A canary migration, and a guest of another node that moves to make room.
+pub const MAKE_ROOM_SCRIPT: &str = include_str!("crash-room.script");
+/// A second failure occurs and heals while noout is set, and the case is aborted.
+const ABORTED_SCRIPT: &str = include_str!("crash-aborted.script");
+/// A node dies with guests on it and comes back; a person gives the approvals.
+const STRANDED_SCRIPT: &str = include_str!("crash-stranded.script");
 /// Planned work with letters to customers.
-const LETTERS: &str = include_str!("crash-letters.script");
+const LETTERS_SCRIPT: &str = include_str!("crash-letters.script");
 /// A round that installs and reboots.
-const ROUND: &str = include_str!("crash-round.script");
-/// Wills, a red card, and the plan of a dead node.
-const RECOVERY: &str = include_str!("crash-recovery.script");
+const ROUND_SCRIPT: &str = include_str!("crash-round.script");
+/// Saved recovery info, a red card, and the recovery plan for a dead node.
+const RECOVERY_SCRIPT: &str = include_str!("crash-recovery.script");
 
-/// How the world must be left, whoever died on the way. What was done and how often may differ; what is left may not.
-fn end_of(script: &Script, scythe: Arc<Scythe>, fog: Option<u64>) -> Result<(String, usize), String> {
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|e| e.to_string())?;
-    let mut teller = Teller::new(script, scythe)?;
-    if let Some(seed) = fog {
-        let mut world = teller.ports.world();
-        world.chance = pitlane::sim::world::Chance::new(seed);
-        world.mishaps.by_chance = 5;
+/// Plays the script with these crashes, and with random failures if a seed is given. Returns the end state, without the
+/// counts of actions, which may differ, and the number of crash points passed.
+fn play_to_end_state(
+    script: &StoryScript,
+    crashes: Arc<CrashInjector>,
+    failure_seed: Option<u64>,
+) -> Result<(String, usize), String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|e| e.to_string())?;
+    let mut runner = StoryRunner::new(script, crashes)?;
+    if let Some(seed) = failure_seed {
+        let mut world = runner.ports.lock_cluster();
+        world.rng = pitlane::sim::world::SeededRng::new(seed);
+        world.injected_failures.random_percent = 5;
     }
     runtime.block_on(async {
-        if let Err(why) = teller.run(&script.until).await {
-            let history = teller.history().await?;
+        if let Err(why) = runner.run_until(&script.until).await {
+            let history = runner.render_history().await?;
             return Err(format!("{why}\n{}", history.lines().take(60).collect::<Vec<_>>().join("\n")));
         }
-        let untold = teller.everybody_is_told().await?;
-        let (letters, copies) = (teller.customers.titles(), teller.customers.lock().second_copies);
-        if copies > teller.scythe.deaths() {
+        let untold = runner.flush_notices().await?;
+        let (letters, copies) = (runner.customers.titles_by_route(), runner.customers.lock_mailboxes().duplicate_count);
+        if copies > runner.crashes.planned_crashes() {
             return Err(format!("{copies} second copies of letters"));
         }
-        let left = teller.left_behind().await?;
+        let left = runner.describe_final_state().await?;
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
-let red = teller.store.notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
+let red = runner.store.recorded_notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
         let (orders, silences) = {
-            let world = teller.ports.world();
+            let world = runner.ports.lock_cluster();
             (world.board.orders.len(), world.silences.len())
         };
         Ok((
@@ -69,145 +76,148 @@ let red = teller.store.notices().iter().filter(|notice| notice.id.0.starts_with(
                 "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}\nred cards: {red}",
                 kept.join("\n")
             ),
-            teller.scythe.passed(),
+            runner.crashes.points_passed(),
         ))
     })
 }
 
-fn way(text: &str) -> Script {
-    script::parse(text).expect("the story's own test reads this script")
+fn parse_script(text: &str) -> StoryScript {
+    script::parse_story_script(text).expect("the story's own test reads this script")
 }
 
 #[test]
-fn death_at_every_boundary_and_every_pair_leaves_the_same_world() {
-    deaths_at_every_boundary(WHOLE_WAY);
+fn a_crash_at_any_point_or_pair_of_points_leaves_the_same_state() {
+    check_crashes_at_every_point(FULL_CASE_SCRIPT);
 }
 
 #[test]
-fn death_at_every_boundary_of_a_service_in_place_leaves_the_same_world() {
-    deaths_at_every_boundary(IN_PLACE);
+fn a_crash_at_any_point_of_an_in_place_repair_leaves_the_same_state() {
+    check_crashes_at_every_point(IN_PLACE_SCRIPT);
 }
 
 #[test]
-fn death_at_every_boundary_while_a_resident_makes_room_leaves_the_same_world() {
-    deaths_at_every_boundary(ROOM);
+fn a_crash_at_any_point_while_making_room_leaves_the_same_state() {
+    check_crashes_at_every_point(MAKE_ROOM_SCRIPT);
 }
 
 #[test]
-fn death_at_every_boundary_of_a_case_that_is_called_off_leaves_the_same_world() {
-    deaths_at_every_boundary(ABORTED);
+fn a_crash_at_any_point_of_an_aborted_case_leaves_the_same_state() {
+    check_crashes_at_every_point(ABORTED_SCRIPT);
 }
 
 #[test]
-fn death_at_every_boundary_while_the_node_itself_dies_leaves_the_same_world() {
-    deaths_at_every_boundary(STRANDED);
+fn a_crash_at_any_point_while_the_node_dies_leaves_the_same_state() {
+    check_crashes_at_every_point(STRANDED_SCRIPT);
 }
 
 #[test]
-fn death_between_owed_and_sent_leaves_no_customer_out() {
-    let (end, _) = end_of(&way(LETTERS), Scythe::idle(), None).expect("the story ends without deaths");
+fn a_crash_between_saving_and_sending_a_letter_skips_no_customer() {
+    let (end, _) = play_to_end_state(&parse_script(LETTERS_SCRIPT), CrashInjector::never_crashing(), None)
+        .expect("the story ends without deaths");
     assert_eq!(end.matches("[Example]").count(), 6, "three letters to each of two customers: {end}");
-    deaths_at_every_boundary(LETTERS);
+    check_crashes_at_every_point(LETTERS_SCRIPT);
 }
 
 #[test]
-fn death_at_every_boundary_of_a_round_runs_nothing_twice() {
-    let (end, _) = end_of(&way(ROUND), Scythe::idle(), None).expect("the story ends without deaths");
+fn a_crash_at_any_point_of_a_round_runs_nothing_twice() {
+    let (end, _) = play_to_end_state(&parse_script(ROUND_SCRIPT), CrashInjector::never_crashing(), None)
+        .expect("the story ends without deaths");
     assert!(end.contains("jobs: upgrade pve1, reboot pve1, upgrade pve2, reboot pve2\n"), "{end}");
-    deaths_at_every_boundary(ROUND);
+    check_crashes_at_every_point(ROUND_SCRIPT);
 }
 
 #[test]
-fn death_at_every_boundary_of_a_recovery_pages_and_writes_once() {
-    let (end, _) = end_of(&way(RECOVERY), Scythe::idle(), None).expect("the story ends without deaths");
+fn a_crash_at_any_point_of_a_recovery_pages_and_writes_once() {
+    let (end, _) = play_to_end_state(&parse_script(RECOVERY_SCRIPT), CrashInjector::never_crashing(), None)
+        .expect("the story ends without deaths");
     assert!(end.contains("red cards: 1") && end.matches("[Example]").count() == 2, "{end}");
-    deaths_at_every_boundary(RECOVERY);
+    check_crashes_at_every_point(RECOVERY_SCRIPT);
 }
 
-fn deaths_at_every_boundary(text: &str) {
-    let script = way(text);
-    let _database = crate::stories::kept::database();
+fn check_crashes_at_every_point(text: &str) {
+    let script = parse_script(text);
+    let _database = crate::stories::story_store::database_if_selected();
     let (expected, boundaries) =
-        end_of(&script, Scythe::idle(), None).expect("the story ends without deaths");
+        play_to_end_state(&script, CrashInjector::never_crashing(), None).expect("the story ends without deaths");
     assert!(boundaries > 20, "only {boundaries} boundaries: the story is too short to say anything");
-    let mut strikes = Vec::new();
-    for first in (0..boundaries).step_by(apart("PITLANE_BOUNDARIES_APART", BOUNDARIES_APART)) {
-        strikes.push(vec![first]);
-        strikes.extend(
+    let mut crash_points = Vec::new();
+    for first in (0..boundaries).step_by(stride_from_env("PITLANE_BOUNDARIES_APART", BOUNDARY_STRIDE)) {
+        crash_points.push(vec![first]);
+        crash_points.extend(
             (first + 1..boundaries)
-                .step_by(apart("PITLANE_PAIRS_APART", PAIRS_APART))
+                .step_by(stride_from_env("PITLANE_PAIRS_APART", PAIR_STRIDE))
                 .map(|second| vec![first, second]),
         );
     }
-    let lives = strikes.len();
-    let wrong = crate::stories::beside(&strikes, |strikes| {
-        match end_of(&script, Scythe::at(strikes.clone()), None) {
+    let run_count = crash_points.len();
+    let failures = crate::stories::check_in_parallel(&crash_points, |crash_points| {
+        match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), None) {
             Ok((end, _)) if end == expected => None,
-            Ok((end, _)) => Some(format!("death at {strikes:?} leaves\n{end}")),
-            Err(why) => Some(format!("death at {strikes:?}: {why}")),
+            Ok((end, _)) => Some(format!("death at {crash_points:?} leaves\n{end}")),
+            Err(why) => Some(format!("death at {crash_points:?}: {why}")),
         }
     });
-    println!("{lives} histories with deaths at {boundaries} boundaries");
+    println!("{run_count} histories with deaths at {boundaries} boundaries");
     assert!(
-        wrong.is_empty(),
-        "{} of {lives} wrong, expected\n{expected}\n{}",
-        wrong.len(),
-        wrong[..wrong.len().min(3)].join("\n")
+        failures.is_empty(),
+        "{} of {run_count} wrong, expected\n{expected}\n{}",
+        failures.len(),
+        failures[..failures.len().min(3)].join("\n")
     );
 }
 
 #[test]
-fn death_by_seed_with_blind_sources_leaves_the_same_world() {
-    deaths_by_seed(WHOLE_WAY);
+fn random_crashes_with_failing_sources_leave_the_same_state() {
+    check_random_crashes(FULL_CASE_SCRIPT);
 }
 
 #[test]
-fn death_by_seed_in_a_service_in_place_leaves_the_same_world() {
-    deaths_by_seed(IN_PLACE);
+fn random_crashes_in_an_in_place_repair_leave_the_same_state() {
+    check_random_crashes(IN_PLACE_SCRIPT);
 }
 
 #[test]
-fn death_by_seed_while_a_resident_makes_room_leaves_the_same_world() {
-    deaths_by_seed(ROOM);
+fn random_crashes_while_making_room_leave_the_same_state() {
+    check_random_crashes(MAKE_ROOM_SCRIPT);
 }
 
 #[test]
-fn death_by_seed_in_a_case_that_is_called_off_leaves_the_same_world() {
-    deaths_by_seed(ABORTED);
+fn random_crashes_in_an_aborted_case_leave_the_same_state() {
+    check_random_crashes(ABORTED_SCRIPT);
 }
 
 #[test]
-fn death_by_seed_while_the_node_itself_dies_leaves_the_same_world() {
-    deaths_by_seed(STRANDED);
+fn random_crashes_while_the_node_dies_leave_the_same_state() {
+    check_random_crashes(STRANDED_SCRIPT);
 }
 
 #[test]
-fn death_by_seed_in_a_round_runs_nothing_twice() {
-    deaths_by_seed(ROUND);
+fn random_crashes_in_a_round_run_nothing_twice() {
+    check_random_crashes(ROUND_SCRIPT);
 }
 
-fn deaths_by_seed(text: &str) {
-    let seeds: u64 = asked("PITLANE_SEEDS").unwrap_or(SEEDS);
-    let script = way(text);
-    let _database = crate::stories::kept::database();
+fn check_random_crashes(text: &str) {
+    let seeds: u64 = number_from_env("PITLANE_SEEDS").unwrap_or(DEFAULT_SEED_COUNT);
+    let script = parse_script(text);
+    let _database = crate::stories::story_store::database_if_selected();
     let (expected, boundaries) =
-        end_of(&script, Scythe::idle(), None).expect("the story ends without deaths");
-    let live = |seed: u64| {
-        let mut chance = pitlane::sim::world::Chance::new(seed);
-        let deaths = chance.below(4);
-        let strikes: Vec<usize> =
-            (0..deaths).map(|_| usize::try_from(chance.below(boundaries as u64 * 2)).unwrap_or(0)).collect();
-        match end_of(&script, Scythe::at(strikes.clone()), Some(seed)) {
+        play_to_end_state(&script, CrashInjector::never_crashing(), None).expect("the story ends without deaths");
+    let run_seed = |seed: u64| {
+        let mut rng = pitlane::sim::world::SeededRng::new(seed);
+        let crash_count = rng.next_below(4);
+        let crash_points: Vec<usize> =
+            (0..crash_count).map(|_| usize::try_from(rng.next_below(boundaries as u64 * 2)).unwrap_or(0)).collect();
+        match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), Some(seed)) {
             Ok((end, _)) if end == expected => None,
-            Ok((end, _)) => Some(format!("seed {seed}, death at {strikes:?} leaves\n{end}")),
-            Err(why) => Some(format!("seed {seed}, death at {strikes:?}: {why}")),
+            Ok((end, _)) => Some(format!("seed {seed}, death at {crash_points:?} leaves\n{end}")),
+            Err(why) => Some(format!("seed {seed}, death at {crash_points:?}: {why}")),
         }
     };
-    let wrong = crate::stories::beside(&(0..seeds).collect::<Vec<u64>>(), |seed| live(*seed));
+    let failures = crate::stories::check_in_parallel(&(0..seeds).collect::<Vec<u64>>(), |seed| run_seed(*seed));
     assert!(
-        wrong.is_empty(),
+        failures.is_empty(),
         "{} of {seeds} wrong, expected\n{expected}\n{}",
-        wrong.len(),
-        wrong[..wrong.len().min(3)].join("\n")
+        failures.len(),
+        failures[..failures.len().min(3)].join("\n")
     );
 }

@@ -1,77 +1,78 @@
-//! Customers in a story: their list, their mailboxes, and their answers.
+//! Script commands and mocks for customers: their list, their mailboxes and their answers.
 //!
-//! ```text
-//! customer acme owns 101 by mail:gone by sms:+44     also: notice 7d, all-work, speaks de, in DE Europe/Berlin
-//! guest 101 tag customer-acme                        or: notes TEXT, pool NAME
-//! at 1h customers acme answers read                  also: channel mail down, list down, ledger, public, acme reads
-//! ```
+//! - `customer acme owns 101 by mail:gone by sms:+44`; also `notice 7d`, `all-work`, `speaks de` and `in DE
+//!   Europe/Berlin`.
+//! - `guest 101 tag customer-acme`; also `notes TEXT` and `pool NAME`.
+//! - `at 1h customers acme answers read`; also `channel mail down`, `list down`, `ledger`, `public` and `acme reads`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use pitlane::model::calendar::Zone;
+use pitlane::model::calendar::NamedTimeZone;
 use pitlane::model::customers::{
-    Answers, ByEffect, Customer, CustomerAnswer, CustomerId, CustomerLedger, CustomerList, EffectRule,
-    Letter, Letterhead, Message, Route, RouteOutcome, Thread,
+    AnswerHistory, Correspondence, Customer, CustomerAnswer, CustomerId, CustomerLedger, CustomerLetter, CustomerList,
+    CustomerRoute, EffectRule, EffectRules, LetterMessage, Letterhead, RouteOutcome,
 };
 use pitlane::model::ids::{CaseId, GuestId};
-use pitlane::model::maintenance::{Maintenance, Update};
-use pitlane::model::public::Provider;
-use pitlane::model::record::{Record, Select};
+use pitlane::model::maintenance::{MaintenanceUpdate, PublicMaintenance};
+use pitlane::model::provider::HostingProvider;
+use pitlane::model::record::{Record, RecordFilter};
 use pitlane::model::rules::Rules;
-use pitlane::model::seen::Trouble;
+use pitlane::model::seen::PortError;
 use pitlane::model::time::Period;
-use pitlane::ports::{CustomerChannel, Customers, Mailing, Records};
-use pitlane::sim::world::Builder;
+use pitlane::ports::{CustomerChannel, CustomerSource, LetterPorts, RecordPort};
+use pitlane::sim::world::SimClusterBuilder;
 use serde::de::DeserializeOwned;
 
-use crate::stories::deadly::Deadly;
-use crate::stories::harness::Teller;
-use crate::stories::script::Script;
-use crate::stories::setting::number;
+use crate::stories::crash_injection::CrashingPorts;
+use crate::stories::harness::StoryRunner;
+use crate::stories::script::StoryScript;
+use crate::stories::setup::parse_number;
 
 const CASE: CaseId = CaseId(1);
 
-/// What lies outside of pitlane, and outlives its deaths.
+/// The customer list and the customers' mailboxes. They are outside pitlane, so they survive its crashes.
 #[derive(Clone, Default)]
-pub struct Outside(Arc<Mutex<Mailboxes>>);
+pub struct MockCustomers(Arc<Mutex<Mailboxes>>);
 
 #[derive(Default)]
 pub struct Mailboxes {
     list: Arc<CustomerList>,
-    /// Channels, and `list`.
+    /// The names of the unreachable channels, and `list` if the customer list is unreachable.
     down: BTreeSet<String>,
-    /// Each with its route.
-    received: Vec<(String, Message)>,
-    pub second_copies: usize,
-    /// For the history.
-    pub news: Vec<String>,
+    /// Every received message with its route, such as `mail to acme`.
+    received: Vec<(String, LetterMessage)>,
+    pub duplicate_count: usize,
+    /// Lines about newly received letters, to be added to the history.
+    pub history_lines: Vec<String>,
 }
 
-fn word<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+fn parse_word<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     serde_json::from_value(text.into()).map_err(|why| why.to_string())
 }
 
-/// Lines of the setting.
-pub fn scene(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<Builder, String> {
+/// Applies a setup line about customers, and passes any other line on to the next parser.
+pub fn apply_customer_setup(
+    words: &[&str],
+    builder: SimClusterBuilder,
+    rules: &mut Rules,
+) -> Result<SimClusterBuilder, String> {
     match words {
-        ["customer", ..] => {
-            (rules.public, rules.customers) = (true, Some(rules.customers.take().unwrap_or_default()))
-        }
-        ["quiet-turns", every] => rules.limits.turn_quiet = word(every)?,
+        ["customer", ..] => (rules.public, rules.customers) = (true, Some(rules.customers.take().unwrap_or_default())),
+        ["quiet-turns", every] => rules.limits.turn_quiet = parse_word(every)?,
         ["letters-per-minute", n] => {
-            rules.customers.get_or_insert_default().letters_per_minute = number(n)? as u32
+            rules.customers.get_or_insert_default().letters_per_minute = parse_number(n)? as u32
         }
         ["restarts", "announced", before, silence] => {
             let restart =
-                Some(EffectRule { announce: vec![word::<Period>(before)?], silence: word(silence)? });
-            let own = Some(ByEffect { restart, ..ByEffect::default() });
+                Some(EffectRule { announce: vec![parse_word::<Period>(before)?], silence: parse_word(silence)? });
+            let own = Some(EffectRules { restart, ..EffectRules::default() });
             rules.policies.iter_mut().for_each(|policy| policy.customers.clone_from(&own));
         }
         ["guest", id, key, value] => {
-            let (id, value) = (GuestId(number(id)? as u32), (*value).to_owned());
-            return Ok(builder.with(|world| {
+            let (id, value) = (GuestId(parse_number(id)? as u32), (*value).to_owned());
+            return Ok(builder.with_change(|world| {
                 let guest = world.guests.get_mut(&id).expect("a guest of the script");
                 match *key {
                     "tag" => guest.tags.push(value),
@@ -80,41 +81,42 @@ pub fn scene(words: &[&str], builder: Builder, rules: &mut Rules) -> Result<Buil
                 }
             }));
         }
-        other => return crate::stories::estate::scene(other, builder, rules),
+        other => return crate::stories::infrastructure_commands::apply_infrastructure_setup(other, builder, rules),
     }
     Ok(builder)
 }
 
-impl Outside {
-    pub fn of(script: &Script) -> Result<Self, String> {
+impl MockCustomers {
+    pub fn from_script(script: &StoryScript) -> Result<Self, String> {
         let mut list = CustomerList::default();
-        for line in script.setting.iter().filter(|line| line[0] == "customer") {
-            add(&line[1], &line[2..], &mut list)?;
+        for line in script.setup_lines.iter().filter(|line| line[0] == "customer") {
+            add_customer(&line[1], &line[2..], &mut list)?;
         }
         Ok(Self(Arc::new(Mutex::new(Mailboxes { list: Arc::new(list), ..Mailboxes::default() }))))
     }
 
-    pub fn lock(&self) -> MutexGuard<'_, Mailboxes> {
+    pub fn lock_mailboxes(&self) -> MutexGuard<'_, Mailboxes> {
         self.0.lock().expect("unhurt")
     }
 
-    pub fn mailing(&self, deadly: &Arc<Deadly>) -> Arc<Mailing> {
-        let provider = Provider {
+    pub fn build_mailing(&self, deadly: &Arc<CrashingPorts>) -> Arc<LetterPorts> {
+        let provider = HostingProvider {
             name: "Example".into(),
             url: "https://status.example.org".into(),
             mail: "help@example.org".into(),
             phone: None,
-            zone: Zone::utc(),
+            zone: NamedTimeZone::utc(),
             language: "en".into(),
         };
-        let channel = |name| Arc::new(Channel { name, outside: self.clone(), deadly: deadly.clone() }) as _;
-        Arc::new(Mailing {
+        let channel =
+            |name| Arc::new(MockCustomerChannel { name, customers: self.clone(), ports: deadly.clone() }) as _;
+        Arc::new(LetterPorts {
             customers: Box::new(self.clone()),
             channels: ["mail", "sms"].map(|name| (name.into(), channel(name))).into(),
             records: deadly.clone(),
             letterhead: Letterhead {
                 provider,
-                texts: pitlane::config::texts::shipped(),
+                texts: pitlane::config::texts::shipped_texts(),
                 secret: "secret".into(),
             },
             test_to: None,
@@ -122,18 +124,16 @@ impl Outside {
     }
 
     /// The titles of the letters in each mailbox.
-    pub fn titles(&self) -> BTreeMap<String, Vec<String>> {
+    pub fn titles_by_route(&self) -> BTreeMap<String, Vec<String>> {
         let mut all: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for (route, message) in &self.lock().received {
-            all.entry(route.clone())
-                .or_default()
-                .extend(message.subject.split(':').next().map(str::to_owned));
+        for (route, message) in &self.lock_mailboxes().received {
+            all.entry(route.clone()).or_default().extend(message.subject.split(':').next().map(str::to_owned));
         }
         all
     }
 }
 
-fn add(name: &str, details: &[String], list: &mut CustomerList) -> Result<(), String> {
+fn add_customer(name: &str, details: &[String], list: &mut CustomerList) -> Result<(), String> {
     let id: CustomerId = name.parse()?;
     let mut customer = Customer {
         id: id.clone(),
@@ -141,7 +141,7 @@ fn add(name: &str, details: &[String], list: &mut CustomerList) -> Result<(), St
         routes: Vec::new(),
         phone: None,
         language: "en".into(),
-        zone: Zone::utc(),
+        zone: NamedTimeZone::utc(),
         country: None,
         notice: None,
         all_work: false,
@@ -150,124 +150,128 @@ fn add(name: &str, details: &[String], list: &mut CustomerList) -> Result<(), St
     while let Some(key) = rest.next() {
         let mut value = || rest.next().cloned().ok_or(format!("{key} what?"));
         match key.as_str() {
-            "owns" => {
-                _ = list.guests.entry(GuestId(number(&value()?)? as u32)).or_default().insert(id.clone())
-            }
+            "owns" => _ = list.guests.entry(GuestId(parse_number(&value()?)? as u32)).or_default().insert(id.clone()),
             "by" => customer.routes.extend(
                 value()?
                     .split_once(':')
-                    .map(|(channel, to)| Route { channel: channel.into(), address: to.into() }),
+                    .map(|(channel, to)| CustomerRoute { channel: channel.into(), address: to.into() }),
             ),
-            "notice" => customer.notice = Some(word(&value()?)?),
+            "notice" => customer.notice = Some(parse_word(&value()?)?),
             "all-work" => customer.all_work = true,
             "speaks" => customer.language = value()?,
-            "in" => (customer.country, customer.zone) = (Some(value()?), word(&value()?)?),
+            "in" => (customer.country, customer.zone) = (Some(value()?), parse_word(&value()?)?),
             other => return Err(format!("a customer has no {other}")),
         }
     }
     if customer.routes.is_empty() {
-        customer.routes.push(Route { channel: "mail".into(), address: name.to_owned() });
+        customer.routes.push(CustomerRoute { channel: "mail".into(), address: name.to_owned() });
     }
     list.customers.insert(id, customer);
     Ok(())
 }
 
 #[async_trait]
-impl Customers for Outside {
-    async fn list(&self) -> Result<Arc<CustomerList>, Trouble> {
-        let outside = self.lock();
-        if outside.down.contains("list") {
-            Err(Trouble::Unreachable("no route".into()))
+impl CustomerSource for MockCustomers {
+    async fn load_customers(&self) -> Result<Arc<CustomerList>, PortError> {
+        let mailboxes = self.lock_mailboxes();
+        if mailboxes.down.contains("list") {
+            Err(PortError::Unreachable("no route".into()))
         } else {
-            Ok(outside.list.clone())
+            Ok(mailboxes.list.clone())
         }
     }
 }
 
-struct Channel {
+struct MockCustomerChannel {
     name: &'static str,
-    outside: Outside,
-    deadly: Arc<Deadly>,
+    customers: MockCustomers,
+    ports: Arc<CrashingPorts>,
 }
 
 #[async_trait]
-impl CustomerChannel for Channel {
-    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
+impl CustomerChannel for MockCustomerChannel {
+    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let sending = async {
-            let (mut outside, route) = (self.outside.lock(), format!("{} to {address}", self.name));
-            if outside.down.contains(self.name) {
+            let (mut mailboxes, route) = (self.customers.lock_mailboxes(), format!("{} to {address}", self.name));
+            if mailboxes.down.contains(self.name) {
                 return RouteOutcome::Failed("no connection".into());
             }
             if address == "gone" {
                 return RouteOutcome::Bounced("550".into());
             }
             if let Some((_, first)) =
-                outside.received.iter().find(|(to, first)| *to == route && first.id == message.id)
+                mailboxes.received.iter().find(|(to, first)| *to == route && first.id == message.id)
             {
                 assert_eq!(first, message, "a second copy is the same letter");
-                outside.second_copies += 1;
+                mailboxes.duplicate_count += 1;
             } else {
-                outside.news.push(format!("({route}: {})", message.subject));
-                outside.received.push((route, message.clone()));
+                mailboxes.history_lines.push(format!("({route}: {})", message.subject));
+                mailboxes.received.push((route, message.clone()));
             }
             RouteOutcome::Accepted
         };
-        self.deadly.around(sending).await
+        self.ports.with_crash_points(sending).await
     }
 }
 
-impl Teller {
-    /// Events that begin with `customers`. They are about case 1.
-    pub async fn of_customers(&mut self, words: &[&str]) -> Result<(), String> {
-        let (letters, answers): (Vec<Letter>, Vec<Answers>) = (self.records().await?, self.records().await?);
-        let threads = Thread::all(CASE, &letters, &answers);
+impl StoryRunner {
+    /// Plays an event that begins with `customers`. Such events always refer to case 1.
+    pub async fn play_customer_event(&mut self, words: &[&str]) -> Result<(), String> {
+        let (letters, answers): (Vec<CustomerLetter>, Vec<AnswerHistory>) =
+            (self.read_case_records().await?, self.read_case_records().await?);
+        let correspondences = Correspondence::group_by_customer(CASE, &letters, &answers);
         let mut lines = Vec::new();
         match words {
-            [.., name, "down"] => drop(self.customers.lock().down.insert((*name).to_owned())),
-            [.., name, "up"] => drop(self.customers.lock().down.remove(*name)),
+            [.., name, "down"] => drop(self.customers.lock_mailboxes().down.insert((*name).to_owned())),
+            [.., name, "up"] => drop(self.customers.lock_mailboxes().down.remove(*name)),
             [id, "answers", choice] => {
                 let customer: CustomerId = id.parse()?;
-                let thread = threads.get(&customer).ok_or("they have no letter")?;
+                let correspondence = correspondences.get(&customer).ok_or("they have no letter")?;
                 let mut all =
-                    Answers { customer: customer.clone(), case: CASE, all: thread.answers.to_vec() };
-                all.add(CustomerAnswer::to(thread.newest, word(choice)?, "", self.now()));
-                self.store.write(vec![all.put()]).await.map_err(|why| why.to_string())?;
+                    AnswerHistory { customer: customer.clone(), case: CASE, all: correspondence.answers.to_vec() };
+                all.add_answer(CustomerAnswer::for_letter(correspondence.newest, parse_word(choice)?, "", self.now()));
+                self.store.write_records(vec![all.to_write()]).await.map_err(|why| why.to_string())?;
                 lines.push(format!("{id} answers: {choice}"));
             }
             [address, "reads"] => {
-                let outside = self.customers.lock();
+                let mailboxes = self.customers.lock_mailboxes();
                 let (_, newest) =
-                    outside.received.iter().rfind(|(to, _)| to.ends_with(address)).ok_or("no letter")?;
+                    mailboxes.received.iter().rfind(|(to, _)| to.ends_with(address)).ok_or("no letter")?;
                 lines.push(format!("{address} reads:"));
                 lines.extend(newest.body.lines().filter(|line| !line.is_empty()).map(str::to_owned));
             }
             ["ledger"] => {
-                let outlook =
-                    self.reconciler.shown().borrow().show.outlooks.get(&CASE).cloned().unwrap_or_default();
-                let ledger = CustomerLedger::of(
+                let outlook = self
+                    .reconciler
+                    .subscribe_snapshots()
+                    .borrow()
+                    .display
+                    .outlooks
+                    .get(&CASE)
+                    .cloned()
+                    .unwrap_or_default();
+                let ledger = CustomerLedger::from_correspondence(
                     CASE,
-                    threads.into_values(),
+                    correspondences.into_values(),
                     &[],
                     &outlook,
-                    Ok(&self.customers.lock().list),
+                    Ok(&self.customers.lock_mailboxes().list),
                 );
-                lines.push(format!("ledger: {}", ledger.summary().join(" ")));
+                lines.push(format!("ledger: {}", ledger.summary_sentences().join(" ")));
                 let to_call = ledger.customers.iter().filter(|line| line.to_call);
                 lines.extend(
-                    to_call.map(|line| format!("call {}: {}; {}", line.name, line.standing, line.effect())),
+                    to_call.map(|line| format!("call {}: {}; {}", line.name, line.standing, line.describe_effect())),
                 );
             }
             ["public"] => {
-                let all: Vec<Maintenance> = self.records().await?;
+                let all: Vec<PublicMaintenance> = self.read_case_records().await?;
                 lines.push("public:".to_owned());
-                for Update { at, change, stage, begins, ends, eta, harm, emergency } in
-                    all.iter().flat_map(Maintenance::updates)
+                for MaintenanceUpdate { at, change, stage, begins, ends, eta, harm, emergency } in
+                    all.iter().flat_map(PublicMaintenance::updates)
                 {
                     let [at, begins, ends] = [at, begins, ends].map(|at| at.strftime("%a %H:%M"));
                     let urgent = if *emergency { ", emergency" } else { "" };
-                    lines.push(format!(
-                        "{at} {change:?}: {stage:?}, {begins} to {ends}, {eta:?}, {harm:?}{urgent}"
-                    ));
+                    lines.push(format!("{at} {change:?}: {stage:?}, {begins} to {ends}, {eta:?}, {harm:?}{urgent}"));
                 }
             }
             _ => return Err("customers cannot do that".to_owned()),
@@ -278,8 +282,8 @@ impl Teller {
         Ok(())
     }
 
-    pub async fn records<R: Record>(&self) -> Result<Vec<R>, String> {
-        let records: &dyn Records = &*self.store.all;
-        records.read(Select::OfCase(CASE)).await.map_err(|why| why.to_string())
+    pub async fn read_case_records<R: Record>(&self) -> Result<Vec<R>, String> {
+        let records: &dyn RecordPort = &*self.store.inner;
+        records.read_records(RecordFilter::OfCase(CASE)).await.map_err(|why| why.to_string())
     }
 }

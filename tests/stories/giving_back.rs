@@ -1,32 +1,32 @@
-//! Budgets, the breaker and the kill switch stop beginnings. What is held is given back all the same: over every turn of the
-//! crash tests' stories, and from every moment of them.
+//! Budgets, the circuit breaker and the kill switch keep work from starting, but everything owed must still be
+//! released. This is checked throughout the crash tests' stories.
 
 use std::time::Duration;
 
 use pitlane::decide::decide;
 use pitlane::model::case::{Case, Phase};
 use pitlane::model::ids::{Person, RequestId};
-use pitlane::model::request::{Ask, Request};
-use pitlane::model::state::State;
+use pitlane::model::request::{OperatorRequest, RequestKind};
+use pitlane::model::state::StoredState;
 
-use crate::stories::crash::{IN_PLACE, ROOM, WHOLE_WAY};
-use crate::stories::deadly::Scythe;
-use crate::stories::events::exhaust;
-use crate::stories::harness::Teller;
-use crate::stories::script::{self, Script, Until};
+use crate::stories::crash::{FULL_CASE_SCRIPT, IN_PLACE_SCRIPT, MAKE_ROOM_SCRIPT};
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::events::exhaust_budgets;
+use crate::stories::harness::StoryRunner;
+use crate::stories::script::{self, StoryEnd, StoryScript};
 
-/// A debug build takes samples.
-const MOMENTS_APART: usize = if cfg!(debug_assertions) { 7 } else { 1 };
-/// What these stories need is less; whoever is stopped for good needs more.
-const END: Duration = Duration::from_secs(24 * 3600);
-const STEP: Duration = Duration::from_secs(10);
+/// A debug build tries only a sample of the moments.
+const MOMENT_STRIDE: usize = if cfg!(debug_assertions) { 7 } else { 1 };
+/// Longer than any of these stories needs, so only a case that is stuck reaches it.
+const STORY_TIME_LIMIT: Duration = Duration::from_secs(24 * 3600);
+const TIME_STEP: Duration = Duration::from_secs(10);
 
-fn way(text: &str) -> Script {
-    script::parse(text).expect("the crash tests read this script")
+fn parse_script(text: &str) -> StoryScript {
+    script::parse_story_script(text).expect("the crash tests read this script")
 }
 
-fn teller(script: &Script) -> Teller {
-    Teller::new(script, Scythe::idle()).expect("the scene can be set")
+fn new_runner(script: &StoryScript) -> StoryRunner {
+    StoryRunner::new(script, CrashInjector::never_crashing()).expect("the scene can be set")
 }
 
 fn block_on<T>(ends: impl Future<Output = T>) -> T {
@@ -34,40 +34,41 @@ fn block_on<T>(ends: impl Future<Output = T>) -> T {
     runtime.expect("a runtime").block_on(ends)
 }
 
-async fn holding(teller: &Teller) -> Option<Case> {
-    let cases = teller.store.cases(100).await.expect("it is in memory");
-    cases.into_iter().find(|case| case.open() && !case.owed.nothing())
+async fn find_case_with_debts(runner: &StoryRunner) -> Option<Case> {
+    let cases = runner.store.list_cases(100).await.expect("it is in memory");
+    cases.into_iter().find(|case| case.is_open() && !case.owed.is_settled())
 }
 
-async fn closed(teller: &Teller) -> bool {
-    let cases = teller.store.cases(100).await.expect("it is in memory");
-    !cases.is_empty() && cases.iter().all(|case| !case.open())
+async fn are_all_cases_closed(runner: &StoryRunner) -> bool {
+    let cases = runner.store.list_cases(100).await.expect("it is in memory");
+    !cases.is_empty() && cases.iter().all(|case| !case.is_open())
 }
 
-/// The same turn, decided with budgets as they are and with none left: while everything goes back, the decisions are one.
+/// Decides each turn twice, with the normal and with exhausted budgets. While a case is giving back, both decisions
+/// must be equal.
 #[test]
 fn no_budget_changes_a_turn_that_gives_back() {
     let mut compared = 0;
-    for text in [WHOLE_WAY, IN_PLACE, ROOM] {
-        let script = way(text);
-        let mut teller = teller(&script);
+    for text in [FULL_CASE_SCRIPT, IN_PLACE_SCRIPT, MAKE_ROOM_SCRIPT] {
+        let script = parse_script(text);
+        let mut runner = new_runner(&script);
         block_on(async {
             let mut until = Duration::ZERO;
-            while !closed(&teller).await {
-                until += STEP;
-                assert!(until < END, "the story ends");
-                teller.run(&Until::At(until)).await.expect("the story goes on");
-                let shown = teller.reconciler.shown().borrow().clone();
+            while !are_all_cases_closed(&runner).await {
+                until += TIME_STEP;
+                assert!(until < STORY_TIME_LIMIT, "the story ends");
+                runner.run_until(&StoryEnd::At(until)).await.expect("the story goes on");
+                let snapshot = runner.reconciler.subscribe_snapshots().borrow().clone();
                 let gives = |case: &Case| matches!(case.phase, Phase::GivingBack { .. });
-                let cases: Vec<Case> = shown.state.cases.iter().filter(|case| gives(case)).cloned().collect();
+                let cases: Vec<Case> = snapshot.state.cases.iter().filter(|case| gives(case)).cloned().collect();
                 if cases.is_empty() {
                     continue;
                 }
-                let state = State { cases, ..(*shown.state).clone() };
-                let mut without = teller.rules.clone();
-                exhaust(&mut without);
-                let free = decide(&state, &shown.observed, &teller.rules);
-                let bound = decide(&state, &shown.observed, &without);
+                let state = StoredState { cases, ..(*snapshot.state).clone() };
+                let mut without = runner.rules.clone();
+                exhaust_budgets(&mut without);
+                let free = decide(&state, &snapshot.observed, &runner.rules);
+                let bound = decide(&state, &snapshot.observed, &without);
                 assert_eq!((free.steps, free.cases, free.notes), (bound.steps, bound.cases, bound.notes));
                 compared += 1;
             }
@@ -76,62 +77,62 @@ fn no_budget_changes_a_turn_that_gives_back() {
     assert!(compared > 10, "only {compared} turns gave something back: that shows nothing");
 }
 
-/// Each moment at which something is held: from there on the budgets are exhausted and every other machine alarms, and a
-/// person calls it off. Everything is given back.
+/// At any moment at which something is owed, the budgets are exhausted, the other nodes raise alarms, and a person
+/// aborts the case. Everything must be released.
 #[test]
-fn whatever_is_exhausted_everything_goes_home() {
-    from_every_moment(|teller| {
-        exhaust(&mut teller.rules);
-        teller.restart();
+fn exhausted_budgets_do_not_keep_debts_from_being_released() {
+    check_abort_at_every_moment(|runner| {
+        exhaust_budgets(&mut runner.rules);
+        runner.restart_process();
         for node in ["pve1", "pve3"] {
             for part in ["FAN7", "FAN8"] {
-                let told = teller.fires(node, part, pitlane::sim::world::Sensor::Bad);
-                block_on(teller.store.ingest(vec![told])).expect("it is in memory");
+                let episode = runner.start_firing(node, part, pitlane::sim::world::SimSensorState::Bad);
+                block_on(runner.store.ingest_alerts(vec![episode])).expect("it is in memory");
             }
         }
     });
 }
 
-/// The same with the kill switch pulled for two minutes: nothing at all is done meanwhile (the world panics), and then
-/// everything is given back.
+/// At any moment at which something is owed, the kill switch is on for two minutes, in which any action would make the
+/// simulated cluster panic. After an abort, everything must be released.
 #[test]
 fn a_released_kill_switch_leaves_nothing_behind() {
-    from_every_moment(|teller| {
-        pull(teller, true);
-        let until = pitlane::model::time::age(teller.now(), teller.began) + Duration::from_secs(120);
-        block_on(teller.run(&Until::At(until))).expect("two minutes pass");
-        pull(teller, false);
+    check_abort_at_every_moment(|runner| {
+        set_kill_switch(runner, true);
+        let until = pitlane::model::time::age_at(runner.now(), runner.began) + Duration::from_secs(120);
+        block_on(runner.run_until(&StoryEnd::At(until))).expect("two minutes pass");
+        set_kill_switch(runner, false);
     });
 }
 
-fn pull(teller: &mut Teller, pulled: bool) {
+fn set_kill_switch(runner: &mut StoryRunner, pulled: bool) {
     let path = pulled.then(|| std::env::current_exe().expect("this test is a file"));
-    teller.kill = path;
-    teller.ports.world().kill_switch = pulled;
-    teller.restart();
+    runner.kill_file = path;
+    runner.ports.lock_cluster().kill_switch = pulled;
+    runner.restart_process();
 }
 
-/// `trouble`: what happens at that moment. Then a person calls it off, and says that nobody works on the machine.
-fn from_every_moment(trouble: impl Fn(&mut Teller)) {
+/// Applies `disrupt` at each moment of each story, then aborts the case and checks that everything is released.
+fn check_abort_at_every_moment(disrupt: impl Fn(&mut StoryRunner)) {
     let mut tried = 0;
-    for text in [WHOLE_WAY, IN_PLACE, ROOM] {
-        let script = way(text);
+    for text in [FULL_CASE_SCRIPT, IN_PLACE_SCRIPT, MAKE_ROOM_SCRIPT] {
+        let script = parse_script(text);
         let mut moment = 0;
         loop {
-            let mut teller = teller(&script);
-            let at = STEP * u32::try_from(moment).expect("few");
-            block_on(teller.run(&Until::At(at))).expect("the story begins");
-            if block_on(closed(&teller)) {
+            let mut runner = new_runner(&script);
+            let at = TIME_STEP * u32::try_from(moment).expect("few");
+            block_on(runner.run_until(&StoryEnd::At(at))).expect("the story begins");
+            if block_on(are_all_cases_closed(&runner)) {
                 break;
             }
-            moment += MOMENTS_APART;
-            let Some(case) = block_on(holding(&teller)) else { continue };
-            trouble(&mut teller);
-            // Who has not begun by then reads on the page that it is called off, and never begins.
+            moment += MOMENT_STRIDE;
+            let Some(case) = block_on(find_case_with_debts(&runner)) else { continue };
+            disrupt(&mut runner);
+            // A technician who has not started yet sees that the case is aborted, and never starts.
             let begins = |what: &str| ["opens", "pulls"].contains(&what);
-            teller.events.retain(|event| !event.words.get(1).is_some_and(|what| begins(what)));
-            ask(&mut teller, 1, Ask::Abort { case: case.id, reason: "enough".to_owned() });
-            let left = block_on(to_the_end(&mut teller, &case));
+            runner.events.retain(|event| !event.words.get(1).is_some_and(|what| begins(what)));
+            submit_request(&mut runner, 1, RequestKind::Abort { case: case.id, reason: "enough".to_owned() });
+            let left = block_on(run_until_case_closes(&mut runner, &case));
             for line in ["guests not as they were: none", "held: none", "work orders open: 0"] {
                 assert!(left.contains(line), "from {at:?} in {}: {line}?\n{left}", case.phase.name());
             }
@@ -141,36 +142,40 @@ fn from_every_moment(trouble: impl Fn(&mut Teller)) {
     assert!(tried > 10, "only {tried} moments were tried: that shows nothing");
 }
 
-fn ask(teller: &mut Teller, n: u32, ask: Ask) {
+fn submit_request(runner: &mut StoryRunner, n: u32, kind: RequestKind) {
     let id = RequestId(format!("enough-{n}"));
-    let request = Request { id, by: Person::from("operator"), at: teller.now(), ask };
-    block_on(teller.store.request(&request)).expect("it is in memory");
+    let request = OperatorRequest { id, by: Person::from("operator"), at: runner.now(), ask: kind };
+    block_on(runner.store.submit_request(&request)).expect("it is in memory");
 }
 
-/// Until that case is closed; a machine that is open is closed, and that is said.
-async fn to_the_end(teller: &mut Teller, case: &Case) -> String {
-    let mut until = pitlane::model::time::age(teller.now(), teller.began);
-    let mut said = 1;
+/// Runs until the case is closed, reporting hands-off once the technician has finished. Returns the final state of the
+/// cluster.
+async fn run_until_case_closes(runner: &mut StoryRunner, case: &Case) -> String {
+    let mut until = pitlane::model::time::age_at(runner.now(), runner.began);
+    let mut request_count = 1;
     loop {
-        until += STEP * 6;
-        assert!(until < END, "case {} does not end\n{}", case.id, teller.history().await.unwrap_or_default());
-        teller.run(&Until::At(until)).await.unwrap_or_else(|why| panic!("{why}"));
-        let now = teller.store.case(case.id).await.expect("it is in memory").expect("it is there");
-        if !now.open() {
-            return teller.left_behind().await.expect("the end can be told");
+        until += TIME_STEP * 6;
+        assert!(
+            until < STORY_TIME_LIMIT,
+            "case {} does not end\n{}",
+            case.id,
+            runner.render_history().await.unwrap_or_default()
+        );
+        runner.run_until(&StoryEnd::At(until)).await.unwrap_or_else(|why| panic!("{why}"));
+        let now = runner.store.find_case(case.id).await.expect("it is in memory").expect("it is there");
+        if !now.is_open() {
+            return runner.describe_final_state().await.expect("the end can be told");
         }
-        if matches!(now.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. })
-            && teller.events.is_empty()
-        {
-            said += 1;
-            let what = Ask::Done { case: case.id, note: String::new(), hands_off: true };
-            let request = Request {
-                id: RequestId(format!("enough-{said}")),
+        if matches!(now.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. }) && runner.events.is_empty() {
+            request_count += 1;
+            let what = RequestKind::Done { case: case.id, note: String::new(), hands_off: true };
+            let request = OperatorRequest {
+                id: RequestId(format!("enough-{request_count}")),
                 by: Person::from("technician"),
-                at: teller.now(),
+                at: runner.now(),
                 ask: what,
             };
-            teller.store.request(&request).await.expect("it is in memory");
+            runner.store.submit_request(&request).await.expect("it is in memory");
         }
     }
 }

@@ -1,32 +1,31 @@
-//! `qm`, `pct` and `pvesm` in the simulated root shell. They refuse what Proxmox's programs refuse.
+//! Simulates `qm`, `pct` and `pvesm` for the root shell. They refuse what Proxmox's programs refuse. Script commands:
 //!
-//! ```text
-//! config 101 protected                  also: shared-root, shared-cloudinit, unused, image-in-backups local:iso/a.iso
-//! config 101 disk scsi1 gib 8 [no-backup | backup]     a further local disk; efidisk0 and tpmstate0, too
-//! ```
+//! - `config 101 protected`; also `shared-root`, `shared-cloudinit`, `unused` and `image-in-backups local:iso/a.iso`.
+//! - `config 101 disk scsi1 gib 8 [no-backup | backup]`: adds a local disk; the key may also be `efidisk0` or
+//!   `tpmstate0`.
 
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::{Disk, GuestKind, storage_of};
-use pitlane::sim::World;
+use pitlane::model::observed::{GuestDisk, GuestKind, storage_of};
+use pitlane::sim::SimCluster;
 use pitlane::sim::world::volumes::CLOUDINIT_DRIVE;
-use pitlane::sim::world::{Actor, GIB, Guest, MigrateCall};
+use pitlane::sim::world::{GIB, SimActor, SimGuest, SimMigrateCall};
 
-use crate::stories::setting::number;
+use crate::stories::setup::parse_number;
 
-const SHARED: &str = "ceph-vm";
+const SHARED_STORAGE: &str = "ceph-vm";
 
-pub fn configure(world: &mut World, id: GuestId, setting: &[&str]) -> Result<(), String> {
+pub fn configure_guest(world: &mut SimCluster, id: GuestId, setting: &[&str]) -> Result<(), String> {
     let nodes = world.nodes.keys().cloned().collect();
     let guest = world.guests.get_mut(&id).ok_or("no such guest")?;
     match setting {
         ["protected"] => guest.volumes.protected = true,
-        ["shared-root"] => guest.storage_on = Some((SHARED.to_owned(), nodes)),
-        ["shared-cloudinit"] => guest.volumes.shared_cloudinit = Some(format!("{SHARED}:vm-{id}-cloudinit")),
+        ["shared-root"] => guest.storage_on = Some((SHARED_STORAGE.to_owned(), nodes)),
+        ["shared-cloudinit"] => guest.volumes.shared_cloudinit = Some(format!("{SHARED_STORAGE}:vm-{id}-cloudinit")),
         ["unused"] => drop(guest.volumes.unused.insert(format!("local-lvm:vm-{id}-disk-9"))),
         ["image-in-backups", image] => guest.volumes.image_in_backups = Some((*image).to_owned()),
         ["disk", key, "gib", gib, option @ ..] => {
             let volume = format!("local-lvm:vm-{id}-disk-{}", guest.local_disks.len());
-            guest.local_disks.insert(volume.clone(), number(gib)? * GIB);
+            guest.local_disks.insert(volume.clone(), parse_number(gib)? * GIB);
             guest.volumes.keys.insert(volume.clone(), (*key).to_owned());
             guest.volumes.backup.extend(option.first().map(|option| (volume, *option == "backup")));
         }
@@ -35,8 +34,9 @@ pub fn configure(world: &mut World, id: GuestId, setting: &[&str]) -> Result<(),
     Ok(())
 }
 
-/// Whether the command succeeds as root on `host`. `None`: it is none of these programs' commands.
-pub fn run(line: &str, id: GuestId, host: &NodeName, world: &mut World) -> Option<bool> {
+/// Runs the command as root on `host` and returns whether it succeeds, or `None` if it is not one of these programs'
+/// commands.
+pub fn run_guest_command(line: &str, id: GuestId, host: &NodeName, world: &mut SimCluster) -> Option<bool> {
     let words: Vec<&str> = line.split(' ').map(|word| word.trim_matches(['\'', ';'])).collect();
     let guest = world.guests.get(&id).filter(|guest| &guest.node == host).cloned();
     Some(match words[..] {
@@ -56,9 +56,9 @@ pub fn run(line: &str, id: GuestId, host: &NodeName, world: &mut World) -> Optio
             row.local_cdrom.take_if(|image| !words.contains(&image.as_str()));
             true
         }
-        ["if", .., "--protection", "0", "fi"] => set(world, id, "--protection", "0"),
-        ["if", .., key, value, "fi"] => set(world, id, key, value),
-        ["qm" | "pct", "set", _, key, value] => guest.is_some() && set(world, id, key, value),
+        ["if", .., "--protection", "0", "fi"] => set_guest_option(world, id, "--protection", "0"),
+        ["if", .., key, value, "fi"] => set_guest_option(world, id, key, value),
+        ["qm" | "pct", "set", _, key, value] => guest.is_some() && set_guest_option(world, id, key, value),
         ["sed", "-i", _, volume, _] => {
             let (volumes, volume) = (&mut world.guests.get_mut(&id)?.volumes, volume.strip_suffix("$|d")?);
             if volumes.unused.remove(volume) {
@@ -67,7 +67,7 @@ pub fn run(line: &str, id: GuestId, host: &NodeName, world: &mut World) -> Optio
             true
         }
         ["qm" | "pct", "migrate", _, target, ..] => guest.is_some_and(|guest| {
-            let call = MigrateCall {
+            let call = SimMigrateCall {
                 guest: id,
                 kind: guest.kind,
                 node: host.clone(),
@@ -76,16 +76,16 @@ pub fn run(line: &str, id: GuestId, host: &NodeName, world: &mut World) -> Optio
                 restart: words.contains(&"--restart"),
                 with_local_disks: words.contains(&"--with-local-disks"),
             };
-            world.migrate(Actor::Human, host, &call).is_ok()
+            world.request_migration(SimActor::Human, host, &call).is_ok()
         }),
         _ => return None,
     })
 }
 
-/// A removed or replaced disk stays in the configuration as unused.
-fn set(world: &mut World, id: GuestId, option: &str, value: &str) -> bool {
+/// Simulates `qm set` and `pct set`. A removed or replaced disk stays in the configuration as unused.
+fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &str) -> bool {
     let key = if option == "--delete" { value } else { option.trim_start_matches('-') };
-    let old = disks(world, id).into_iter().find(|disk| disk.key == key);
+    let old = guest_disks(world, id).into_iter().find(|disk| disk.key == key);
     let Some(guest) = world.guests.get_mut(&id).filter(|guest| guest.lock.is_none()) else { return false };
     let is_forbidden = guest.volumes.protected && (option == "--delete" || guest.kind == GuestKind::Lxc);
     let volume = value.split(',').next().unwrap_or(value);
@@ -95,7 +95,7 @@ fn set(world: &mut World, id: GuestId, option: &str, value: &str) -> bool {
         (CLOUDINIT_DRIVE, _) => {
             let new = format!("{}:vm-{id}-cloudinit", storage_of(volume));
             (guest.cloudinit, guest.volumes.shared_cloudinit) =
-                if storage_of(volume) == SHARED { (None, Some(new)) } else { (Some(new), None) };
+                if storage_of(volume) == SHARED_STORAGE { (None, Some(new)) } else { (Some(new), None) };
         }
         _ if is_forbidden || key == "rootfs" => return false,
         _ => {
@@ -103,7 +103,7 @@ fn set(world: &mut World, id: GuestId, option: &str, value: &str) -> bool {
                 guest.local_disks.remove(&old.volume);
                 guest.volumes.unused.insert(old.volume);
             }
-            if option != "--delete" && storage_of(volume) != SHARED {
+            if option != "--delete" && storage_of(volume) != SHARED_STORAGE {
                 guest.local_disks.insert(volume.to_owned(), GIB);
                 guest.volumes.keys.insert(volume.to_owned(), key.to_owned());
                 guest.volumes.unused.remove(volume);
@@ -113,57 +113,59 @@ fn set(world: &mut World, id: GuestId, option: &str, value: &str) -> bool {
     true
 }
 
-fn disks(world: &World, id: GuestId) -> Vec<Disk> {
-    world.guests.get(&id).map(|guest| world.setup_of(id, guest).disks).unwrap_or_default()
+fn guest_disks(world: &SimCluster, id: GuestId) -> Vec<GuestDisk> {
+    world.guests.get(&id).map(|guest| world.guest_setup(id, guest).disks).unwrap_or_default()
 }
 
-fn free_cloudinit(world: &mut World, id: GuestId, host: &NodeName, storage: &str) {
+fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
     for guest in [world.guests.get_mut(&id), world.parked.get_mut(&id)].into_iter().flatten() {
         let is_freed = |node: &NodeName, volume: &str| {
-            storage_of(volume) == storage && (storage == SHARED || node == host)
+            storage_of(volume) == storage && (storage == SHARED_STORAGE || node == host)
         };
         guest.volumes.old_cloudinit.retain(|(node, volume)| !is_freed(node, volume));
     }
 }
 
-/// Its cloud-init drive, wherever that lay, belongs to no guest until the file is put back.
-pub fn park(world: &mut World, id: GuestId) {
+/// Moves the guest's configuration file out of the cluster. Its cloud-init drive is orphaned until the file is put
+/// back.
+pub fn park_guest(world: &mut SimCluster, id: GuestId) {
     if let Some(mut guest) = world.guests.remove(&id) {
-        leave_cloudinit(&mut guest);
+        orphan_cloudinit_drive(&mut guest);
         world.parked.insert(id, guest);
     }
 }
 
-fn leave_cloudinit(guest: &mut Guest) {
+fn orphan_cloudinit_drive(guest: &mut SimGuest) {
     let drive = guest.cloudinit_drive().map(|(_, volume)| (guest.node.clone(), volume));
     guest.volumes.old_cloudinit.extend(drive);
 }
 
-/// Local volumes do not move with the file. A replica on the new node has those that its job does not leave out.
-pub fn move_file(world: &mut World, id: GuestId, to: &NodeName) {
+/// Moves the guest's configuration file to another node. Local volumes go missing, unless they are replicated to that
+/// node.
+pub fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
     let has_replica = world.backups.jobs.iter().any(|job| job.guest == id && job.target.as_ref() == Some(to));
     let Some(guest) = world.guests.get_mut(&id) else { return };
     let local = guest.local_disks.keys().chain(&guest.volumes.unused);
     guest.volumes.missing =
         local.filter(|volume| !has_replica || guest.unreplicated.contains(*volume)).cloned().collect();
     if guest.cloudinit.is_some() {
-        leave_cloudinit(guest);
+        orphan_cloudinit_drive(guest);
     }
     guest.node = to.clone();
 }
 
-/// Only into a free ID, and not to a storage that has a cloud-init drive of that ID.
-pub fn restore(world: &mut World, id: GuestId, node: &NodeName, storage: &str) -> bool {
+/// Restores a parked guest from backup. Fails if its ID is in use, or if the storage already has a cloud-init drive for
+/// that ID.
+pub fn restore_guest(world: &mut SimCluster, id: GuestId, node: &NodeName, storage: &str) -> bool {
     let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
         return false;
     };
-    let is_in_the_way = |(at, volume): &(NodeName, String)| {
-        storage_of(volume) == storage && (storage == SHARED || at == node)
-    };
+    let is_in_the_way =
+        |(at, volume): &(NodeName, String)| storage_of(volume) == storage && (storage == SHARED_STORAGE || at == node);
     if guest.cloudinit_drive().is_some() && guest.volumes.old_cloudinit.iter().any(is_in_the_way) {
         return false;
     }
-    for disk in world.setup_of(id, &guest).disks.iter().filter(|disk| !disk.backed_up) {
+    for disk in world.guest_setup(id, &guest).disks.iter().filter(|disk| !disk.backed_up) {
         if guest.kind == GuestKind::Qemu {
             guest.local_disks.remove(&disk.volume);
         }
@@ -178,8 +180,9 @@ pub fn restore(world: &mut World, id: GuestId, node: &NodeName, storage: &str) -
     true
 }
 
-/// A guest of the world has one shared disk at most. So its local disks stay local where the node can hold them.
-fn put_disks_on(world: &World, id: GuestId, guest: &mut Guest, node: &NodeName, storage: &str) {
+/// Places a restored guest's disks. A simulated guest has at most one shared disk, so its local disks stay local if the
+/// node can hold them.
+fn put_disks_on(world: &SimCluster, id: GuestId, guest: &mut SimGuest, node: &NodeName, storage: &str) {
     let row = |name: &str| world.nodes.get(node).and_then(|node| node.storages.get(name));
     let had_shared_disk = guest.storage_on.is_some() || guest.local_disks.is_empty();
     if row(storage).is_some_and(|row| row.shared) {
@@ -194,8 +197,9 @@ fn put_disks_on(world: &World, id: GuestId, guest: &mut Guest, node: &NodeName, 
     }
 }
 
-/// The world refuses a start for other reasons, too.
-pub fn can_start(world: &World, id: GuestId) -> bool {
+/// Whether the guest is unlocked and has all its local volumes. The simulated cluster may still refuse the start for
+/// other reasons.
+pub fn can_start(world: &SimCluster, id: GuestId) -> bool {
     world.guests.get(&id).is_some_and(|guest| {
         guest.lock.is_none() && guest.local_disks.keys().all(|volume| !guest.volumes.missing.contains(volume))
     })

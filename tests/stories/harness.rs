@@ -1,4 +1,4 @@
-//! Tells a story: the real loop, on the ports of the simulated cluster, with time that is stepped.
+//! Plays a story: runs the real loop against the simulated cluster's ports, in simulated time.
 
 #[path = "untold.rs"]
 mod untold;
@@ -9,191 +9,194 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use pitlane::model::customers::Letter;
+use pitlane::model::customers::CustomerLetter;
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId};
 use pitlane::model::notice::NoticeId;
 use pitlane::model::rules::{AlarmsSetup, CephSetup, HelperSetup, Rules};
-use pitlane::model::seen::Trouble;
-use pitlane::model::shown::Shown;
-use pitlane::model::step::{Action, Outcome};
-use pitlane::model::time::{Time, after, age};
+use pitlane::model::seen::PortError;
+use pitlane::model::step::{StepAction, StepOutcome};
+use pitlane::model::time::{Time, age_at, time_after};
+use pitlane::model::views::TurnSnapshot;
 use pitlane::model::wait::Source;
-use pitlane::ports::{Clock as _, Meter};
-use pitlane::reconcile::delivery::Delivery;
-use pitlane::reconcile::{Reconciler, TurnFailed, World as Outside};
+use pitlane::ports::{Clock as _, LoopMetrics};
+use pitlane::reconcile::delivery::NoticeDelivery;
+use pitlane::reconcile::{Ports, Reconciler, TurnError};
 use pitlane::sim::SimulatedPorts;
-use pitlane::sim::world::Actor;
+use pitlane::sim::world::SimActor;
 
+use crate::stories::crash_injection::{CrashInjector, CrashingPorts};
 use crate::stories::customers;
-use crate::stories::deadly::{Deadly, Scythe};
-use crate::stories::kept::Kept;
-use crate::stories::script::{Event, Script, Until, When};
-use crate::stories::setting::setting;
+use crate::stories::script::{EventTime, ScriptEvent, StoryEnd, StoryScript};
+use crate::stories::setup::build_cluster_and_rules;
+use crate::stories::story_store::StoryStore;
 
-/// No story is longer; one that is does not end.
-const STORY_MAX: Duration = Duration::from_secs(14 * 24 * 3600);
-const TURNS_MAX: usize = 60_000;
+/// A story that runs longer than this is considered endless and fails.
+const MAX_STORY_DURATION: Duration = Duration::from_secs(14 * 24 * 3600);
+const MAX_TURNS: usize = 60_000;
 
-pub struct Silent;
+pub struct NoMetrics;
 
-impl Meter for Silent {
-    fn turn(&self, _took: Duration, _shown: &Shown) {}
-    fn look(&self, _source: Source, _outcome: Result<(), &Trouble>) {}
-    fn step(&self, _action: &Action, _outcome: &Outcome) {}
+impl LoopMetrics for NoMetrics {
+    fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
+    fn record_read(&self, _source: Source, _outcome: Result<(), &PortError>) {}
+    fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {}
 }
 
-/// One telling.
-pub struct Teller {
+/// The state of one run of a story.
+pub struct StoryRunner {
     pub ports: SimulatedPorts,
-    pub store: Arc<Kept>,
-    pub scythe: Arc<Scythe>,
+    pub store: Arc<StoryStore>,
+    pub crashes: Arc<CrashInjector>,
     pub rules: Rules,
     pub reconciler: Reconciler,
-    pub delivery: Delivery,
-    pub customers: customers::Outside,
-    heard: BTreeSet<NoticeId>,
+    pub delivery: NoticeDelivery,
+    pub customers: customers::MockCustomers,
+    delivered_notices: BTreeSet<NoticeId>,
     pub began: Time,
-    pub events: Vec<Event>,
-    /// `handed-over`, `handed-over-2` (the second time), each also as `case-1:handed-over` → when it was entered.
-    entered: BTreeMap<String, Time>,
+    pub events: Vec<ScriptEvent>,
+    /// When each phase was entered. Keys are `handed-over`, `handed-over-2` for the second time, and the same with a
+    /// prefix such as `case-1:`.
+    phase_entry_times: BTreeMap<String, Time>,
     /// The phase in which each case was last seen.
-    stood: BTreeMap<CaseId, String>,
+    last_phases: BTreeMap<CaseId, String>,
     /// When each fault's alarm began to fire.
     pub firing: BTreeMap<FaultKey, Time>,
-    /// When it last began, whether or not it still fires.
-    pub fired: BTreeMap<FaultKey, Time>,
+    /// When each fault's alarm last began to fire, even if it has resolved since.
+    pub last_fired: BTreeMap<FaultKey, Time>,
     /// Alertmanager left alerts out of a delivery.
-    pub missed: Arc<AtomicBool>,
-    pub asked: u64,
+    pub alerts_missed: Arc<AtomicBool>,
+    pub request_count: u64,
     /// Commands that a person has copied from a plan.
     pub clipboard: BTreeMap<GuestId, Vec<String>>,
-    pub kill: Option<std::path::PathBuf>,
-    /// So often may a technician still look at a page that does not say "safe".
-    pub looks_left: u32,
-    /// The process is dead until then.
+    pub kill_file: Option<std::path::PathBuf>,
+    /// How many more times the technician may retry when a page does not say "safe".
+    pub technician_retries: u32,
+    /// The process does not run before this time.
     pub dead_until: Time,
     pub remarks: Vec<(Time, String)>,
-    untold: untold::Untold,
-    /// When each line of the journal was written by the world's clock, once pitlane's own differs from it.
-    written: BTreeMap<u64, Time>,
+    downtime_watch: untold::DowntimeWatch,
+    /// The true time of each journal entry, by sequence number. It is recorded only once pitlane's clock has been
+    /// offset.
+    entry_times: BTreeMap<u64, Time>,
 }
 
-/// Tells the story and returns its history.
-pub fn tell(script: &Script) -> Result<String, String> {
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|e| e.to_string())?;
-    let mut teller = Teller::new(script, Scythe::idle())?;
+/// Plays the story and returns its history.
+pub fn play_story(script: &StoryScript) -> Result<String, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|e| e.to_string())?;
+    let mut runner = StoryRunner::new(script, CrashInjector::never_crashing())?;
     runtime.block_on(async {
-        let ran = teller.run(&script.until).await;
-        let history = teller.history().await?;
+        let ran = runner.run_until(&script.until).await;
+        let history = runner.render_history().await?;
         ran.map(|()| history.clone()).map_err(|why| format!("{why}\n{history}"))
     })
 }
 
-impl Teller {
-    pub fn new(script: &Script, scythe: Arc<Scythe>) -> Result<Self, String> {
-        let (world, rules) = setting(script)?;
+impl StoryRunner {
+    pub fn new(script: &StoryScript, crashes: Arc<CrashInjector>) -> Result<Self, String> {
+        let (world, rules) = build_cluster_and_rules(script)?;
         let began = world.now;
         let ports = SimulatedPorts::new(world);
-        let store = Kept::new(&ports);
-        let missed = Arc::default();
-        let customers = customers::Outside::of(script)?;
+        let store = StoryStore::new(&ports);
+        let alerts_missed = Arc::default();
+        let customers = customers::MockCustomers::from_script(script)?;
         let reconciler = Reconciler::new(
-            outside(&ports, &store, &scythe, &rules, &missed, &customers),
+            build_ports(&ports, &store, &crashes, &rules, &alerts_missed, &customers),
             rules.clone(),
             Arc::default(),
         );
-        let delivery = delivery(&ports, &store, &scythe, &rules);
+        let delivery = new_delivery(&ports, &store, &crashes, &rules);
         Ok(Self {
             ports,
             store,
-            scythe,
+            crashes,
             rules,
             reconciler,
             delivery,
             customers,
-            heard: BTreeSet::new(),
+            delivered_notices: BTreeSet::new(),
             began,
             events: script.events.clone(),
-            entered: BTreeMap::new(),
-            stood: BTreeMap::new(),
-            looks_left: 60,
+            phase_entry_times: BTreeMap::new(),
+            last_phases: BTreeMap::new(),
+            technician_retries: 60,
             dead_until: began,
             firing: BTreeMap::new(),
-            fired: BTreeMap::new(),
-            missed,
-            asked: 0,
+            last_fired: BTreeMap::new(),
+            alerts_missed,
+            request_count: 0,
             clipboard: BTreeMap::new(),
-            kill: None,
+            kill_file: None,
             remarks: Vec::new(),
-            untold: untold::Untold::default(),
-            written: BTreeMap::new(),
+            downtime_watch: untold::DowntimeWatch::default(),
+            entry_times: BTreeMap::new(),
         })
     }
 
     pub fn now(&self) -> Time {
-        self.ports.world().now
+        self.ports.lock_cluster().now
     }
 
-    /// Turn after turn until the end.
-    pub async fn run(&mut self, until: &Until) -> Result<(), String> {
-        for _ in 0..TURNS_MAX {
-            self.happen().await?;
-            let pace = match age(self.dead_until, self.now()) {
-                Duration::ZERO => self.turn().await?,
+    /// Plays events and runs turns until the end condition is met.
+    pub async fn run_until(&mut self, until: &StoryEnd) -> Result<(), String> {
+        for _ in 0..MAX_TURNS {
+            self.play_due_events().await?;
+            let pace = match age_at(self.dead_until, self.now()) {
+                Duration::ZERO => self.run_turn().await?,
                 dead => dead,
             };
             let now = self.now();
-            let spent = age(now, self.began);
+            let spent = age_at(now, self.began);
             let done = match until {
-                Until::At(end) => spent >= *end,
-                Until::Closed => self.all_closed().await?,
+                StoryEnd::At(end) => spent >= *end,
+                StoryEnd::Closed => self.is_story_finished().await?,
             };
             if done {
                 return Ok(());
             }
-            if spent > STORY_MAX {
+            if spent > MAX_STORY_DURATION {
                 return Err("the story does not end".to_owned());
             }
-            let mut next = after(now, pace.max(Duration::from_secs(1)));
-            for at in self.events.iter().filter_map(|event| self.due(event)) {
-                next = next.min(at.max(after(now, Duration::from_secs(1))));
+            let mut next = time_after(now, pace.max(Duration::from_secs(1)));
+            for at in self.events.iter().filter_map(|event| self.due_time(event)) {
+                next = next.min(at.max(time_after(now, Duration::from_secs(1))));
             }
-            self.rest(next).await;
+            self.wait_for_next_turn(next).await;
         }
         Err("the story does not end".to_owned())
     }
 
-    /// Lets time pass until the next turn is due: then, or when the loop's quick look sees that a migration has ended.
-    async fn rest(&mut self, until: Time) {
-        let dead = age(self.dead_until, self.now()) > Duration::ZERO;
-        if dead || self.reconciler.idle().await {
-            return self.ports.world().advance(until);
+    /// Advances time to `until`, or less far if the loop's quick poll sees that a migration has ended.
+    async fn wait_for_next_turn(&mut self, until: Time) {
+        let dead = age_at(self.dead_until, self.now()) > Duration::ZERO;
+        if dead || self.reconciler.is_idle().await {
+            return self.ports.lock_cluster().advance_to(until);
         }
         while self.now() < until {
             self.ports.advance_secs(1);
-            if self.reconciler.quick_look().await {
+            if self.reconciler.poll_migrations().await {
                 return;
             }
         }
     }
 
-    /// One turn; a process that dies in it is started again, with nothing but what was stored.
-    async fn turn(&mut self) -> Result<Duration, String> {
-        let scythe = Arc::clone(&self.scythe);
+    /// Runs one turn and returns the delay until the next. If the process crashes during it, it is restarted with only
+    /// what was stored.
+    async fn run_turn(&mut self) -> Result<Duration, String> {
+        let crashes = Arc::clone(&self.crashes);
         let turned = tokio::select! {
             biased;
             turned = async {
-                let turned = self.reconciler.turn().await;
-                // Beside the turns in service; after each of them here, so that a history is one history.
-                self.reconciler.learn().await;
-                self.reconciler.renew_wills().await.map_err(TurnFailed::Commit)?;
-                // It fails while a story's list of customers is down; the history shows which letters arrived.
+                let turned = self.reconciler.run_turn().await;
+                // The service runs these tasks in the background. Here they follow each turn, so that the history is
+                // deterministic.
+                self.reconciler.measure_migrations().await;
+                self.reconciler.renew_recovery_catalog().await.map_err(TurnError::Commit)?;
+                // Sending fails while a story's customer list is down; the history shows which letters arrived.
                 let _ = self.reconciler.send_letters().await;
-                self.delivery.round().await.map_err(|_| TurnFailed::Conflict).and(turned)
+                self.delivery.deliver_due().await.map_err(|_| TurnError::Conflict).and(turned)
             } => Some(turned),
-            () = scythe.fell() => None,
+            () = crashes.wait_for_crash() => None,
         };
         let pace = match turned {
             Some(Ok(pace)) => pace.0,
@@ -202,46 +205,46 @@ impl Teller {
                 Duration::from_secs(5)
             }
             None => {
-                self.restart();
+                self.restart_process();
                 Duration::from_secs(1)
             }
         };
-        self.hear();
+        self.remark_deliveries();
         let now = self.now();
-        if self.ports.world().our_clock != 0 || !self.written.is_empty() {
-            let (first, ours) = (self.written.is_empty(), self.ports.now());
-            for (seq, note) in self.store.journal(None, 0, 10_000).await.map_err(|t| t.to_string())? {
-                // Until the first difference both clocks told the same.
-                let before = first && age(ours, note.at).max(age(note.at, ours)) > Duration::from_secs(60);
+        if self.ports.lock_cluster().our_clock != 0 || !self.entry_times.is_empty() {
+            let (first, ours) = (self.entry_times.is_empty(), self.ports.now());
+            for (seq, note) in self.store.read_journal(None, 0, 10_000).await.map_err(|t| t.to_string())? {
+                // Entries from before the clock was offset already carry the true time.
+                let before = first && age_at(ours, note.at).max(age_at(note.at, ours)) > Duration::from_secs(60);
                 let at = if before { note.at } else { now };
-                self.written.entry(seq).or_insert(at);
+                self.entry_times.entry(seq).or_insert(at);
             }
         }
-        let cases = self.store.all_cases().await?;
-        let notices = self.store.notices();
-        self.untold.look(&self.ports.world(), &cases, &notices)?;
+        let cases = self.store.cached_cases().await?;
+        let notices = self.store.recorded_notices();
+        self.downtime_watch.check_after_turn(&self.ports.lock_cluster(), &cases, &notices)?;
         for case in cases.iter() {
             let phase = case.phase.name().to_string();
-            if self.stood.insert(case.id, phase.clone()).as_ref() == Some(&phase) {
+            if self.last_phases.insert(case.id, phase.clone()).as_ref() == Some(&phase) {
                 continue;
             }
             for entry in [phase.clone(), format!("case-{}:{phase}", case.id)] {
                 let again = (2..).map(|n| format!("{entry}-{n}"));
                 let free =
-                    std::iter::once(entry.clone()).chain(again).find(|e| !self.entered.contains_key(e));
-                self.entered.extend(free.map(|entry| (entry, now)));
+                    std::iter::once(entry.clone()).chain(again).find(|e| !self.phase_entry_times.contains_key(e));
+                self.phase_entry_times.extend(free.map(|entry| (entry, now)));
             }
         }
         Ok(pace)
     }
 
-    /// What reached people since the last look.
-    fn hear(&mut self) {
+    /// Adds the notices and letters delivered since the last call to the history.
+    fn remark_deliveries(&mut self) {
         let now = self.now();
-        self.remarks.extend(self.customers.lock().news.drain(..).map(|text| (now, text)));
-        let heard: Vec<NoticeId> = self.ports.world().heard.keys().cloned().collect();
-        for notice in self.store.notices() {
-            if heard.contains(&notice.id) && self.heard.insert(notice.id.clone()) {
+        self.remarks.extend(self.customers.lock_mailboxes().history_lines.drain(..).map(|text| (now, text)));
+        let heard: Vec<NoticeId> = self.ports.lock_cluster().delivered_notices.keys().cloned().collect();
+        for notice in self.store.recorded_notices() {
+            if heard.contains(&notice.id) && self.delivered_notices.insert(notice.id.clone()) {
                 let to: Vec<&str> = notice.to.iter().map(|channel| channel.0.as_str()).collect();
                 let text = format!("({} to {}: {})", notice.urgency.name(), to.join(", "), notice.title);
                 self.remarks.push((self.now(), text));
@@ -249,118 +252,120 @@ impl Teller {
         }
     }
 
-    /// A new process: whatever was not stored is gone.
-    pub fn restart(&mut self) {
-        // What this process was told and did not write down.
-        self.missed = Arc::default();
-        if self.store.in_file() {
-            // All of the old process goes before its store is opened again: whatever holds the store holds its lock.
-            let store = std::mem::replace(&mut self.store, Kept::in_memory(&self.ports));
-            self.begin();
-            self.store = Kept::again(store, &self.ports);
+    /// Simulates a restart of the process, which loses everything that was not stored.
+    pub fn restart_process(&mut self) {
+        // The flag for truncated deliveries is not stored, so a restart loses it.
+        self.alerts_missed = Arc::default();
+        if self.store.is_in_file() {
+            // Drop every reference to the old store before reopening it, because each one keeps its file lock.
+            let store = std::mem::replace(&mut self.store, StoryStore::in_memory(&self.ports));
+            self.rebuild_loop_and_delivery();
+            self.store = StoryStore::reopen(store, &self.ports);
         }
-        self.begin();
+        self.rebuild_loop_and_delivery();
     }
 
-    fn begin(&mut self) {
-        self.reconciler = self.new_loop();
-        self.delivery = delivery(&self.ports, &self.store, &self.scythe, &self.rules);
+    fn rebuild_loop_and_delivery(&mut self) {
+        self.reconciler = self.new_reconciler();
+        self.delivery = new_delivery(&self.ports, &self.store, &self.crashes, &self.rules);
     }
 
-    fn new_loop(&self) -> Reconciler {
+    fn new_reconciler(&self) -> Reconciler {
         let outside =
-            outside(&self.ports, &self.store, &self.scythe, &self.rules, &self.missed, &self.customers);
-        let kill_files = self.kill.iter().cloned().collect();
-        Reconciler::new(Outside { kill_files, ..outside }, self.rules.clone(), Arc::default())
+            build_ports(&self.ports, &self.store, &self.crashes, &self.rules, &self.alerts_missed, &self.customers);
+        let kill_files = self.kill_file.iter().cloned().collect();
+        Reconciler::new(Ports { kill_files, ..outside }, self.rules.clone(), Arc::default())
     }
 
-    async fn all_closed(&self) -> Result<bool, String> {
-        let cases = self.store.all_cases().await?;
-        if !self.events.is_empty() || cases.iter().any(|case| case.open()) {
+    async fn is_story_finished(&self) -> Result<bool, String> {
+        let cases = self.store.cached_cases().await?;
+        if !self.events.is_empty() || cases.iter().any(|case| case.is_open()) {
             return Ok(false);
         }
-        if self.round().await?.map_or(cases.is_empty(), |round| round.end.is_none()) {
+        if self.newest_round().await?.map_or(cases.is_empty(), |round| round.end.is_none()) {
             return Ok(false);
         }
         Ok(self
-            .records::<Letter>()
+            .read_case_records::<CustomerLetter>()
             .await?
             .iter()
             .all(|letter| letter.delivery.ended || letter.delivery.exhausted))
     }
 
-    pub fn due(&self, event: &Event) -> Option<Time> {
+    pub fn due_time(&self, event: &ScriptEvent) -> Option<Time> {
         match &event.when {
-            When::At(span) => Some(after(self.began, *span)),
-            When::After(phase, span) => self.entered.get(phase).map(|at| after(*at, *span)),
+            EventTime::At(span) => Some(time_after(self.began, *span)),
+            EventTime::After(phase, span) => self.phase_entry_times.get(phase).map(|at| time_after(*at, *span)),
         }
     }
 
-    /// Lets the delivery end its work with channels that are well; how many notices stay undelivered.
-    pub async fn everybody_is_told(&mut self) -> Result<usize, String> {
-        self.ports.world().spoil_nothing();
+    /// Repairs all channels and lets the delivery finish. Returns how many notices remain undelivered.
+    pub async fn flush_notices(&mut self) -> Result<usize, String> {
+        self.ports.lock_cluster().clear_injected_failures();
         for _ in 0..10 {
-            // A blade that falls here finds nothing to kill: the delivery is made anew each time.
-            let scythe = Arc::clone(&self.scythe);
-            self.delivery = delivery(&self.ports, &self.store, &scythe, &self.rules);
+            // An injected crash needs no restart here, because the delivery is created anew for each attempt.
+            let crashes = Arc::clone(&self.crashes);
+            self.delivery = new_delivery(&self.ports, &self.store, &crashes, &self.rules);
             tokio::select! {
                 biased;
-                round = self.delivery.round() => round.map_err(|t| t.to_string())?,
-                () = scythe.fell() => {}
+                round = self.delivery.deliver_due() => round.map_err(|t| t.to_string())?,
+                () = crashes.wait_for_crash() => {}
             }
-            let left = self.store.undelivered().await.map_err(|t| t.to_string())?.len();
+            let left = self.store.list_undelivered().await.map_err(|t| t.to_string())?.len();
             if left == 0 {
                 return Ok(0);
             }
             self.ports.advance_secs(300);
         }
-        Ok(self.store.undelivered().await.map_err(|t| t.to_string())?.len())
+        Ok(self.store.list_undelivered().await.map_err(|t| t.to_string())?.len())
     }
 
-    /// What pitlane wrote, and how the world was left.
-    pub async fn history(&self) -> Result<String, String> {
+    /// The story's history: the journal and the remarks in time order, followed by the final state.
+    pub async fn render_history(&self) -> Result<String, String> {
         let mut lines: Vec<(Time, u64, String)> = Vec::new();
-        for (seq, note) in self.store.journal(None, 0, 10_000).await.map_err(|t| t.to_string())? {
-            let who = note.case.map_or_else(|| "      ".to_owned(), |case| format!("case {case}"));
-            let at = self.written.get(&seq).copied().unwrap_or(note.at);
-            lines.push((at, seq, format!("{who}  {}", note.what)));
+        for (seq, entry) in self.store.read_journal(None, 0, 10_000).await.map_err(|t| t.to_string())? {
+            let who = entry.case.map_or_else(|| "      ".to_owned(), |case| format!("case {case}"));
+            let at = self.entry_times.get(&seq).copied().unwrap_or(entry.at);
+            lines.push((at, seq, format!("{who}  {}", entry.what)));
         }
         lines.extend(self.remarks.iter().map(|(at, text)| (*at, u64::MAX, text.clone())));
         lines.sort();
         let mut text = String::new();
         for (at, _, line) in lines {
-            let secs = age(at, self.began).as_secs();
+            let secs = age_at(at, self.began).as_secs();
             let _ = writeln!(text, "{:02}:{:02}:{:02}  {line}", secs / 3600, secs / 60 % 60, secs % 60);
         }
-        let _ = write!(text, "--\n{}", self.left_behind().await?);
+        let _ = write!(text, "--\n{}", self.describe_final_state().await?);
         Ok(text)
     }
 
-    /// The end of the world, in lines.
-    pub async fn left_behind(&self) -> Result<String, String> {
-        let cases = self.store.all_cases().await?;
+    /// Describes the cases, displaced guests, flags, open work orders and pitlane's actions, one line each.
+    pub async fn describe_final_state(&self) -> Result<String, String> {
+        let cases = self.store.cached_cases().await?;
         let mut text = String::new();
         for case in cases.iter().rev() {
-            let wait =
-                case.wait.as_ref().filter(|_| case.open()).map_or_else(String::new, |w| format!(" ({w})"));
+            let wait = case.wait.as_ref().filter(|_| case.is_open()).map_or_else(String::new, |w| format!(" ({w})"));
             let _ = writeln!(text, "case {} {}: {}{wait}", case.id, case.node, case.phase.name());
         }
-        let world = self.ports.world();
+        let world = self.ports.lock_cluster();
         let away: BTreeSet<String> = world
             .origin
             .keys()
-            .filter(|id| world.guests.contains_key(id) && !world.at_home(**id))
+            .filter(|id| world.guests.contains_key(id) && !world.is_in_initial_state(**id))
             .map(|id| format!("{id} on {}", world.guests[id].node))
             .collect();
-        let _ = writeln!(text, "guests not as they were: {}", or_none(&away));
+        let _ = writeln!(text, "guests not as they were: {}", join_or_none(&away));
         let held: BTreeSet<String> = world
             .ha
             .maintenance_by
             .iter()
             .map(|(node, (who, _))| format!("maintenance {node} ({who:?})"))
-            .chain(world.ceph.iter().flat_map(|ceph| {
-                ceph.host_noout.iter().map(|(host, (who, _))| format!("noout {host} ({who:?})"))
-            }))
+            .chain(
+                world
+                    .ceph
+                    .iter()
+                    .flat_map(|ceph| ceph.host_noout.iter().map(|(host, (who, _))| format!("noout {host} ({who:?})"))),
+            )
             .chain(world.machines.iter().flat_map(|(node, machine)| {
                 let lit = machine.bmc.iter().flat_map(|bmc| &bmc.lit);
                 lit.map(move |(target, who)| format!("locate {node} {target} ({who:?})"))
@@ -370,62 +375,64 @@ impl Teller {
                     .silences
                     .values()
                     .filter(|set| set.ends_at > world.now)
-                    .map(|set| format!("silence {} ({:?})", set.node(), set.by)),
+                    .map(|set| format!("silence {} ({:?})", set.silenced_node(), set.by)),
             )
             .collect();
-        let _ = writeln!(text, "held: {}", or_none(&held));
+        let _ = writeln!(text, "held: {}", join_or_none(&held));
         let _ = writeln!(text, "work orders open: {}", world.board.open_orders().len());
-        text += &crate::stories::rounds::jobs(&world);
+        text += &crate::stories::rounds::describe_jobs(&world);
         let did: BTreeSet<String> = world
-            .effects_of(Actor::Pitlane)
+            .count_effects_by(SimActor::Pitlane)
             .into_iter()
             .map(|(kind, times)| format!("{kind} {times}"))
             .collect();
-        let _ = writeln!(text, "pitlane did: {}", or_none(&did));
+        let _ = writeln!(text, "pitlane did: {}", join_or_none(&did));
         Ok(text)
     }
 }
 
-fn delivery(ports: &SimulatedPorts, store: &Arc<Kept>, scythe: &Arc<Scythe>, rules: &Rules) -> Delivery {
-    let deadly = Arc::new(Deadly::new(ports.clone(), Arc::clone(store), Arc::clone(scythe)));
+fn new_delivery(
+    ports: &SimulatedPorts,
+    store: &Arc<StoryStore>,
+    crashes: &Arc<CrashInjector>,
+    rules: &Rules,
+) -> NoticeDelivery {
+    let crashing = Arc::new(CrashingPorts::new(ports.clone(), Arc::clone(store), Arc::clone(crashes)));
     let channels = rules.notify.page.iter().chain(&rules.notify.tell);
-    let channels =
-        channels.map(|name| (name.clone(), deadly.clone() as Arc<dyn pitlane::ports::Notifier>)).collect();
-    Delivery::new(store.all.clone(), channels, Arc::new(ports.clone()), Arc::new(|_, _| ()))
+    let channels = channels.map(|name| (name.clone(), crashing.clone() as Arc<dyn pitlane::ports::Notifier>)).collect();
+    NoticeDelivery::new(store.inner.clone(), channels, Arc::new(ports.clone()), Arc::new(|_, _| ()))
 }
 
-fn or_none(all: &BTreeSet<String>) -> String {
+fn join_or_none(all: &BTreeSet<String>) -> String {
     if all.is_empty() { "none".to_owned() } else { all.iter().cloned().collect::<Vec<_>>().join(", ") }
 }
 
-pub fn outside(
+pub fn build_ports(
     ports: &SimulatedPorts,
-    store: &Arc<Kept>,
-    scythe: &Arc<Scythe>,
+    store: &Arc<StoryStore>,
+    crashes: &Arc<CrashInjector>,
     rules: &Rules,
     missed: &Arc<AtomicBool>,
-    customers: &customers::Outside,
-) -> Outside {
-    let deadly = Arc::new(Deadly::new(ports.clone(), Arc::clone(store), Arc::clone(scythe)));
-    let hand = rules.helper == HelperSetup::Installed;
-    Outside {
-        pve: deadly.clone(),
-        helper: hand.then(|| deadly.clone() as Arc<dyn pitlane::ports::Helper>),
-        ceph: (rules.ceph == CephSetup::Hyperconverged)
-            .then(|| deadly.clone() as Arc<dyn pitlane::ports::Ceph>),
-        sensors: Some(deadly.clone()),
-        alarms: (rules.alarms == AlarmsSetup::Polled)
-            .then(|| deadly.clone() as Arc<dyn pitlane::ports::Alarms>),
+    customers: &customers::MockCustomers,
+) -> Ports {
+    let crashing = Arc::new(CrashingPorts::new(ports.clone(), Arc::clone(store), Arc::clone(crashes)));
+    let has_helper = rules.helper == HelperSetup::Installed;
+    Ports {
+        pve: crashing.clone(),
+        helper: has_helper.then(|| crashing.clone() as Arc<dyn pitlane::ports::HelperPort>),
+        ceph: (rules.ceph == CephSetup::Hyperconverged).then(|| crashing.clone() as Arc<dyn pitlane::ports::CephPort>),
+        sensors: Some(crashing.clone()),
+        alarms: (rules.alarms == AlarmsSetup::Polled).then(|| crashing.clone() as Arc<dyn pitlane::ports::AlarmPort>),
         alerts_missed: Arc::clone(missed),
         lease: Arc::new(pitlane::ports::FileLock),
-        bmc: Some(deadly.clone()),
-        tickets: deadly.clone(),
-        store: deadly.clone(),
-        clock: crate::stories::clock::ProcessClock::start(ports),
-        meter: Arc::new(Silent),
-        records: deadly.clone(),
+        bmc: Some(crashing.clone()),
+        tickets: crashing.clone(),
+        store: crashing.clone(),
+        clock: crate::stories::clock::ProcessClock::new(ports),
+        meter: Arc::new(NoMetrics),
+        records: crashing.clone(),
         fleet: None,
-        mailing: rules.customers.is_some().then(|| customers.mailing(&deadly)),
+        mailing: rules.customers.is_some().then(|| customers.build_mailing(&crashing)),
         kill_files: Vec::new(),
     }
 }

@@ -1,50 +1,49 @@
-//! What one drain measures, the next one's forecast knows: in figures. And nothing else depends on it.
+//! The measurements of one drain improve the forecast of the next, and affect nothing else.
 
 use pitlane::model::note::Noted;
-use pitlane::model::rates::{Basis, DrainTimes};
-use pitlane::model::time::age;
-use pitlane::sim::world::{Call, Mishap};
+use pitlane::model::rates::{DrainTimes, ForecastBasis};
+use pitlane::model::time::age_at;
+use pitlane::sim::world::{InjectedFailure, PortCall};
 
-use crate::stories::deadly::Scythe;
-use crate::stories::harness::Teller;
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::harness::StoryRunner;
 use crate::stories::script;
 
-const TWICE: &str = include_str!("the-second-drain-knows-the-network/script");
+const TWO_DRAINS_SCRIPT: &str = include_str!("the-second-drain-knows-the-network/script");
 
-/// Both drains as they were planned and as they went, and how many migrations were measured in all.
-fn drains(spoil: impl Fn(&Teller)) -> (Vec<DrainTimes>, usize) {
-    let script = script::parse(TWICE).expect("the story's own test reads this script");
-    let mut teller = Teller::new(&script, Scythe::idle()).expect("the scene can be set");
-    spoil(&teller);
+/// Plays the story after applying `spoil`. Returns the planned and actual times of both drains, and the number of
+/// measured migrations.
+fn play_two_drains(spoil: impl Fn(&StoryRunner)) -> (Vec<DrainTimes>, usize) {
+    let script = script::parse_story_script(TWO_DRAINS_SCRIPT).expect("the story's own test reads this script");
+    let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("the scene can be set");
+    spoil(&runner);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
-        teller.run(&script.until).await.expect("both cases are closed");
-        let journal = teller.store.journal(None, 0, 10_000).await.expect("the journal is in memory");
-        let took = journal.iter().filter_map(|(_, note)| match &note.what {
+        runner.run_until(&script.until).await.expect("both cases are closed");
+        let journal = runner.store.read_journal(None, 0, 10_000).await.expect("the journal is in memory");
+        let took = journal.iter().filter_map(|(_, entry)| match &entry.what {
             Noted::Took { took, .. } => Some(*took),
             _ => None,
         });
-        (took.collect(), teller.store.learned().await.expect("the store is in memory").len())
+        (took.collect(), runner.store.load_measurements().await.expect("the store is in memory").len())
     })
 }
 
-/// Seconds that were planned, and that it took.
-fn figures(took: &DrainTimes) -> (u64, u64) {
+fn planned_and_actual_secs(took: &DrainTimes) -> (u64, u64) {
     let until = took.until.expect("the node was empty");
-    (took.planned.expect("there was a forecast").secs, age(until, took.since).as_secs())
+    (took.planned.expect("there was a forecast").secs, age_at(until, took.since).as_secs())
 }
 
 #[test]
 fn the_second_forecast_is_nearer_to_what_happens_than_the_first() {
-    let (took, measured) = drains(|_| ());
+    let (took, measured) = play_two_drains(|_| ());
     let [first, second] = took.as_slice() else { panic!("two drains: {took:?}") };
-    let ((planned, real), (planned_again, real_again)) = (figures(first), figures(second));
-    println!(
-        "first {planned} s planned, {real} s real; second {planned_again} s planned, {real_again} s real"
-    );
-    assert_eq!(first.planned.map(|forecast| forecast.basis), Some(Basis::Default));
+    let ((planned, real), (planned_again, real_again)) =
+        (planned_and_actual_secs(first), planned_and_actual_secs(second));
+    println!("first {planned} s planned, {real} s real; second {planned_again} s planned, {real_again} s real");
+    assert_eq!(first.planned.map(|forecast| forecast.basis), Some(ForecastBasis::Default));
     let basis = second.planned.map(|forecast| forecast.basis);
-    assert!(matches!(basis, Some(Basis::Measured { migrations: 5..=10, days: 30 })), "{basis:?}");
+    assert!(matches!(basis, Some(ForecastBasis::Measured { migrations: 5..=10, days: 30 })), "{basis:?}");
     assert!(measured >= 10, "five guests, there and back, and there again: {measured} measured");
     assert!(
         planned.abs_diff(real) > real,
@@ -56,17 +55,21 @@ fn the_second_forecast_is_nearer_to_what_happens_than_the_first() {
     );
 }
 
-/// Logs that nobody can read cost a forecast, and not a second of a drain.
+/// Unreadable task logs leave the forecast at its default, but do not slow the drain.
 #[test]
 fn a_drain_goes_as_well_without_any_log() {
-    let blind = |teller: &Teller| {
-        let until = teller.ports.world().later(7 * 24 * 3600);
-        teller.ports.world().spoil_until(Call::PveTaskLog, Mishap::Unreachable, until);
+    let break_task_logs = |runner: &StoryRunner| {
+        let until = runner.ports.lock_cluster().secs_from_now(7 * 24 * 3600);
+        runner.ports.lock_cluster().inject_failure_until(PortCall::PveTaskLog, InjectedFailure::Unreachable, until);
     };
-    let (with, _) = drains(|_| ());
-    let (without, measured) = drains(blind);
+    let (with, _) = play_two_drains(|_| ());
+    let (without, measured) = play_two_drains(break_task_logs);
     assert_eq!(measured, 0);
     assert_eq!(without.len(), 2);
-    assert!(without.iter().all(|took| took.planned.is_some_and(|forecast| forecast.basis == Basis::Default)));
-    assert_eq!(figures(&with[0]), figures(&without[0]), "the first drain knows nothing either way");
+    assert!(without.iter().all(|took| took.planned.is_some_and(|forecast| forecast.basis == ForecastBasis::Default)));
+    assert_eq!(
+        planned_and_actual_secs(&with[0]),
+        planned_and_actual_secs(&without[0]),
+        "the first drain knows nothing either way"
+    );
 }

@@ -1,5 +1,5 @@
-//! What the plan forecasts against what the simulated cluster takes: its code for durations shares nothing with the
-//! planner. And a target that is lost half-way: the drain still ends, and every rule is kept.
+//! Compares a plan's forecast with the time that the simulated cluster takes; the two share no code for durations. Also
+//! checks that a drain finishes safely if a target is lost midway.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -7,78 +7,74 @@ use std::time::Duration;
 use pitlane::model::case::Phase;
 use pitlane::model::note::Noted;
 use pitlane::model::plan::Plan;
-use pitlane::model::rates::Rates;
-use pitlane::model::time::{Time, age};
-use pitlane::ports::Looker;
-use pitlane::sim::world::Chance;
+use pitlane::model::rates::MigrationRates;
+use pitlane::model::time::{Time, age_at};
+use pitlane::ports::LiveQueries;
+use pitlane::sim::world::SeededRng;
 
-use crate::stories::deadly::Scythe;
-use crate::stories::harness::Teller;
-use crate::stories::script::{self, Until};
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::harness::StoryRunner;
+use crate::stories::script::{self, StoryEnd};
 
-/// Bytes per second of ten gigabits: every node of the simulated cluster has that.
+/// Ten gigabits per second in bytes per second: the network speed of every simulated node.
 const TEN_GIGABIT: u64 = 1_250_000_000;
 
-/// A cluster with a full node to be drained; guests of the others beside it. So many tenths of the node's guests are HA's.
-fn cluster(nodes: u32, seed: u64, ha: u64, more: &str) -> Teller {
-    let mut chance = Chance::new(seed);
-    // HA says up to 25 s late that a guest has arrived: a drain of two minutes would measure its rounds.
+/// Sets up a story in which the well-filled node pve2 is drained. `ha` is the share of its guests that HA manages, in
+/// tenths.
+fn drain_scenario(nodes: u32, seed: u64, ha: u64, more: &str) -> StoryRunner {
+    let mut rng = SeededRng::new(seed);
+    // HA reports an arrival up to 25 s late, which would dominate a two-minute drain, so use larger guests.
     let scale = if ha > 0 { 4 } else { 1 };
     let mut text = format!("nodes {nodes} gib {}\n", 512 * scale);
-    let aboard = 14 + chance.below(12);
-    for id in 0..aboard {
-        let gib = [4, 6, 8, 12, 16, 24][chance.below(6) as usize] * scale;
-        let managed = if chance.below(10) < ha { " ha" } else { "" };
+    let guest_count = 14 + rng.next_below(12);
+    for id in 0..guest_count {
+        let gib = [4, 6, 8, 12, 16, 24][rng.next_below(6) as usize] * scale;
+        let managed = if rng.next_below(10) < ha { " ha" } else { "" };
         let _ = writeln!(text, "vm {} on pve2 gib {gib} cpus 2 dirty 4{managed}", 200 + id);
     }
     for node in (1..=nodes).filter(|node| *node != 2) {
-        for id in 0..=chance.below(4) {
-            let _ = writeln!(
-                text,
-                "vm {} on pve{node} gib {}",
-                1000 + node * 10 + id as u32,
-                2 + chance.below(20)
-            );
+        for id in 0..=rng.next_below(4) {
+            let _ = writeln!(text, "vm {} on pve{node} gib {}", 1000 + node * 10 + id as u32, 2 + rng.next_below(20));
         }
     }
     let _ = writeln!(text, "{more}at 10s ask drain pve2 yes\nuntil 3h");
-    let script = script::parse(&text).expect("the script can be read");
-    let mut teller = Teller::new(&script, Scythe::idle()).expect("the scene can be set");
-    teller.rules.packing.nic = Some(TEN_GIGABIT);
-    teller.rules.packing.cpu_overcommit = 16.0;
-    // One stream as fast as is expected where nothing was measured: here the model is looked at, not the figures.
-    teller.ports.world().stream_max = Rates::default().stream.value;
-    teller.restart();
-    teller
+    let script = script::parse_story_script(&text).expect("the script can be read");
+    let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("the scene can be set");
+    runner.rules.packing.nic = Some(TEN_GIGABIT);
+    runner.rules.packing.cpu_overcommit = 16.0;
+    // Make a stream exactly as fast as the forecast's default, because this tests the model and not its rates.
+    runner.ports.lock_cluster().stream_max = MigrationRates::default().stream.value;
+    runner.restart_process();
+    runner
 }
 
-/// Runs until the node is handed over: the plan that was carried out, and the seconds from the first start to the last arrival.
-async fn drained(teller: &mut Teller) -> (Plan, u64) {
+/// Runs until the node is handed over. Returns the executed plan and the seconds from the first migration's start to
+/// the last arrival.
+async fn run_until_handed_over(runner: &mut StoryRunner) -> (Plan, u64) {
     let mut plan = None;
     for minute in 1..180 {
-        teller.run(&Until::At(Duration::from_secs(minute * 20))).await.expect("time passes");
-        let cases = teller.store.cases(10).await.expect("cases are in memory");
+        runner.run_until(&StoryEnd::At(Duration::from_secs(minute * 20))).await.expect("time passes");
+        let cases = runner.store.list_cases(10).await.expect("cases are in memory");
         match &cases[0].phase {
             Phase::Draining { clearance, .. } => plan = Some(clearance.plan().clone()),
             Phase::HandedOver { .. } => break,
             _ => {}
         }
     }
-    let journal = teller.store.journal(None, 0, 10_000).await.expect("the journal is in memory");
+    let journal = runner.store.read_journal(None, 0, 10_000).await.expect("the journal is in memory");
     let at = |wanted: fn(&Noted) -> bool| -> Vec<Time> {
-        journal.iter().filter(|(_, note)| wanted(&note.what)).map(|(_, note)| note.at).collect()
+        journal.iter().filter(|(_, entry)| wanted(&entry.what)).map(|(_, entry)| entry.at).collect()
     };
-    assert_eq!(at(|note| matches!(note, Noted::HandedOver { .. })).len(), 1, "the node is handed over");
-    let first =
-        at(|note| matches!(note, Noted::Leaves { .. } | Noted::MakesRoom { .. } | Noted::HaMoves { .. }))
-            .into_iter()
-            .min();
-    let last = at(|note| matches!(note, Noted::Arrived { .. })).into_iter().max();
+    assert_eq!(at(|entry| matches!(entry, Noted::HandedOver { .. })).len(), 1, "the node is handed over");
+    let first = at(|entry| matches!(entry, Noted::Leaves { .. } | Noted::MakesRoom { .. } | Noted::HaMoves { .. }))
+        .into_iter()
+        .min();
+    let last = at(|entry| matches!(entry, Noted::Arrived { .. })).into_iter().max();
     let (first, last) = (first.expect("somebody left"), last.expect("somebody arrived"));
-    (plan.expect("there was a plan"), age(last, first).as_secs())
+    (plan.expect("there was a plan"), age_at(last, first).as_secs())
 }
 
-fn runtime() -> tokio::runtime::Runtime {
+fn new_runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime")
 }
 
@@ -86,25 +82,16 @@ fn runtime() -> tokio::runtime::Runtime {
 fn a_drain_takes_what_its_plan_forecasts() {
     let mut wrong = Vec::new();
     let ours = [(3, 1, 0), (3, 2, 0), (8, 3, 0), (8, 4, 0), (16, 5, 0), (16, 6, 0)];
-    // With HA's guests among them, whose order and number at a time are HA's.
-    let mixed = [
-        (3, 7, 5),
-        (3, 8, 9),
-        (8, 9, 5),
-        (8, 10, 9),
-        (8, 13, 10),
-        (16, 11, 5),
-        (16, 12, 3),
-        (16, 14, 8),
-        (16, 15, 9),
-    ];
-    // A debug build is twenty times slower and takes every third.
-    let apart = if cfg!(debug_assertions) { 3 } else { 1 };
-    for (nodes, seed, ha) in ours.into_iter().chain(mixed).step_by(apart) {
-        let (plan, took) = runtime().block_on(drained(&mut cluster(nodes, seed, ha, "")));
+    // Clusters with HA guests, whose order and concurrency HA decides.
+    let mixed =
+        [(3, 7, 5), (3, 8, 9), (8, 9, 5), (8, 10, 9), (8, 13, 10), (16, 11, 5), (16, 12, 3), (16, 14, 8), (16, 15, 9)];
+    // A debug build is twenty times slower, so it tries only every third cluster.
+    let stride = if cfg!(debug_assertions) { 3 } else { 1 };
+    for (nodes, seed, ha) in ours.into_iter().chain(mixed).step_by(stride) {
+        let (plan, took) = new_runtime().block_on(run_until_handed_over(&mut drain_scenario(nodes, seed, ha, "")));
         let forecast = plan.forecast.expect("somebody moves").secs;
-        // Nothing was measured yet, so the plan promises more than it predicts: what it would promise for what it took.
-        let promised = Rates::default().promised(took as f64);
+        // Without measurements the forecast includes a safety margin, so add the same margin to the actual time.
+        let promised = MigrationRates::default().padded_forecast_secs(took as f64);
         let off = (promised as f64 / forecast as f64 - 1.0) * 100.0;
         println!(
             "{nodes} nodes, {} guests and {} of HA: planned {forecast} s, took {took} s ({off:+.1} %)",
@@ -120,14 +107,14 @@ fn a_drain_takes_what_its_plan_forecasts() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Somebody puts a target into maintenance while guests are on their way: the others go elsewhere, to nodes that were
-/// approved, and the world saw nothing unsafe.
+/// A person puts a target into maintenance mode during the drain. Its remaining guests must go to other approved nodes,
+/// without any safety violation.
 #[test]
 fn a_lost_target_is_replaced_and_the_drain_ends() {
     for (nodes, seed) in [(8, 3), (16, 5)] {
-        let mut teller = cluster(nodes, seed, 0, "at 40s human maintenance on pve3\n");
-        let (plan, _) = runtime().block_on(drained(&mut teller));
-        let world = teller.ports.world();
+        let mut runner = drain_scenario(nodes, seed, 0, "at 40s human maintenance on pve3\n");
+        let (plan, _) = new_runtime().block_on(run_until_handed_over(&mut runner));
+        let world = runner.ports.lock_cluster();
         assert_eq!(world.safety.violations, Vec::<String>::new());
         let pve3 = "pve3".into();
         let there = plan.moves.iter().filter(|m| m.to == pve3);
@@ -135,32 +122,31 @@ fn a_lost_target_is_replaced_and_the_drain_ends() {
         assert!(elsewhere.count() > 0, "{nodes} nodes: nobody had to go elsewhere, so nothing was shown");
         for m in &plan.moves {
             let node = &world.guests[&m.guest].node;
-            assert!(plan.targets().contains(node), "guest {} is on {node}, which nobody approved", m.guest);
+            assert!(plan.target_nodes().contains(node), "guest {} is on {node}, which nobody approved", m.guest);
         }
     }
 }
 
-/// A target dies with guests on their way to it. That is an incident: nothing new begins until it is back; then the drain
-/// ends as planned.
+/// A target dies while guests migrate to it. No new migration starts until it is back, and then the drain finishes.
 #[test]
 fn a_target_that_dies_stops_the_drain_until_it_is_back() {
-    let mut teller = cluster(8, 4, 0, "at 40s dies pve3\nat 10m boots pve3\n");
-    runtime().block_on(drained(&mut teller));
-    assert_eq!(teller.ports.world().safety.violations, Vec::<String>::new());
+    let mut runner = drain_scenario(8, 4, 0, "at 40s dies pve3\nat 10m boots pve3\n");
+    new_runtime().block_on(run_until_handed_over(&mut runner));
+    assert_eq!(runner.ports.lock_cluster().safety.violations, Vec::<String>::new());
 }
 
-/// Memory in use changes from turn to turn. An approval would die of every change if targets followed it.
+/// Memory use changes in every turn. If targets depended on it, each change would invalidate the plan's approval.
 #[test]
 fn targets_do_not_follow_readings() {
-    let teller = cluster(8, 3, 0, "");
+    let runner = drain_scenario(8, 3, 0, "");
     let judged =
-        || runtime().block_on(teller.reconciler.judge(&"pve2".into())).expect("the node can be judged");
+        || new_runtime().block_on(runner.reconciler.assess_node(&"pve2".into())).expect("the node can be judged");
     let before = judged().plan.expect("there is a plan");
-    let mut chance = Chance::new(9);
-    for guest in teller.ports.world().guests.values_mut() {
-        guest.memory_used = guest.memory / 100 * chance.below(30);
+    let mut rng = SeededRng::new(9);
+    for guest in runner.ports.lock_cluster().guests.values_mut() {
+        guest.memory_used = guest.memory / 100 * rng.next_below(30);
     }
     let after = judged().plan.expect("there is a plan");
-    assert_eq!(before.hash(), after.hash());
+    assert_eq!(before.approval_hash(), after.approval_hash());
     assert_ne!(before.forecast, after.forecast, "the forecast does follow them");
 }

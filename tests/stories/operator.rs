@@ -1,111 +1,117 @@
-//! An operator at the command line. What is typed goes through the program's own parser.
+//! Script commands for an operator at the command line. Typed commands go through the program's own parser.
 //!
-//! ```text
-//! at 1m check pve1                           the verdict, its warnings, and the plan's hash
-//! at 2m types "pitlane drain pve1 --yes"     submits the request, unless the command line refuses it
-//! ```
+//! - `at 1m check pve1`: adds the verdict, its warnings and the plan's hash to the history.
+//! - `at 2m types "pitlane drain pve1 --yes"`: submits the request, unless the command line refuses it.
 
 use std::cell::RefCell;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
-use pitlane::cli::{Cli, Command, Meant, RoundCommand};
+use pitlane::cli::{CaseRef, CliArgs, CliCommand, RoundCommand};
 use pitlane::model::ids::{CaseId, GuestId, NodeName, PlanHash, RequestId};
-use pitlane::model::request::{Ask, Request};
-use pitlane::model::round::RoundAsk;
-use pitlane::model::shown::Judged;
+use pitlane::model::request::{OperatorRequest, RequestKind};
+use pitlane::model::round::RoundRequest;
 use pitlane::model::verdict::Verdict;
+use pitlane::model::views::VerdictWithPlan;
 use pitlane::model::wait::Wait;
-use pitlane::ports::Looker as _;
+use pitlane::ports::LiveQueries as _;
 
-use crate::stories::harness::Teller;
+use crate::stories::harness::StoryRunner;
 
 thread_local! {
-    /// Building it takes longer than a turn.
-    static PARSER: RefCell<clap::Command> = RefCell::new(Cli::command());
+    /// Cached, because building the parser takes longer than a turn.
+    static PARSER: RefCell<clap::Command> = RefCell::new(CliArgs::command());
 }
 
 pub fn is_subcommand(word: &str) -> bool {
     PARSER.with_borrow(|parser| parser.find_subcommand(word).is_some())
 }
 
-/// `line` begins with `pitlane`.
-pub fn parse(line: &str) -> Result<Command, String> {
+/// Parses a command line, which must begin with `pitlane`.
+pub fn parse_command_line(line: &str) -> Result<CliCommand, String> {
     let matches = PARSER.with_borrow_mut(|parser| parser.try_get_matches_from_mut(line.split_whitespace()));
-    let cli = matches.and_then(|matches| Cli::from_arg_matches(&matches));
+    let cli = matches.and_then(|matches| CliArgs::from_arg_matches(&matches));
     cli.map_err(|why| why.kind().to_string())?.command.ok_or_else(|| "no command".to_owned())
 }
 
-impl Teller {
-    pub async fn judge(&self, node: &NodeName) -> Result<Judged, String> {
-        self.reconciler.judge(node).await.map_err(|why| why.to_string())
+impl StoryRunner {
+    pub async fn request_verdict(&self, node: &NodeName) -> Result<VerdictWithPlan, String> {
+        self.reconciler.assess_node(node).await.map_err(|why| why.to_string())
     }
 
-    pub async fn check(&mut self, node: &str) -> Result<(), String> {
-        let Judged { verdict, plan, .. } = self.judge(&node.into()).await?;
-        let plan = plan.map_or_else(|| "no plan".to_owned(), |plan| format!("plan {}", plan.hash().short()));
+    pub async fn remark_check_result(&mut self, node: &str) -> Result<(), String> {
+        let VerdictWithPlan { verdict, plan, .. } = self.request_verdict(&node.into()).await?;
+        let plan =
+            plan.map_or_else(|| "no plan".to_owned(), |plan| format!("plan {}", plan.approval_hash().short_form()));
         let warnings: String = verdict.warnings().map(|warning| format!("; warning: {warning}")).collect();
-        self.remarks.push((self.now(), format!("(check {node}: {}; {plan}{warnings})", answer(&verdict))));
+        self.remarks.push((self.now(), format!("(check {node}: {}; {plan}{warnings})", describe_verdict(&verdict))));
         Ok(())
     }
 
     pub async fn type_command(&mut self, line: &str) -> Result<(), String> {
-        let ask = match self.request_for(parse(line)?).await {
-            Ok(ask) => ask.ok_or("that command asks for nothing")?,
+        let kind = match self.request_for(parse_command_line(line)?).await {
+            Ok(kind) => kind.ok_or("that command asks for nothing")?,
             Err(why) => {
                 self.remarks.push((self.now(), format!("({line}: {why})")));
                 return Ok(());
             }
         };
-        if matches!(ask, Ask::Pause { .. } | Ask::Resume) {
-            self.ports.world().kill_switch = ask != Ask::Resume;
+        if matches!(kind, RequestKind::Pause { .. } | RequestKind::Resume) {
+            self.ports.lock_cluster().kill_switch = kind != RequestKind::Resume;
         }
-        self.asked += 1;
-        let id = RequestId(format!("ask-{}", self.asked));
-        let request = Request { id, by: "operator".into(), at: self.now(), ask };
-        self.store.request(&request).await.map_err(|why| why.to_string())
+        self.request_count += 1;
+        let id = RequestId(format!("ask-{}", self.request_count));
+        let request = OperatorRequest { id, by: "operator".into(), at: self.now(), ask: kind };
+        self.store.submit_request(&request).await.map_err(|why| why.to_string())
     }
 
-    /// What the command sends to the service; `None` for one that only reads. An error: it refuses by itself.
-    pub async fn request_for(&self, command: Command) -> Result<Option<Ask>, String> {
+    /// The request that the command would send, or `None` if it only reads. Returns an error if the command line itself
+    /// would refuse.
+    pub async fn request_for(&self, command: CliCommand) -> Result<Option<RequestKind>, String> {
         Ok(Some(match command {
-            Command::Drain(args) => {
+            CliCommand::Drain(args) => {
                 let (node, reason, yes) = (NodeName::from(args.node.as_str()), args.reason, args.yes);
                 if let Some(at) = args.date.at {
-                    return Ok(Some(Ask::Schedule { node, reason, yes, at, lasts: args.date.lasts }));
+                    return Ok(Some(RequestKind::Schedule { node, reason, yes, at, lasts: args.date.lasts }));
                 }
-                let judged = self.judge(&node).await?;
-                let verdict = &judged.of_manual_drain().verdict;
-                if !verdict.clear() && !args.when_clear {
-                    return Err(answer(verdict));
+                let judged = self.request_verdict(&node).await?;
+                let verdict = &judged.for_manual_drain().verdict;
+                if !verdict.is_clear() && !args.when_clear {
+                    return Err(describe_verdict(verdict));
                 }
-                Ask::Drain { node, reason, yes }
+                RequestKind::Drain { node, reason, yes }
             }
-            Command::Approve { case, plan } => Ask::Approve { case: self.meant(case)?, hash: PlanHash(plan) },
-            Command::Abort { case, reason, .. } => Ask::Abort { case: self.meant(case)?, reason },
-            Command::Done { case, note, hands_off, .. } => {
-                Ask::Done { case: self.meant(case)?, note, hands_off }
+            CliCommand::Approve { case, plan } => {
+                RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }
             }
-            Command::Retire { case, reason } => Ask::Retire { case: self.meant(case)?, reason },
-            Command::Accept { case, part, reason } => Ask::Accept { case: self.meant(case)?, part, reason },
-            Command::Heal { case } => Ask::Heal { case: self.meant(case)? },
-            Command::Retry { case, guest } => {
-                Ask::Retry { case: self.meant(case)?, guest: guest.map(GuestId) }
+            CliCommand::Abort { case, reason, .. } => RequestKind::Abort { case: self.resolve_case(case)?, reason },
+            CliCommand::Done { case, note, hands_off, .. } => {
+                RequestKind::Done { case: self.resolve_case(case)?, note, hands_off }
             }
-            Command::Proceed(args) => {
-                Ask::Proceed { case: self.meant(args.case)?, reason: args.reason, emergency: args.emergency }
+            CliCommand::Retire { case, reason } => RequestKind::Retire { case: self.resolve_case(case)?, reason },
+            CliCommand::Accept { case, part, reason } => {
+                RequestKind::Accept { case: self.resolve_case(case)?, part, reason }
             }
-            Command::Pause { reason } => Ask::Pause { reason },
-            Command::Resume => Ask::Resume,
-            Command::Round(command) => return Ok(round_request(command).map(Ask::Round)),
+            CliCommand::Heal { case } => RequestKind::Heal { case: self.resolve_case(case)? },
+            CliCommand::Retry { case, guest } => {
+                RequestKind::Retry { case: self.resolve_case(case)?, guest: guest.map(GuestId) }
+            }
+            CliCommand::Proceed(args) => RequestKind::Proceed {
+                case: self.resolve_case(args.case)?,
+                reason: args.reason,
+                emergency: args.emergency,
+            },
+            CliCommand::Pause { reason } => RequestKind::Pause { reason },
+            CliCommand::Resume => RequestKind::Resume,
+            CliCommand::Round(command) => return Ok(round_request(command).map(RequestKind::Round)),
             _ => return Ok(None),
         }))
     }
 
-    fn meant(&self, case: Meant) -> Result<CaseId, String> {
+    fn resolve_case(&self, case: CaseRef) -> Result<CaseId, String> {
         match case {
-            Meant::Case(id) => Ok(id),
-            Meant::Node(node) => {
-                let state = self.reconciler.shown().borrow().state.clone();
+            CaseRef::Case(id) => Ok(id),
+            CaseRef::Node(node) => {
+                let state = self.reconciler.subscribe_snapshots().borrow().state.clone();
                 let found = state.cases.iter().find(|case| case.node == node);
                 found.map(|case| case.id).ok_or_else(|| format!("{node} has no open case"))
             }
@@ -113,21 +119,19 @@ impl Teller {
     }
 }
 
-fn round_request(command: RoundCommand) -> Option<RoundAsk> {
+fn round_request(command: RoundCommand) -> Option<RoundRequest> {
     Some(match command {
-        RoundCommand::Approve { round, plan } => RoundAsk::Approve { round, hash: PlanHash(plan) },
-        RoundCommand::Pause { round, reason } => RoundAsk::Pause { round, reason },
-        RoundCommand::Resume { round, reason } => RoundAsk::Resume { round, reason },
-        RoundCommand::Stop { round, reason } => RoundAsk::Stop { round, reason },
-        RoundCommand::Skip { round, node, reason } => {
-            RoundAsk::Skip { round, node: node.as_str().into(), reason }
-        }
-        RoundCommand::Again { round, node } => RoundAsk::Again { round, node: node.as_str().into() },
+        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
+        RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
+        RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
+        RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
+        RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
+        RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
         _ => return None,
     })
 }
 
-fn answer(verdict: &Verdict) -> String {
-    let reasons: Vec<String> = verdict.reasons().iter().map(Wait::to_string).collect();
-    if verdict.clear() { "YES".to_owned() } else { format!("NO, {}", reasons.join("; ")) }
+fn describe_verdict(verdict: &Verdict) -> String {
+    let reasons: Vec<String> = verdict.blocking_reasons().iter().map(Wait::to_string).collect();
+    if verdict.is_clear() { "YES".to_owned() } else { format!("NO, {}", reasons.join("; ")) }
 }

@@ -1,7 +1,8 @@
-//! The printed commands in a real bash, among the stand-ins of `tests/lab/member-shell`; and held against Proxmox's schema and recordings.
+//! Runs the printed recovery commands in a real bash, with the stubs of `tests/lab/member-shell`, and compares them
+//! with Proxmox's schema and recordings.
 //!
-//! The files lie in a directory that keeps the rules of the cluster file system. `PITLANE_PMXCFS` may name a program that runs its
-//! arguments with a fresh, real one mounted at its usual place.
+//! A directory that enforces the rules of the cluster file system stands in for `/etc/pve`. To use a real one, set
+//! `PITLANE_PMXCFS` to a program that mounts a fresh one there and then runs its arguments.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,45 +13,42 @@ use pitlane::model::ids::GuestId;
 use pitlane::model::time::Period;
 use serde_json::Value;
 
-use crate::stories::deadly::Scythe;
-use crate::stories::harness::Teller;
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::harness::StoryRunner;
 
-const TOP: &str = env!("CARGO_MANIFEST_DIR");
-const GUESTS: &str = "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nsize pve3 gib 512\nvm 140 on pve2\nvm 141 on pve2 disk 8\ndisk 141 gib 8\nreplica 141 on pve3\n\
+const REPO_ROOT: &str = env!("CARGO_MANIFEST_DIR");
+const SETUP_LINES: &str = "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nsize pve3 gib 512\nvm 140 on pve2\nvm 141 on pve2 disk 8\ndisk 141 gib 8\nreplica 141 on pve3\n\
                       vm 142 on pve2 disk 4\nct 143 on pve2 disk 8\n";
-const DEAD: &str = "at 1m dies pve2\nat 3m recovery off pve2 X\nuntil 4m";
-const ALIVE: &str = "at 1m recovery begin pve2 local-lvm\nuntil 2m";
+const NODE_DEATH_EVENTS: &str = "at 1m dies pve2\nat 3m recovery off pve2 X\nuntil 4m";
+const STORAGE_LOSS_EVENTS: &str = "at 1m recovery begin pve2 local-lvm\nuntil 2m";
 
-/// Guest, or `trial` → its block.
-async fn blocks(story: &str) -> BTreeMap<String, String> {
-    let script = crate::stories::script::parse(&format!("{GUESTS}{story}")).expect("a script");
-    let mut teller = Teller::new(&script, Scythe::idle()).expect("a setting");
-    teller.run(&script.until).await.expect("a story");
-    let trial = teller.recovery(None).await.expect("cards").trial.expect("a trial");
+/// Plays the story and returns the printed command blocks, keyed by guest ID, or by `trial` for the restore test.
+async fn command_blocks(story: &str) -> BTreeMap<String, String> {
+    let script = crate::stories::script::parse_story_script(&format!("{SETUP_LINES}{story}")).expect("a script");
+    let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a setting");
+    runner.run_until(&script.until).await.expect("a story");
+    let trial = runner.recovery_view(None).await.expect("cards").trial.expect("a trial");
     let mut all = BTreeMap::from([("trial".to_owned(), trial.steps[0].commands.join("\n"))]);
     for guest in 140..144 {
-        all.insert(guest.to_string(), teller.commands_of(GuestId(guest)).await.expect("a plan").join("\n"));
+        all.insert(guest.to_string(), runner.restore_commands_of(GuestId(guest)).await.expect("a plan").join("\n"));
     }
     all
 }
 
-/// What the shell prints. `paste NAME` in the script runs a block.
-fn shell(blocks: &BTreeMap<String, String>, script: &str) -> String {
+/// Runs the script in bash and returns its output. In the script, `paste NAME` runs the named block.
+fn run_in_bash(blocks: &BTreeMap<String, String>, script: &str) -> String {
     let (dir, real) = (tempfile::tempdir().expect("a directory"), std::env::var("PITLANE_PMXCFS").ok());
     let files = if real.is_some() { "/etc/pve" } else { "pve" };
     for (name, block) in blocks {
-        fs::write(
-            dir.path().join(name),
-            block.replace("/etc/pve/.members", "members").replace("/etc/pve", files),
-        )
-        .expect("written");
+        fs::write(dir.path().join(name), block.replace("/etc/pve/.members", "members").replace("/etc/pve", files))
+            .expect("written");
     }
     let script = format!("cd \"$0\" || exit; exec 2>&1; FILES={files}; . \"$1\"\n{script}");
     let mut bash = Command::new(real.unwrap_or("env".to_owned()));
     let done = bash
         .args(["bash", "-c", &script])
         .arg(dir.path())
-        .arg(Path::new(TOP).join("tests/lab/member-shell"))
+        .arg(Path::new(REPO_ROOT).join("tests/lab/member-shell"))
         .output()
         .expect("bash");
     String::from_utf8_lossy(&done.stdout).into_owned()
@@ -58,13 +56,13 @@ fn shell(blocks: &BTreeMap<String, String>, script: &str) -> String {
 
 #[tokio::test]
 async fn each_guest_starts_once_however_many_people_paste_its_block() {
-    for (story, guests) in
-        [(DEAD, "140 141 142 143"), (ALIVE, "141 142 143"), (&format!("lacks VM.Backup\n{DEAD}"), "142 143")]
-    {
-        let script = format!(
-            "for id in {guests}; do paste $id & paste $id & paste $id & wait; paste $id; done; files"
-        );
-        let out = shell(&blocks(story).await, &script);
+    for (story, guests) in [
+        (NODE_DEATH_EVENTS, "140 141 142 143"),
+        (STORAGE_LOSS_EVENTS, "141 142 143"),
+        (&format!("lacks VM.Backup\n{NODE_DEATH_EVENTS}"), "142 143"),
+    ] {
+        let script = format!("for id in {guests}; do paste $id & paste $id & paste $id & wait; paste $id; done; files");
+        let out = run_in_bash(&command_blocks(story).await, &script);
         for id in guests.split(' ') {
             assert_eq!(out.matches(&format!("started {id}\n")).count(), 1, "{id}: {out}");
         }
@@ -81,8 +79,11 @@ async fn each_guest_starts_once_however_many_people_paste_its_block() {
 
 #[tokio::test]
 async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
-    let (dead, alive, unproved) =
-        (blocks(DEAD).await, blocks(ALIVE).await, blocks("at 1m dies pve2\nuntil 3m").await);
+    let (dead, alive, unproved) = (
+        command_blocks(NODE_DEATH_EVENTS).await,
+        command_blocks(STORAGE_LOSS_EVENTS).await,
+        command_blocks("at 1m dies pve2\nuntil 3m").await,
+    );
     for (blocks, change, guest, says) in [
         (&dead, "HOST=pve1", 140, "STOPPED at: test \"$(hostname"),
         (&dead, "members 1", 140, "STOPPED at: grep -q '\"pve2"),
@@ -99,48 +100,43 @@ async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
         (&alive, "STATUS=running", 142, "STOPPED at: grep -q '\"status"),
         (&unproved, "", 140, "unchanged"),
     ] {
-        let out = shell(
+        let out = run_in_bash(
             blocks,
-            &format!(
-                "{change}\nbefore=$(files); paste {guest}; test \"$before\" = \"$(files)\" && echo unchanged"
-            ),
+            &format!("{change}\nbefore=$(files); paste {guest}; test \"$before\" = \"$(files)\" && echo unchanged"),
         );
-        assert!(
-            out.contains(says) && out.ends_with("unchanged\n") && !out.contains("started"),
-            "{change}: {out}"
-        );
+        assert!(out.contains(says) && out.ends_with("unchanged\n") && !out.contains("started"), "{change}: {out}");
     }
 }
 
 #[tokio::test]
 async fn a_parked_file_goes_back_only_while_its_id_is_free() {
-    let mut blocks = blocks(DEAD).await;
+    let mut blocks = command_blocks(NODE_DEATH_EVENTS).await;
     let returned =
-        DEAD.replace("until 4m", "at 4m recovery paste 142 ends-at qmrestore\nat 6m boots pve2\nuntil 9m");
-    blocks.insert("home".into(), self::blocks(&returned).await["142"].clone());
-    let free = shell(&blocks, "qmrestore() { false; }; paste 142; HOST=pve2; paste home; files");
+        NODE_DEATH_EVENTS.replace("until 4m", "at 4m recovery paste 142 ends-at qmrestore\nat 6m boots pve2\nuntil 9m");
+    blocks.insert("home".into(), self::command_blocks(&returned).await["142"].clone());
+    let free = run_in_bash(&blocks, "qmrestore() { false; }; paste 142; HOST=pve2; paste home; files");
     assert!(free.contains("started 142\n") && free.contains("file pve2/qemu-server/142.conf\n"), "{free}");
-    let taken = shell(&blocks, "paste 142; HOST=pve2; paste home");
+    let taken = run_in_bash(&blocks, "paste 142; HOST=pve2; paste home");
     assert!(taken.matches("started 142").count() == 1 && taken.contains("File exists"), "{taken}");
 }
 
 #[tokio::test]
-async fn a_trial_copy_starts_without_any_tie_to_the_real_guests_world() {
-    let out = shell(
-        &blocks("until 1m").await,
+async fn a_restore_test_copy_starts_isolated_from_the_real_guest() {
+    let out = run_in_bash(
+        &command_blocks("until 1m").await,
         "paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf; files",
     );
     assert!(out.contains("started 9000142\nname: copy\nmp1: tank:subvol-1-disk-1,mp=/b\nfile "), "{out}");
     assert!(out.contains("file pve2/qemu-server/142.conf\n"), "{out}");
-    let raw = shell(&blocks("until 1m").await, "RAW='lxc.mount.entry: /srv a none bind'; paste trial");
+    let raw = run_in_bash(&command_blocks("until 1m").await, "RAW='lxc.mount.entry: /srv a none bind'; paste trial");
     assert!(raw.contains("STOPPED at: test -z") && !raw.contains("started"), "{raw}");
 }
 
 #[tokio::test]
-async fn a_trial_copy_starts_without_the_images_and_snippets_of_its_backup() {
+async fn a_restore_test_copy_starts_without_images_and_snippets() {
     let backup = "BACKED_UP=$'ide2: local:iso/a.iso,media=cdrom\\nide3: tank:vm-9000142-cloudinit,media=cdrom\\ncicustom: user=local:a\\nprotection: 1'";
     let script = format!("{backup}; paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf");
-    let out = shell(&blocks("until 1m").await, &script);
+    let out = run_in_bash(&command_blocks("until 1m").await, &script);
     let drives = "ide3: tank:vm-9000142-cloudinit,media=cdrom\nide2: none,media=cdrom\n";
     assert!(out.contains("started 9000142\n") && out.ends_with(drives), "{out}");
     assert!(!out.contains("protection") && !out.contains("cicustom"), "{out}");
@@ -149,14 +145,15 @@ async fn a_trial_copy_starts_without_the_images_and_snippets_of_its_backup() {
 #[tokio::test]
 async fn a_guest_that_drops_a_disk_keeps_its_protection_however_its_block_ends() {
     let blocks =
-        blocks(&format!("config 140 shared-root\nconfig 140 disk scsi1 gib 8 no-backup\n{DEAD}")).await;
+        command_blocks(&format!("config 140 shared-root\nconfig 140 disk scsi1 gib 8 no-backup\n{NODE_DEATH_EVENTS}"))
+            .await;
     let paste = |before: &str, protection: &str| {
         let file = format!("scsi1: local-lvm:vm-140-disk-0,backup=0\\n{protection}");
         let write = format!("printf '{file}' >$FILES/nodes/pve2/qemu-server/140.conf");
-        shell(&blocks, &format!("{write}; {before}\npaste 140; cat $FILES/nodes/*/qemu-server/140.conf"))
+        run_in_bash(&blocks, &format!("{write}; {before}\npaste 140; cat $FILES/nodes/*/qemu-server/140.conf"))
     };
     assert_eq!(paste("", ""), "started 140\n");
-    // The protection was set after the configuration was read.
+    // The guest was protected after pitlane read its configuration.
     assert_eq!(paste("", "protection: 1\\n"), "started 140\nprotection: 1\n");
     let stopped = paste(r#"qm() { [ "$3" != --delete ] && guest qemu-server "$@"; }"#, "protection: 1\\n");
     assert!(stopped.contains("STOPPED at") && stopped.ends_with("protection: 1\n"), "{stopped}");
@@ -164,10 +161,9 @@ async fn a_guest_that_drops_a_disk_keeps_its_protection_however_its_block_ends()
 
 #[tokio::test]
 async fn a_restore_shows_which_settings_it_has_undone_before_the_start() {
-    let changed =
-        "printf 'memory: 8192\\nname: copy\\n[old]\\ncores: 7\\n' >>$FILES/nodes/pve2/qemu-server/142.conf";
+    let changed = "printf 'memory: 8192\\nname: copy\\n[old]\\ncores: 7\\n' >>$FILES/nodes/pve2/qemu-server/142.conf";
     let backup = "BACKED_UP=$'memory: 4096\\nide2: local:iso/a.iso,media=cdrom'";
-    let out = shell(&blocks(DEAD).await, &format!("{changed}; {backup}; paste 142"));
+    let out = run_in_bash(&command_blocks(NODE_DEATH_EVENTS).await, &format!("{changed}; {backup}; paste 142"));
     assert!(out.contains("\n< memory: 8192\n") && out.contains("\n> memory: 4096\n"), "{out}");
     assert!(!out.contains("name: copy") && !out.contains("cores") && out.ends_with("started 142\n"), "{out}");
 }
@@ -175,13 +171,13 @@ async fn a_restore_shows_which_settings_it_has_undone_before_the_start() {
 #[tokio::test]
 async fn an_old_cloudinit_drive_is_freed_only_while_no_guest_has_the_id() {
     let setting = "config 142 shared-root\nconfig 142 shared-cloudinit\n";
-    let parked = DEAD.replace("until 4m", "at 4m recovery paste 142 ends-at qmrestore\nuntil 5m");
-    let mut all = blocks(&format!("{setting}{DEAD}")).await;
-    all.insert("parked".into(), blocks(&format!("{setting}{parked}")).await["142"].clone());
+    let parked = NODE_DEATH_EVENTS.replace("until 4m", "at 4m recovery paste 142 ends-at qmrestore\nuntil 5m");
+    let mut all = command_blocks(&format!("{setting}{NODE_DEATH_EVENTS}")).await;
+    all.insert("parked".into(), command_blocks(&format!("{setting}{parked}")).await["142"].clone());
     let script = "echo 'scsi1: local-lvm:vm-142-disk-0' >>$FILES/nodes/pve2/qemu-server/142.conf
         echo ceph-vm:vm-142-cloudinit >volumes; BACKED_UP='ide3: ceph-vm:vm-142-cloudinit,media=cdrom'
         paste 142; paste 142; paste parked";
-    let out = shell(&all, script);
+    let out = run_in_bash(&all, script);
     assert_eq!(
         (out.matches("freed ceph-vm:vm-142-cloudinit").count(), out.matches("started 142").count()),
         (1, 1),
@@ -191,7 +187,7 @@ async fn an_old_cloudinit_drive_is_freed_only_while_no_guest_has_the_id() {
 }
 
 #[test]
-fn the_time_of_a_trial_is_read_as_the_shell_prints_it() {
+fn a_restore_tests_duration_is_parsed_as_the_shell_prints_it() {
     let read = |text| Period::from_measurement(text).ok().map(|took| took.0.as_secs());
     let printed = ["0m2.202s", "0m2,202s", "75m0.000s", "0m0.4s", "1.5h", "12m30s"];
     assert_eq!(printed.map(read), [3, 3, 4500, 1, 5400, 750].map(Some));
@@ -202,11 +198,10 @@ fn the_time_of_a_trial_is_read_as_the_shell_prints_it() {
 
 #[tokio::test]
 async fn a_guest_is_adopted_as_on_the_recorded_cluster() {
-    let recorded = fs::read_to_string(format!(
-        "{TOP}/tests/data/pve/recordings/node-death-adopt-and-park-timeline.json"
-    ))
-    .expect("a recording");
-    let blocks = blocks(DEAD).await;
+    let recorded =
+        fs::read_to_string(format!("{REPO_ROOT}/tests/data/pve/recordings/node-death-adopt-and-park-timeline.json"))
+            .expect("a recording");
+    let blocks = command_blocks(NODE_DEATH_EVENTS).await;
     let acts: Vec<_> = blocks["140"]
         .lines()
         .map(str::trim)
@@ -222,16 +217,14 @@ async fn a_guest_is_adopted_as_on_the_recorded_cluster() {
     }
 }
 
-/// Proxmox's programs take the parameters of their API calls as options.
+/// Proxmox's programs take the parameters of the matching API calls as options, so the schema applies to them.
 #[test]
 fn every_option_in_the_stories_is_in_proxmoxs_schema() {
-    let schema: Value = serde_json::from_str(
-        &fs::read_to_string(format!("{TOP}/tests/data/pve/schema.json")).expect("a schema"),
-    )
-    .expect("JSON");
-    let stories = crate::stories::folders()
-        .into_iter()
-        .filter(|folder| folder.to_string_lossy().contains("/recovery-"));
+    let schema: Value =
+        serde_json::from_str(&fs::read_to_string(format!("{REPO_ROOT}/tests/data/pve/schema.json")).expect("a schema"))
+            .expect("JSON");
+    let stories =
+        crate::stories::story_folders().into_iter().filter(|folder| folder.to_string_lossy().contains("/recovery-"));
     let printed: String =
         stories.map(|folder| fs::read_to_string(folder.join("history")).expect("a history")).collect();
     assert!(printed.lines().all(|line| !line.contains("force") || line.contains("pvesr delete")));
@@ -253,10 +246,8 @@ fn every_option_in_the_stories_is_in_proxmoxs_schema() {
             .find(|call| call["path"] == path && call["method"] == method)
             .expect(path);
         let uses = printed.lines().filter_map(|line| Some(line.split_once(command)?.1));
-        let options: Vec<_> = uses
-            .flat_map(|rest| rest.split([' ', ')', ';']))
-            .filter_map(|word| word.strip_prefix("--"))
-            .collect();
+        let options: Vec<_> =
+            uses.flat_map(|rest| rest.split([' ', ')', ';'])).filter_map(|word| word.strip_prefix("--")).collect();
         assert!(!options.is_empty(), "no story prints {command}");
         for option in options {
             let family = format!("{}[n]", option.trim_end_matches(char::is_numeric));

@@ -1,138 +1,135 @@
-//! Lines of a script about rounds.
+//! Script commands about rounds.
 //!
-//! ```text
-//! rounds                                     the key is configured; rounds know the calendar of a `when` above it
-//! system all offers kernel 7.0.14-2-pve      or one node; as an event, too
-//! system pve2 stays-down                     a quirk; `mended` ends them all
-//! at 10s round start "soak: 2m"              keys of its file; `begin` approves the plan unread, `plan` only shows it
-//! at 1m round approve                        pause, resume, stop, skip NODE, again NODE, show, report
-//! ```
+//! - `rounds`: configures the work key. Rounds may use the calendar of an earlier `when` line.
+//! - `system all offers kernel 7.0.14-2-pve`: for all nodes or one, in the setup or as an event.
+//! - `system pve2 stays-down`: makes the node misbehave; `mended` clears all such quirks.
+//! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
+//!   `plan` only shows it.
+//! - `at 1m round approve`; also `pause`, `resume`, `stop`, `skip NODE`, `again NODE`, `show` and `report`.
 
 use pitlane::model::ids::{NodeName, RequestId};
-use pitlane::model::record::Select;
-use pitlane::model::report::Report;
-use pitlane::model::request::{Ask, Request};
-use pitlane::model::round::{Round, RoundAsk, RoundFile, RoundReport, RoundView};
+use pitlane::model::record::RecordFilter;
+use pitlane::model::report::CaseReport;
+use pitlane::model::request::{OperatorRequest, RequestKind};
+use pitlane::model::round::{Round, RoundFile, RoundReport, RoundRequest, RoundView};
 use pitlane::model::rules::Rules;
-use pitlane::ports::{Looker as _, Records};
-use pitlane::sim::World;
-use pitlane::sim::world::Actor;
+use pitlane::ports::{LiveQueries as _, RecordPort};
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::SimActor;
 
-use crate::stories::harness::Teller;
-use crate::stories::setting::number;
+use crate::stories::harness::StoryRunner;
+use crate::stories::setup::parse_number;
 
-const DEFAULTS: [&str; 4] = ["round: december", "work: upgrade", "soak: 20s", "first: {soak: 0s}"];
+const DEFAULT_ROUND_KEYS: [&str; 4] = ["round: december", "work: upgrade", "soak: 20s", "first: {soak: 0s}"];
 
-pub fn allow(rules: &mut Rules) {
+pub fn allow_rounds(rules: &mut Rules) {
     rules.rounds.allowed = true;
     rules.rounds.calendars.extend(rules.policies[0].respond.when.clone());
 }
 
-pub fn system(world: &mut World, which: &str, words: &[&str]) -> Result<(), String> {
-    let nodes: Vec<NodeName> =
-        if which == "all" { world.nodes.keys().cloned().collect() } else { vec![which.into()] };
+pub fn apply_system_command(world: &mut SimCluster, which: &str, words: &[&str]) -> Result<(), String> {
+    let nodes: Vec<NodeName> = if which == "all" { world.nodes.keys().cloned().collect() } else { vec![which.into()] };
     for name in &nodes {
         let system = &mut world.nodes.get_mut(name).ok_or("no such node")?.system;
         match *words {
             ["offers", "kernel", release] => system.offer_kernel(release),
-            ["offers", package, version] => system.offer(package, version),
+            ["offers", package, version] => system.offer_package(package, version),
             ["removes", package] => {
                 system.offered.removals.insert(package.into());
                 system.offered.refusal = Some(format!("the upgrade would remove {package}"));
             }
             ["script", script, text] => system.put_script(script, text),
             ["repository", line] => drop(system.software.repositories.insert(line.into())),
-            ["lists", "aged", days] => system.software.lists_age = Some(number(days)? * 86_400),
+            ["lists", "aged", days] => system.software.lists_age = Some(parse_number(days)? * 86_400),
             ["pinned"] => system.software.pinned_kernel = Some(system.software.kernel.clone()),
-            ["boots", "in", secs] => system.boot_secs = number(secs)?,
-            ["works", "for", secs] => system.job_secs = number(secs)?,
+            ["boots", "in", secs] => system.boot_secs = parse_number(secs)?,
+            ["works", "for", secs] => system.job_secs = parse_number(secs)?,
             ["mended"] => {
                 system.quirks.clear();
                 system.software.broken.clear();
                 system.software.bridges.insert("vmbr0".into());
             }
-            ["upgraded", "by", "hand"] => world.install(name),
-            ["restarts", "services", "for", secs] => world.human_restarts_services(name, number(secs)?),
-            // A guest that is started afresh gets the newest machine of its node.
+            ["upgraded", "by", "hand"] => world.install_upgrades(name),
+            ["restarts", "services", "for", secs] => world.human_restarts_services(name, parse_number(secs)?),
+            // A newly started guest gets the newest machine version that its node supports.
             ["starts", guest, "afresh"] => {
                 let newest = world.nodes[name].machine.revisions.last().cloned();
-                let guest =
-                    world.guests.iter_mut().find(|(id, one)| id.to_string() == guest && &one.node == name);
+                let guest = world.guests.iter_mut().find(|(id, one)| id.to_string() == guest && &one.node == name);
                 guest.ok_or("that guest is not there")?.1.machine = newest;
             }
-            [quirk] => drop(
-                system.quirks.insert(serde_json::from_value(quirk.into()).map_err(|why| why.to_string())?),
-            ),
+            [quirk] => drop(system.quirks.insert(serde_json::from_value(quirk.into()).map_err(|why| why.to_string())?)),
             _ => return Err("no such thing in a system".to_owned()),
         }
     }
     Ok(())
 }
 
-/// Every job that ran, in its order. The crash tests compare it: none may run twice.
-pub fn jobs(world: &World) -> String {
-    let ran = world.effects.iter().filter(|effect| {
-        effect.by == Actor::Pitlane && ["upgrade", "reboot", "script"].contains(&effect.kind)
-    });
+/// Lists every job that ran, in order. The crash tests compare this list to detect a job that ran twice.
+pub fn describe_jobs(world: &SimCluster) -> String {
+    let ran = world
+        .effects
+        .iter()
+        .filter(|effect| effect.by == SimActor::Pitlane && ["upgrade", "reboot", "script"].contains(&effect.kind));
     let ran: Vec<String> = ran.map(|effect| format!("{} {}", effect.kind, effect.subject)).collect();
     if ran.is_empty() { String::new() } else { format!("jobs: {}\n", ran.join(", ")) }
 }
 
-fn file(keys: &[&str]) -> Result<RoundFile, String> {
+fn build_round_file(keys: &[&str]) -> Result<RoundFile, String> {
     let key = |line: &str| line.split(':').next().map(str::to_owned);
-    let defaults = DEFAULTS.iter().filter(|default| keys.iter().all(|line| key(line) != key(default)));
+    let defaults = DEFAULT_ROUND_KEYS.iter().filter(|default| keys.iter().all(|line| key(line) != key(default)));
     let lines: Vec<&str> = defaults.chain(keys).copied().collect();
-    pitlane::config::round::parse("round", &lines.join("\n")).map_err(|mistakes| mistakes.to_string())
+    pitlane::config::round::parse_round_file("round", &lines.join("\n")).map_err(|mistakes| mistakes.to_string())
 }
 
-impl Teller {
-    pub async fn of_round(&mut self, words: &[&str]) -> Result<(), String> {
+impl StoryRunner {
+    pub async fn play_round_event(&mut self, words: &[&str]) -> Result<(), String> {
         let (by, words) = match words {
             ["by", name, rest @ ..] => (*name, rest),
             rest => ("operator", rest),
         };
         let (round, reason) = ("december".to_owned(), String::new());
-        let ask = match *words {
+        let kind = match *words {
             [how @ ("start" | "begin"), ref keys @ ..] => {
-                RoundAsk::Start { file: Box::new(file(keys)?), yes: how == "begin" }
+                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin" }
             }
             ["approve"] => {
-                let hash =
-                    self.view(&self.round().await?.ok_or("no round")?).to_approve.ok_or("no plan waits")?;
-                RoundAsk::Approve { round, hash }
+                let hash = self
+                    .round_view(&self.newest_round().await?.ok_or("no round")?)
+                    .to_approve
+                    .ok_or("no plan waits")?;
+                RoundRequest::Approve { round, hash }
             }
-            ["pause"] => RoundAsk::Pause { round, reason },
-            ["resume"] => RoundAsk::Resume { round, reason },
-            ["stop"] => RoundAsk::Stop { round, reason },
-            ["skip", node] => RoundAsk::Skip { round, node: node.into(), reason },
-            ["again", node] => RoundAsk::Again { round, node: node.into() },
-            _ => return self.look_at_round(words).await,
+            ["pause"] => RoundRequest::Pause { round, reason },
+            ["resume"] => RoundRequest::Resume { round, reason },
+            ["stop"] => RoundRequest::Stop { round, reason },
+            ["skip", node] => RoundRequest::Skip { round, node: node.into(), reason },
+            ["again", node] => RoundRequest::Again { round, node: node.into() },
+            _ => return self.remark_round(words).await,
         };
-        self.asked += 1;
-        let request = Request {
-            id: RequestId(format!("ask-{}", self.asked)),
+        self.request_count += 1;
+        let request = OperatorRequest {
+            id: RequestId(format!("ask-{}", self.request_count)),
             by: by.into(),
             at: self.now(),
-            ask: Ask::Round(ask),
+            ask: RequestKind::Round(kind),
         };
-        self.store.request(&request).await.map_err(|why| why.to_string())
+        self.store.submit_request(&request).await.map_err(|why| why.to_string())
     }
 
-    /// The newest.
-    pub async fn round(&self) -> Result<Option<Round>, String> {
-        let records: &dyn Records = &*self.store.all;
-        Ok(records.read(Select::All).await.map_err(|why| why.to_string())?.pop())
+    pub async fn newest_round(&self) -> Result<Option<Round>, String> {
+        let records: &dyn RecordPort = &*self.store.inner;
+        Ok(records.read_records(RecordFilter::All).await.map_err(|why| why.to_string())?.pop())
     }
 
-    async fn look_at_round(&mut self, words: &[&str]) -> Result<(), String> {
-        let text = match (words, self.round().await?) {
+    async fn remark_round(&mut self, words: &[&str]) -> Result<(), String> {
+        let text = match (words, self.newest_round().await?) {
             (["plan", keys @ ..], _) => {
                 let planned =
-                    self.reconciler.plan_round(&file(keys)?).await.map_err(|why| why.to_string())?;
-                planned.map_or_else(|wrong| wrong, |round| self.view(&round).to_string())
+                    self.reconciler.plan_round(&build_round_file(keys)?).await.map_err(|why| why.to_string())?;
+                planned.map_or_else(|wrong| wrong, |round| self.round_view(&round).to_string())
             }
-            (["show"], Some(round)) => self.view(&round).to_string(),
-            (["report"], Some(round)) => self.report(&round).await?.to_string(),
+            (["show"], Some(round)) => self.round_view(&round).to_string(),
+            (["report"], Some(round)) => self.round_report(&round).await?.to_string(),
             _ => return Err("nobody can ask that of a round now".to_owned()),
         };
         let lines: String =
@@ -141,18 +138,22 @@ impl Teller {
         Ok(())
     }
 
-    async fn report(&self, round: &Round) -> Result<RoundReport, String> {
+    async fn round_report(&self, round: &Round) -> Result<RoundReport, String> {
         let mut cases = Vec::new();
-        for (node, id) in round.nodes.iter().flat_map(|entry| entry.cases.iter().map(|id| (&entry.node, *id)))
-        {
-            let notes = self.store.journal(Some(id), 0, 10_000).await.map_err(|why| why.to_string())?;
-            let notes: Vec<_> = notes.into_iter().map(|(_, note)| note).collect();
-            cases.push(Report::of(id, node.clone(), &notes, self.now()));
+        for (node, id) in round.nodes.iter().flat_map(|entry| entry.cases.iter().map(|id| (&entry.node, *id))) {
+            let entries = self.store.read_journal(Some(id), 0, 10_000).await.map_err(|why| why.to_string())?;
+            let entries: Vec<_> = entries.into_iter().map(|(_, note)| note).collect();
+            cases.push(CaseReport::from_journal(id, node.clone(), &entries, self.now()));
         }
-        Ok(RoundReport::of(round, self.view(round), &cases))
+        Ok(RoundReport::from_round(round, self.round_view(round), &cases))
     }
 
-    fn view(&self, round: &Round) -> RoundView {
-        RoundView::of(round, &self.reconciler.shown().borrow().state.cases, &self.rules.rounds, self.now())
+    fn round_view(&self, round: &Round) -> RoundView {
+        RoundView::from_round(
+            round,
+            &self.reconciler.subscribe_snapshots().borrow().state.cases,
+            &self.rules.rounds,
+            self.now(),
+        )
     }
 }

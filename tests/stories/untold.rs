@@ -1,4 +1,5 @@
-//! No guest of ours is down or frozen for minutes while nobody was told: held against every story.
+//! An invariant checked in every story: no guest of an open case is down or frozen for minutes without a notice that
+//! names it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,35 +7,34 @@ use std::time::Duration;
 use pitlane::model::case::Case;
 use pitlane::model::ids::GuestId;
 use pitlane::model::notice::Notice;
-use pitlane::model::observed::Power;
-use pitlane::model::owed::{GuestDebt, Whereabouts};
-use pitlane::model::time::{Time, age};
-use pitlane::sim::World;
-use pitlane::sim::world::{Actor, Run};
+use pitlane::model::observed::PowerState;
+use pitlane::model::owed::{GuestDebt, GuestLocation};
+use pitlane::model::time::{Time, age_at};
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::{SimActor, SimRunState};
 
-/// A start, the tries after it, and a look that fails in between.
-const SILENCE_MAX: Duration = Duration::from_secs(240);
+/// Enough for a start, its retries, and one failed poll in between.
+const MAX_UNREPORTED_DOWNTIME: Duration = Duration::from_secs(240);
 
-/// Since when each guest suffers.
+/// The time since which each guest has been unexpectedly down.
 #[derive(Default)]
-pub struct Untold(BTreeMap<GuestId, Time>);
+pub struct DowntimeWatch(BTreeMap<GuestId, Time>);
 
-impl Untold {
-    /// After a turn.
+impl DowntimeWatch {
+    /// Updates the downtimes. Call it after each turn.
     ///
     /// # Errors
-    /// Somebody suffers in silence.
-    pub fn look(&mut self, world: &World, cases: &[Case], notices: &[Notice]) -> Result<(), String> {
-        let owed = cases.iter().filter(|case| case.open()).flat_map(|case| &case.owed.guests);
-        let ill: Vec<GuestId> =
-            owed.filter(|(id, debt)| suffers(world, **id, debt)).map(|(id, _)| *id).collect();
-        self.0.retain(|id, _| ill.contains(id));
-        for id in ill {
+    /// If a guest has been down for too long and no notice names it.
+    pub fn check_after_turn(&mut self, world: &SimCluster, cases: &[Case], notices: &[Notice]) -> Result<(), String> {
+        let owed = cases.iter().filter(|case| case.is_open()).flat_map(|case| &case.owed.guests);
+        let down_guests: Vec<GuestId> =
+            owed.filter(|(id, debt)| is_unexpectedly_down(world, **id, debt)).map(|(id, _)| *id).collect();
+        self.0.retain(|id, _| down_guests.contains(id));
+        for id in down_guests {
             let since = *self.0.entry(id).or_insert(world.now);
-            let named = |notice: &Notice| {
-                notice.title.contains(&id.to_string()) || notice.body.contains(&id.to_string())
-            };
-            if age(world.now, since) > SILENCE_MAX && !notices.iter().any(named) {
+            let named =
+                |notice: &Notice| notice.title.contains(&id.to_string()) || notice.body.contains(&id.to_string());
+            if age_at(world.now, since) > MAX_UNREPORTED_DOWNTIME && !notices.iter().any(named) {
                 let guest = &world.guests[&id];
                 return Err(format!(
                     "guest {id} is {:?} on {} since {since}, and nobody was told",
@@ -46,14 +46,15 @@ impl Untold {
     }
 }
 
-/// It ran before, its node lives, and neither its owner nor an approved plan wants it down.
-fn suffers(world: &World, id: GuestId, debt: &GuestDebt) -> bool {
+/// Whether the guest is down although it ran before, its node is up, and neither its owner nor an approved plan stopped
+/// it.
+fn is_unexpectedly_down(world: &SimCluster, id: GuestId, debt: &GuestDebt) -> bool {
     let Some(guest) = world.guests.get(&id) else { return false };
-    let lives = world.nodes.get(&guest.node).is_some_and(|node| node.powered());
-    let planned = matches!(debt.at, Whereabouts::ShutDown | Whereabouts::Leaving { to: None, .. });
+    let lives = world.nodes.get(&guest.node).is_some_and(|node| node.is_powered());
+    let planned = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
     let wanted = world.ha.resources.get(&id).is_none_or(|resource| resource.requested == "started");
-    let stopped = world.tasks.iter().any(|task| task.guest == Some(id) && task.by == Actor::Human);
-    let moves = world.moving(id).is_some();
-    let down = guest.run == Run::Postmigrate || guest.run == Run::Stopped && !stopped;
-    down && lives && debt.was == Power::Running && !debt.paid() && !planned && wanted && !moves
+    let stopped = world.tasks.iter().any(|task| task.guest == Some(id) && task.by == SimActor::Human);
+    let moves = world.running_migration(id).is_some();
+    let down = guest.run == SimRunState::Postmigrate || guest.run == SimRunState::Stopped && !stopped;
+    down && lives && debt.was == PowerState::Running && !debt.is_settled() && !planned && wanted && !moves
 }

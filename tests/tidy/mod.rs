@@ -1,11 +1,12 @@
-//! The rules of the house, checked so that nobody has to: layers, purity, sizes, and that documents name what exists.
+//! Enforces the project's conventions: layering, purity, file sizes, and that documents refer only to things that
+//! exist.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// A look at 400 lines, a stop at 500.
-const LINES_MAX: usize = 500;
+/// The hard limit. Consider splitting a file from 400 lines on.
+const MAX_LINES: usize = 500;
 
 /// The crates of ours that each layer may depend on. The compiler keeps the code to its manifest; this keeps the manifests.
 const LAYERS: [(&str, &[&str]); 11] = [
@@ -27,17 +28,17 @@ const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];
 /// The libraries that the pure layers may depend on.
 const PURE_CRATES: [&str; 7] = ["serde", "serde_json", "jiff", "regex", "thiserror", "sha2", "schemars"];
 
-fn root() -> PathBuf {
+fn repo_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// All files below `dir` with one of these endings.
-fn files(dir: &Path, endings: &[&str]) -> Vec<PathBuf> {
+/// All files below `dir` whose name has one of these endings, sorted.
+fn find_files(dir: &Path, endings: &[&str]) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let Ok(entries) = fs::read_dir(dir) else { return found };
     for entry in entries.map(|entry| entry.expect("an entry is readable").path()) {
         if entry.is_dir() {
-            found.extend(files(&entry, endings));
+            found.extend(find_files(&entry, endings));
         } else if endings.iter().any(|ending| entry.to_string_lossy().ends_with(ending)) {
             found.push(entry);
         }
@@ -46,22 +47,22 @@ fn files(dir: &Path, endings: &[&str]) -> Vec<PathBuf> {
     found
 }
 
-fn read(path: &Path) -> String {
+fn read_file(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
 
-/// The part of a file that is not its unit tests, without comments.
-fn code(text: &str) -> String {
+/// The file's code without its unit tests and comments.
+fn production_code(text: &str) -> String {
     let code = text.split("\n#[cfg(test)]").next().unwrap_or(text);
     code.lines().map(|line| line.split("//").next().unwrap_or("")).collect::<Vec<_>>().join("\n")
 }
 
-fn short(path: &Path) -> String {
-    path.strip_prefix(root()).unwrap_or(path).display().to_string()
+fn relative_path(path: &Path) -> String {
+    path.strip_prefix(repo_root()).unwrap_or(path).display().to_string()
 }
 
-/// Words that follow `prefix` in the text: `crate::` → the modules used.
-fn used<'a>(text: &'a str, prefix: &str) -> BTreeSet<&'a str> {
+/// The identifiers that follow `prefix` in the text. With `crate::`, these are the modules that it uses.
+fn names_after_prefix<'a>(text: &'a str, prefix: &str) -> BTreeSet<&'a str> {
     text.match_indices(prefix)
         .filter(|(at, _)| !text[..*at].ends_with(|c: char| c.is_alphanumeric() || c == '_' || c == '$'))
         .map(|(at, _)| {
@@ -74,7 +75,7 @@ fn used<'a>(text: &'a str, prefix: &str) -> BTreeSet<&'a str> {
 
 /// The names under `[dependencies]` in a layer's manifest.
 fn layer_dependencies(layer: &str) -> Vec<String> {
-    let manifest = read(&root().join("src").join(layer).join("Cargo.toml"));
+    let manifest = read_file(&repo_root().join("src").join(layer).join("Cargo.toml"));
     let section = manifest.lines().skip_while(|line| *line != "[dependencies]").skip(1);
     section
         .take_while(|line| !line.starts_with('['))
@@ -86,7 +87,7 @@ fn layer_dependencies(layer: &str) -> Vec<String> {
 
 #[test]
 fn each_layer_uses_only_what_lies_below_it() {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for (layer, allowed) in LAYERS {
         for dependency in layer_dependencies(layer) {
             let is_allowed = match dependency.strip_prefix("pitlane-") {
@@ -94,29 +95,28 @@ fn each_layer_uses_only_what_lies_below_it() {
                 None => !PURE_LAYERS.contains(&layer) || PURE_CRATES.contains(&dependency.as_str()),
             };
             if !is_allowed {
-                wrong.push(format!("src/{layer}/Cargo.toml depends on {dependency}"));
+                violations.push(format!("src/{layer}/Cargo.toml depends on {dependency}"));
             }
         }
     }
-    assert!(wrong.is_empty(), "layers are crossed:\n{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "layers are crossed:\n{}", violations.join("\n"));
 }
 
 #[test]
 fn no_adapter_knows_another() {
-    let mut wrong = Vec::new();
-    for path in files(&root().join("src/adapters"), &[".rs"]) {
-        let name = short(&path);
+    let mut violations = Vec::new();
+    for path in find_files(&repo_root().join("src/adapters"), &[".rs"]) {
+        let name = relative_path(&path);
         let own = name.split('/').nth(2).unwrap_or_default().trim_end_matches(".rs").to_owned();
-        for other in used(&code(&read(&path)), "crate::") {
-            // `child` runs a program for an adapter, `smtp` brings letters, `template` fills requests, `text` cleans; tools, no
-            // systems.
+        for other in names_after_prefix(&production_code(&read_file(&path)), "crate::") {
+            // These modules are shared utilities, not adapters of an outside system.
             let tool = ["child", "smtp", "template", "text"].contains(&other);
             if other != own && own != "lib" && !tool {
-                wrong.push(format!("{name} uses adapters::{other}"));
+                violations.push(format!("{name} uses adapters::{other}"));
             }
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 #[test]
@@ -137,97 +137,96 @@ fn deciding_is_pure() {
         "println!",
         "unsafe",
     ];
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for layer in PURE_LAYERS {
-        for path in files(&root().join("src").join(layer), &[".rs"]) {
-            // An address is a value; what may not be used is the network.
-            let text = code(&read(&path)).replace("std::net::IpAddr", "std::IpAddr");
+        for path in find_files(&repo_root().join("src").join(layer), &[".rs"]) {
+            // `IpAddr` is a plain value and is allowed, unlike the rest of `std::net`.
+            let text = production_code(&read_file(&path)).replace("std::net::IpAddr", "std::IpAddr");
             for word in forbidden {
                 if text.contains(word) {
-                    wrong.push(format!("{} contains {word}", short(&path)));
+                    violations.push(format!("{} contains {word}", relative_path(&path)));
                 }
             }
         }
     }
-    assert!(wrong.is_empty(), "not pure:\n{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "not pure:\n{}", violations.join("\n"));
 }
 
 #[test]
 fn files_can_be_read_in_one_sitting() {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for dir in ["src", "tests"] {
-        for path in files(&root().join(dir), &[".rs"]) {
-            let lines = read(&path).lines().count();
-            if lines > LINES_MAX {
-                wrong.push(format!("{} has {lines} lines", short(&path)));
+        for path in find_files(&repo_root().join(dir), &[".rs"]) {
+            let lines = read_file(&path).lines().count();
+            if lines > MAX_LINES {
+                violations.push(format!("{} has {lines} lines", relative_path(&path)));
             }
         }
     }
-    assert!(wrong.is_empty(), "more than {LINES_MAX} lines:\n{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "more than {MAX_LINES} lines:\n{}", violations.join("\n"));
 }
 
 #[test]
 fn every_module_says_what_it_is_for() {
-    let mut wrong = Vec::new();
-    for path in files(&root().join("src"), &[".rs"]) {
-        let name = short(&path);
+    let mut violations = Vec::new();
+    for path in find_files(&repo_root().join("src"), &[".rs"]) {
+        let name = relative_path(&path);
         let tests = name.ends_with("/tests.rs") || name.contains("/tests/");
-        if !tests && !read(&path).starts_with("//!") {
-            wrong.push(short(&path));
+        if !tests && !read_file(&path).starts_with("//!") {
+            violations.push(relative_path(&path));
         }
     }
-    assert!(wrong.is_empty(), "no opening comment:\n{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "no opening comment:\n{}", violations.join("\n"));
 }
 
-/// Is there this file, and this heading in it, written as in a link?
-fn leads_somewhere(file: &Path, heading: Option<&str>) -> bool {
+/// Whether the file exists and, if a heading is given as a link anchor, contains that heading.
+fn is_valid_link_target(file: &Path, heading: Option<&str>) -> bool {
     let Some(heading) = heading else { return file.exists() };
     let link = |line: &str| -> String {
         let kept = line.to_lowercase().replace(' ', "-");
         kept.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect()
     };
     let headings = |text: String| {
-        let lines = text.lines().filter_map(|line| {
-            line.trim_start_matches('#').strip_prefix(' ').filter(|_| line.starts_with('#'))
-        });
+        let lines = text
+            .lines()
+            .filter_map(|line| line.trim_start_matches('#').strip_prefix(' ').filter(|_| line.starts_with('#')));
         lines.map(link).any(|known| known == heading)
     };
-    file.exists() && headings(read(file))
+    file.exists() && headings(read_file(file))
 }
 
-/// `docs/PAGE.md#heading` in a message: whoever reads it looks there.
+/// Every `docs/PAGE.md#heading` in the source must exist, because users follow these references.
 #[test]
 fn messages_name_pages_that_exist() {
-    let mut wrong = Vec::new();
-    for path in files(&root().join("src"), &[".rs"]) {
-        for rest in read(&path).split("docs/").skip(1) {
-            let end =
-                rest.find(|c: char| !c.is_ascii_alphanumeric() && !"-._#/".contains(c)).unwrap_or(rest.len());
+    let mut violations = Vec::new();
+    for path in find_files(&repo_root().join("src"), &[".rs"]) {
+        for rest in read_file(&path).split("docs/").skip(1) {
+            let end = rest.find(|c: char| !c.is_ascii_alphanumeric() && !"-._#/".contains(c)).unwrap_or(rest.len());
             let named = rest[..end].trim_end_matches('.');
             let (page, heading) = named.split_once('#').map_or((named, None), |(a, b)| (a, Some(b)));
-            if page.ends_with(".md") && !leads_somewhere(&root().join("docs").join(page), heading) {
-                wrong.push(format!("{}: docs/{named}", short(&path)));
+            if page.ends_with(".md") && !is_valid_link_target(&repo_root().join("docs").join(page), heading) {
+                violations.push(format!("{}: docs/{named}", relative_path(&path)));
             }
         }
     }
-    assert!(wrong.is_empty(), "messages name what is not there:\n{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "messages name what is not there:\n{}", violations.join("\n"));
 }
 
 #[test]
 fn documents_name_what_exists() {
-    let mut wrong = Vec::new();
-    let mut documents = files(&root().join("docs"), &[".md"]);
-    documents.extend(["README.md", "CHANGELOG.md"].map(|name| root().join(name)));
+    let mut violations = Vec::new();
+    let mut documents = find_files(&repo_root().join("docs"), &[".md"]);
+    documents.extend(["README.md", "CHANGELOG.md"].map(|name| repo_root().join(name)));
     for document in documents {
-        let text = read(&document);
+        let text = read_file(&document);
         for (number, line) in text.lines().enumerate() {
             for quoted in line.split('`').skip(1).step_by(2) {
                 let first = quoted.split('/').next().unwrap_or_default();
                 let looks_like_a_path = ["src", "tests", "docs", "policies", "helm", ".ci"].contains(&first)
                     && quoted.contains('/')
                     && !quoted.contains([' ', '<', '*', '…', '{']);
-                if looks_like_a_path && !root().join(quoted.trim_end_matches('/')).exists() {
-                    wrong.push(format!("{}:{}: {quoted}", short(&document), number + 1));
+                if looks_like_a_path && !repo_root().join(quoted.trim_end_matches('/')).exists() {
+                    violations.push(format!("{}:{}: {quoted}", relative_path(&document), number + 1));
                 }
             }
             for link in line.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
@@ -236,34 +235,31 @@ fn documents_name_what_exists() {
                     "" => document.clone(),
                     _ => document.parent().unwrap_or(Path::new("")).join(target),
                 };
-                if !link.contains("://") && !leads_somewhere(&near, heading) {
-                    wrong.push(format!("{}:{}: link to {link}", short(&document), number + 1));
+                if !link.contains("://") && !is_valid_link_target(&near, heading) {
+                    violations.push(format!("{}:{}: link to {link}", relative_path(&document), number + 1));
                 }
             }
         }
     }
-    assert!(wrong.is_empty(), "documents name what is not there:\n{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "documents name what is not there:\n{}", violations.join("\n"));
 }
 
-/// Nobody can look up a no that is not written down, nor trust one that no story tells.
+/// Operators must be able to look up every check in `docs/CHECKS.md`, and each must have a story that tests it.
 #[test]
 fn every_check_is_in_the_table_with_a_story() {
-    let source = read(&root().join("src/model/verdict.rs"));
+    let source = read_file(&repo_root().join("src/model/verdict.rs"));
     let (_, names) = source.split_once("impl fmt::Display for CheckName").expect("checks have names");
-    let names: BTreeSet<&str> =
-        names.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
-    let table = read(&root().join("docs/CHECKS.md"));
+    let names: BTreeSet<&str> = names.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
+    let table = read_file(&repo_root().join("docs/CHECKS.md"));
     let rows: Vec<(&str, &str)> = table
         .lines()
         .filter_map(|line| line.strip_prefix("| `"))
-        .filter_map(|row| {
-            Some((row.split('`').next()?, row.rsplit("`tests/stories/").next()?.split('`').next()?))
-        })
+        .filter_map(|row| Some((row.split('`').next()?, row.rsplit("`tests/stories/").next()?.split('`').next()?)))
         .collect();
-    let told: BTreeSet<&str> = rows.iter().map(|(check, _)| *check).collect();
-    assert_eq!(names, told, "the checks, and those that docs/CHECKS.md tells of");
+    let documented: BTreeSet<&str> = rows.iter().map(|(check, _)| *check).collect();
+    assert_eq!(names, documented, "the checks, and those that docs/CHECKS.md tells of");
     for (check, story) in rows {
-        let history = root().join("tests/stories").join(story).join("history");
+        let history = repo_root().join("tests/stories").join(story).join("history");
         assert!(history.exists(), "{check}: there is no story {story}");
     }
 }
@@ -287,7 +283,7 @@ fn the_top_level_stays_small() {
         "target",
     ]
     .into();
-    let entries = fs::read_dir(root()).expect("the top level is readable");
+    let entries = fs::read_dir(repo_root()).expect("the top level is readable");
     let strange: Vec<String> = entries
         .map(|entry| entry.expect("an entry is readable").file_name().to_string_lossy().into_owned())
         .filter(|name| !name.starts_with('.') && !known.contains(name.as_str()))

@@ -1,11 +1,11 @@
-//! Alerts as both roads bring them, delivered or polled: one in memory at a time, and an end to them.
+//! Parses alerts from both webhook deliveries and polls, one at a time and up to a maximum count.
 //!
-//! It must never guess: what cannot be read is said to be so, and one bad alert spoils nobody but itself.
+//! It never guesses: an unreadable alert is reported as such, and does not affect the others.
 
 use std::fmt;
 use std::marker::PhantomData;
 
-use pitlane_model::alert::Episode;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::labels::Labels;
 use pitlane_model::time::Time;
@@ -13,25 +13,26 @@ use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, SeqAccess, Visitor};
 use serde_json::Value;
 
-/// Alerts in one body. The largest genuine ones measured have 10,000 in 4.6 MB; 64 MiB hold some 150,000.
+/// The most alerts in one body. The largest real bodies measured have 10,000 in 4.6 MB; 64 MiB hold about 150,000.
 const ALERTS_MAX: usize = 200_000;
 
-/// An alert that began earlier is not from any Prometheus: Go's zero time says "not set".
+/// No real alert starts before this. Go's zero time, which is earlier, means "not set".
 const START_MIN: Time = Time::UNIX_EPOCH;
 
-/// Bytes of a fingerprint; Alertmanager's has sixteen.
+/// The maximum length of a fingerprint in bytes. Alertmanager's own have sixteen.
 const FINGERPRINT_MAX: usize = 200;
 
-/// Gives each alert of the list to this function: read, or as its text. An error ends the list.
-pub(super) struct Alerts<T, F>(F, PhantomData<T>);
+/// Streams a JSON list of alerts into a callback, each parsed or as raw text. An error from the callback stops the
+/// parsing.
+pub(super) struct AlertListVisitor<T, F>(F, PhantomData<T>);
 
-impl<T, F: FnMut(T) -> Result<(), String>> Alerts<T, F> {
-    pub fn each(take: F) -> Self {
+impl<T, F: FnMut(T) -> Result<(), String>> AlertListVisitor<T, F> {
+    pub fn with_callback(take: F) -> Self {
         Self(take, PhantomData)
     }
 }
 
-impl<'de, T: Deserialize<'de>, F: FnMut(T) -> Result<(), String>> DeserializeSeed<'de> for Alerts<T, F> {
+impl<'de, T: Deserialize<'de>, F: FnMut(T) -> Result<(), String>> DeserializeSeed<'de> for AlertListVisitor<T, F> {
     type Value = ();
 
     fn deserialize<D: de::Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -39,7 +40,7 @@ impl<'de, T: Deserialize<'de>, F: FnMut(T) -> Result<(), String>> DeserializeSee
     }
 }
 
-impl<'de, T: Deserialize<'de>, F: FnMut(T) -> Result<(), String>> Visitor<'de> for Alerts<T, F> {
+impl<'de, T: Deserialize<'de>, F: FnMut(T) -> Result<(), String>> Visitor<'de> for AlertListVisitor<T, F> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -59,11 +60,11 @@ impl<'de, T: Deserialize<'de>, F: FnMut(T) -> Result<(), String>> Visitor<'de> f
     }
 }
 
-/// What we need of an alert. A [`Value`] may be odd without harm until it is needed.
+/// The fields of an alert that pitlane uses. Those of type [`Value`] are validated only when they are needed.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(super) struct Alert {
-    /// A word in a delivery, an object in a list.
+pub(super) struct RawAlert {
+    /// A string in a webhook delivery, and an object in the API's list.
     pub status: Value,
     labels: Labels,
     starts_at: Value,
@@ -72,33 +73,34 @@ pub(super) struct Alert {
     fingerprint: Value,
 }
 
-impl Alert {
-    pub fn read(text: &str) -> Result<Self, String> {
+impl RawAlert {
+    pub fn from_json(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
-    /// Its episode, which has not ended.
-    pub fn firing(&self, received_at: Time) -> Result<Episode, String> {
-        let labels = self.labels()?;
-        let start = time(&self.starts_at, "startsAt")?
+    /// Converts the alert to an episode that has not ended.
+    pub fn to_firing_episode(&self, received_at: Time) -> Result<AlertEpisode, String> {
+        let labels = self.nonempty_labels()?;
+        let start = parse_time_field(&self.starts_at, "startsAt")?
             .filter(|start| *start >= START_MIN)
             .ok_or("startsAt is not set, so the episode cannot be told from others")?;
-        // In whole milliseconds: the API shows no finer ones, and an episode has one key wherever it was heard of.
+        // Truncated to milliseconds, the API's precision, so that an episode has the same key from the webhook and from
+        // a poll.
         let starts_at = Time::from_millisecond(start.as_millisecond()).unwrap_or(start);
-        Ok(Episode { fingerprint: self.known_by(&labels), labels, starts_at, received_at, ends_at: None })
+        Ok(AlertEpisode { fingerprint: self.valid_fingerprint(&labels), labels, starts_at, received_at, ends_at: None })
     }
 
-    /// `None` where it is not set.
+    /// Returns `None` if `endsAt` is not set.
     pub fn ends_at(&self) -> Result<Option<Time>, String> {
-        Ok(time(&self.ends_at, "endsAt")?.filter(|end| *end >= START_MIN))
+        Ok(parse_time_field(&self.ends_at, "endsAt")?.filter(|end| *end >= START_MIN))
     }
 
     pub fn updated_at(&self) -> Result<Time, String> {
-        time(&self.updated_at, "updatedAt")?.ok_or_else(|| "it has no updatedAt".to_owned())
+        parse_time_field(&self.updated_at, "updatedAt")?.ok_or_else(|| "it has no updatedAt".to_owned())
     }
 
-    /// An empty label counts as absent. An alert without labels is refused.
-    fn labels(&self) -> Result<Labels, String> {
+    /// Drops empty labels, and refuses an alert that has no labels left.
+    fn nonempty_labels(&self) -> Result<Labels, String> {
         let labels = match self.labels.values().any(str::is_empty) {
             true => self.labels.iter().filter(|(_, value)| !value.is_empty()).collect(),
             false => self.labels.clone(),
@@ -106,38 +108,35 @@ impl Alert {
         if labels.is_empty() { Err("it has no labels".into()) } else { Ok(labels) }
     }
 
-    /// The fingerprint as it was told, or as Prometheus makes it where none was told that could be one: it is a key in the store
-    /// and a word in the log.
-    fn known_by(&self, labels: &Labels) -> Fingerprint {
-        let could_be = |value: &&str| {
-            (1..=FINGERPRINT_MAX).contains(&value.len()) && value.bytes().all(|b| b.is_ascii_graphic())
-        };
+    /// Returns the alert's own fingerprint, or computes one as Prometheus does if it is missing or implausible. It is
+    /// used as a store key and in the log.
+    fn valid_fingerprint(&self, labels: &Labels) -> Fingerprint {
+        let could_be =
+            |value: &&str| (1..=FINGERPRINT_MAX).contains(&value.len()) && value.bytes().all(|b| b.is_ascii_graphic());
         let value = self.fingerprint.as_str().filter(could_be);
-        value.map_or_else(|| fingerprint(labels), |value| Fingerprint(value.to_owned()))
+        value.map_or_else(|| compute_fingerprint(labels), |value| Fingerprint(value.to_owned()))
     }
 }
 
-/// `None` where the field is missing or null.
-fn time(value: &Value, field: &str) -> Result<Option<Time>, String> {
+/// Returns `None` if the field is missing or null.
+fn parse_time_field(value: &Value, field: &str) -> Result<Option<Time>, String> {
     match value {
         Value::Null => Ok(None),
-        Value::String(text) => text
-            .parse()
-            .map(Some)
-            .map_err(|_| format!("{field} {text:?} is not a time such as 2026-01-31T12:00:00Z")),
+        Value::String(text) => {
+            text.parse().map(Some).map_err(|_| format!("{field} {text:?} is not a time such as 2026-01-31T12:00:00Z"))
+        }
         _ => Err(format!("{field} is not a text")),
     }
 }
 
-/// Prometheus' own hash of a label set, in Alertmanager's spelling: 64-bit FNV-1a over every label in order of its
-/// name, a byte 255 after each name and each value, as sixteen hex digits. So an alert that comes once with its
-/// fingerprint and once without is one alert.
-pub fn fingerprint(labels: &Labels) -> Fingerprint {
+/// Computes Prometheus' hash of a label set as Alertmanager prints it: 64-bit FNV-1a over the labels in name order,
+/// with a byte 255 after each name and value, as sixteen hex digits. An alert therefore has the same key whether or not
+/// it arrives with a fingerprint.
+pub fn compute_fingerprint(labels: &Labels) -> Fingerprint {
     const OFFSET: u64 = 0xcbf2_9ce4_8422_2325;
     const PRIME: u64 = 0x0000_0100_0000_01b3;
-    let bytes = labels
-        .iter()
-        .flat_map(|(name, value)| name.bytes().chain([u8::MAX]).chain(value.bytes()).chain([u8::MAX]));
+    let bytes =
+        labels.iter().flat_map(|(name, value)| name.bytes().chain([u8::MAX]).chain(value.bytes()).chain([u8::MAX]));
     let hash = bytes.fold(OFFSET, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(PRIME));
     Fingerprint(format!("{hash:016x}"))
 }

@@ -1,8 +1,8 @@
-//! Which cluster of a fleet an alert means: for deliveries that hold alerts of all of them, and for polls of an Alertmanager that
-//! several of them share.
+//! Decides which cluster of a fleet an alert belongs to. That is needed for deliveries with alerts of several clusters,
+//! and for polls of a shared Alertmanager.
 //!
-//! The cluster is known by a label that names it, or by the node that the alert names if only one cluster has such a node. It is
-//! never guessed: names such as pve1 are in every house.
+//! The cluster is identified by a label that names it, or by the alert's node if only one cluster has such a node. It
+//! is never guessed, because names such as pve1 occur in most clusters.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -11,49 +11,49 @@ use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::matcher::Labels;
 use pitlane_model::observed::AlarmsView;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::silence::{Silence, SilencesView};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::silence::{DesiredSilence, SilencesView};
 use pitlane_model::time::Time;
-use pitlane_model::words::list;
-use pitlane_ports::{Alarms, EndSilence};
+use pitlane_model::words::format_list;
+use pitlane_ports::{AlarmPort, SilenceSelector};
 
-/// Does this cluster have the node that the labels name? `None`: its members are not known yet.
+/// Returns whether a cluster has the node that the labels name, or `None` if its members are not known yet.
 pub type HasNode = Arc<dyn Fn(&Labels) -> Option<bool> + Send + Sync>;
 
 /// The clusters, and how their alerts are told apart.
 #[derive(Clone, Default)]
-pub struct Directory {
+pub struct ClusterDirectory {
     pub clusters: BTreeMap<ClusterName, HasNode>,
     /// Labels that may name a cluster, in order.
     pub labels: Vec<String>,
 }
 
-/// Why an alert goes nowhere, for people.
+/// Why an alert cannot be assigned to a cluster, as a message for operators.
 #[derive(Debug, PartialEq, Eq)]
 pub enum NoCluster {
-    /// It means none, or not one alone.
+    /// The alert matches no cluster, or more than one.
     Refused(String),
-    /// A cluster that may be meant was not seen yet.
+    /// The alert may belong to a cluster whose members are not known yet.
     Later(String),
 }
 
-impl Directory {
-    /// The value of the first label that names a cluster.
-    fn named<'a>(&self, labels: &'a Labels) -> Option<(&str, &'a str)> {
+impl ClusterDirectory {
+    /// Returns the name and value of the first cluster label that the alert has.
+    fn find_cluster_label<'a>(&self, labels: &'a Labels) -> Option<(&str, &'a str)> {
         self.labels.iter().find_map(|label| Some((label.as_str(), labels.get(label)?)))
     }
 
-    /// Which cluster is meant.
+    /// Returns the cluster that the alert belongs to.
     ///
     /// # Errors
-    /// None, or not one alone.
-    pub fn cluster_of(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
-        if let Some((label, named)) = self.named(labels) {
+    /// The alert does not identify exactly one cluster.
+    pub fn cluster_for_alert(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
+        if let Some((label, named)) = self.find_cluster_label(labels) {
             let known = self.clusters.keys().find(|name| name.as_str() == named);
             return known.ok_or_else(|| {
                 NoCluster::Refused(format!(
                     "label {label} is {named:?}, and there is no such cluster; there are {}",
-                    list(self.clusters.keys())
+                    format_list(self.clusters.keys())
                 ))
             });
         }
@@ -67,29 +67,30 @@ impl Directory {
             ([one], true) => Ok(one),
             ([], true) => Err(NoCluster::Refused(format!(
                 "no cluster has the node that it names; give the alert a label {label} with one of {}",
-                list(self.clusters.keys())
+                format_list(self.clusters.keys())
             ))),
             (_, true) => Err(NoCluster::Refused(format!(
                 "{} each have such a node; give the alert a label {label} with the one that is meant",
-                list(has)
+                format_list(has)
             ))),
             (_, false) => Err(NoCluster::Later(format!(
                 "it has no label {label}, and the members of {} are not known yet",
-                list(unseen)
+                format_list(unseen)
             ))),
         }
     }
 
-    /// Does the alert belong to this cluster? Not if it may belong to another one as well.
+    /// Whether the alert belongs to the cluster `me` and to no other.
     ///
     /// # Errors
-    /// That cannot be told yet.
-    fn means(&self, me: &ClusterName, labels: &Labels) -> Result<bool, String> {
-        if self.named(labels).is_none() && self.clusters.get(me).is_some_and(|has| has(labels) == Some(false))
+    /// That cannot be decided yet.
+    fn is_alert_for_cluster(&self, me: &ClusterName, labels: &Labels) -> Result<bool, String> {
+        if self.find_cluster_label(labels).is_none()
+            && self.clusters.get(me).is_some_and(|has| has(labels) == Some(false))
         {
             return Ok(false);
         }
-        match self.cluster_of(labels) {
+        match self.cluster_for_alert(labels) {
             Ok(cluster) => Ok(cluster == me),
             Err(NoCluster::Refused(_)) => Ok(false),
             Err(NoCluster::Later(why)) => Err(why),
@@ -97,37 +98,37 @@ impl Directory {
     }
 }
 
-/// A directory that is replaced when the configuration is read again.
+/// A cluster directory that is replaced when the configuration is reloaded.
 #[derive(Clone, Default)]
-pub struct SharedDirectory(Arc<RwLock<Arc<Directory>>>);
+pub struct SharedDirectory(Arc<RwLock<Arc<ClusterDirectory>>>);
 
 impl SharedDirectory {
-    pub fn put(&self, directory: Directory) {
+    pub fn replace_directory(&self, directory: ClusterDirectory) {
         *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(directory);
     }
 
-    pub fn current(&self) -> Arc<Directory> {
+    pub fn current_directory(&self) -> Arc<ClusterDirectory> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-/// An Alertmanager, with the alerts of one cluster only.
+/// Wraps an Alertmanager so that it lists only the alerts of one cluster.
 pub struct ClusterAlarms {
-    pub me: ClusterName,
-    pub all: Arc<dyn Alarms>,
+    pub cluster: ClusterName,
+    pub unfiltered: Arc<dyn AlarmPort>,
     pub directory: SharedDirectory,
 }
 
 #[async_trait]
-impl Alarms for ClusterAlarms {
-    async fn poll(&self) -> Seen<AlarmsView> {
-        let (mut view, at) = match self.all.poll().await {
+impl AlarmPort for ClusterAlarms {
+    async fn poll_alerts(&self) -> Seen<AlarmsView> {
+        let (mut view, at) = match self.unfiltered.poll_alerts().await {
             Seen::Known { value, at } => (value, at),
             unknown => return unknown,
         };
-        let directory = self.directory.current();
+        let directory = self.directory.current_directory();
         let mut unsure = None;
-        view.listed.retain(|alert| match directory.means(&self.me, &alert.episode.labels) {
+        view.listed.retain(|alert| match directory.is_alert_for_cluster(&self.cluster, &alert.episode.labels) {
             Ok(own) => own,
             Err(why) => {
                 unsure.get_or_insert(why);
@@ -137,23 +138,21 @@ impl Alarms for ClusterAlarms {
         match unsure {
             None => Seen::Known { value: view, at },
             Some(why) => Seen::Unknown {
-                why: Trouble::Unreachable(format!(
-                    "Alertmanager lists an alert that may mean this cluster: {why}"
-                )),
+                why: PortError::Unreachable(format!("Alertmanager lists an alert that may mean this cluster: {why}")),
             },
         }
     }
 
-    async fn silences(&self) -> Seen<SilencesView> {
-        self.all.silences().await
+    async fn list_silences(&self) -> Seen<SilencesView> {
+        self.unfiltered.list_silences().await
     }
 
-    async fn silence(&self, silence: &Silence, until: Time) -> Result<(), Trouble> {
-        self.all.silence(silence, until).await
+    async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
+        self.unfiltered.set_silence(silence, until).await
     }
 
-    async fn end_silence(&self, which: &EndSilence) -> Result<(), Trouble> {
-        self.all.end_silence(which).await
+    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError> {
+        self.unfiltered.end_silence(which).await
     }
 }
 
@@ -161,27 +160,24 @@ impl Alarms for ClusterAlarms {
 mod tests {
     use super::*;
 
-    fn directory(oslo: bool) -> Directory {
+    fn three_clusters(oslo: bool) -> ClusterDirectory {
         let has = |nodes: &'static [&str], seen: bool| -> HasNode {
             Arc::new(move |labels| seen.then(|| labels.get("node").is_some_and(|node| nodes.contains(&node))))
         };
-        let clusters = [
-            ("berlin", has(&["pve1", "pve7"], true)),
-            ("paris", has(&["pve1"], true)),
-            ("oslo", has(&["web1"], oslo)),
-        ];
+        let clusters =
+            [("berlin", has(&["pve1", "pve7"], true)), ("paris", has(&["pve1"], true)), ("oslo", has(&["web1"], oslo))];
         let clusters = clusters.map(|(name, has)| (ClusterName::from(name), has)).into();
-        Directory { clusters, labels: vec!["cluster".into()] }
+        ClusterDirectory { clusters, labels: vec!["cluster".into()] }
     }
 
-    fn labels(all: &[(&str, &str)]) -> Labels {
+    fn labels_from_pairs(all: &[(&str, &str)]) -> Labels {
         all.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
     #[test]
-    fn a_poll_keeps_what_means_its_own_cluster_and_nothing_that_may_mean_another() {
+    fn a_poll_keeps_only_alerts_that_certainly_belong_to_its_cluster() {
         let means = |cluster: &str, all: &[(&str, &str)]| {
-            directory(true).means(&ClusterName::from(cluster), &labels(all))
+            three_clusters(true).is_alert_for_cluster(&ClusterName::from(cluster), &labels_from_pairs(all))
         };
         assert_eq!(means("berlin", &[("node", "pve1"), ("cluster", "berlin")]), Ok(true));
         assert_eq!(means("paris", &[("node", "pve1"), ("cluster", "berlin")]), Ok(false));
@@ -191,8 +187,10 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_was_not_seen_yet_blinds_the_others_to_what_may_mean_it_and_to_nothing_else() {
-        let means = |all: &[(&str, &str)]| directory(false).means(&ClusterName::from("berlin"), &labels(all));
+    fn an_unobserved_cluster_leaves_only_the_alerts_undecided_that_may_be_its_own() {
+        let means = |all: &[(&str, &str)]| {
+            three_clusters(false).is_alert_for_cluster(&ClusterName::from("berlin"), &labels_from_pairs(all))
+        };
         assert!(means(&[("node", "pve7")]).is_err_and(|why| why.contains("oslo")));
         assert_eq!(means(&[("node", "pve7"), ("cluster", "berlin")]), Ok(true));
         assert_eq!(means(&[("alertname", "Watchdog")]), Ok(false));

@@ -1,7 +1,8 @@
-//! From a body on the wire to durable episodes. It stores and wakes the loop; it never asks Proxmox and never decides.
+//! Turns a webhook body into durably stored episodes and wakes the loop. It never calls Proxmox and never decides.
 //!
-//! Alertmanager repeats what it thinks was not taken, and a 4xx for ever: so 200 as soon as the delivery is durable,
-//! whatever it contains; 503 where it could not be stored; 413 only for what no genuine group can be.
+//! Alertmanager repeats a delivery that it considers failed, after a 4xx forever. So the answer is 200 once the
+//! delivery is stored, whatever it contains; 503 if it could not be stored; and 413 only for a body larger than any
+//! real alert group.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,145 +10,142 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
-use pitlane_ports::{Inbox, Ingested};
+use pitlane_ports::{AlertInbox, IngestCounts};
 use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 
-use super::parse::{Bad, NotADelivery, Parsed, parse};
+use super::parse::{NotADelivery, ParsedDelivery, UnreadableAlerts, parse_delivery};
 
-/// Bigger bodies leave the async threads to be parsed: a millisecond of parsing is some hundred kilobytes.
-const INLINE_MAX: usize = 256 * 1024;
+/// Larger bodies are parsed on a blocking thread. A few hundred kilobytes take about a millisecond to parse.
+const MAX_INLINE_PARSE_BYTES: usize = 256 * 1024;
 
-/// What the intake may use.
+/// Memory and time limits for webhook deliveries.
 #[derive(Clone, Copy, Debug)]
-pub struct Limits {
-    /// Of one body. 10,000 alerts in one group are 4.6 MB.
+pub struct IntakeLimits {
+    /// The maximum size of one body. A group of 10,000 alerts takes 4.6 MB.
     pub body_bytes_max: usize,
-    /// Of all bodies being taken in at this moment.
+    /// The maximum total size of all bodies that are being received at once.
     pub in_flight_bytes_max: usize,
-    /// For one body to arrive. Alertmanager itself gives a notification up after max(group_interval, 10 s).
+    /// The time limit for receiving one body. Alertmanager itself gives up on a notification after max(group_interval,
+    /// 10 s).
     pub arrives_within: Duration,
 }
 
-impl Default for Limits {
+impl Default for IntakeLimits {
     fn default() -> Self {
-        Self {
-            body_bytes_max: 64 << 20,
-            in_flight_bytes_max: 128 << 20,
-            arrives_within: Duration::from_secs(30),
-        }
+        Self { body_bytes_max: 64 << 20, in_flight_bytes_max: 128 << 20, arrives_within: Duration::from_secs(30) }
     }
 }
 
-/// How a delivery ended.
+/// The result of a webhook delivery, which determines the HTTP status.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
-    /// 200: its alerts are durable; single ones that could not be read are kept for people.
-    Stored(Ingested),
-    /// 200: its alerts are durable, and Alertmanager left so many out (`max_alerts`). Those have to be asked for.
-    Cut { ingested: Ingested, left_out: u64 },
-    /// 200: nothing of it could be read; it is kept for people.
-    Poison,
-    /// 413: over the limit of one body.
+pub enum IntakeOutcome {
+    /// 200: the alerts are stored. Any unreadable ones are saved for operators to inspect.
+    Stored(IngestCounts),
+    /// 200: the alerts are stored, but Alertmanager omitted `left_out` more because of `max_alerts`. Those must be
+    /// polled.
+    Truncated { ingested: IngestCounts, left_out: u64 },
+    /// 200: the body is unreadable, and is saved for operators to inspect.
+    Unreadable,
+    /// 413: the body exceeds the size limit.
     TooLarge,
-    /// 503: too much is being taken in at this moment; or the sender broke off, or was too slow.
+    /// 503: too many bytes are being received at once, or the sender disconnected or was too slow.
     NotNow(&'static str),
-    /// 503: the store could not keep it.
-    NotStored(Trouble),
+    /// 503: the store could not save the delivery.
+    NotStored(PortError),
 }
 
-/// The room that bodies in flight share.
+/// Receives webhook deliveries within a memory budget that they all share.
 #[derive(Debug)]
-pub struct Intake {
-    limits: Limits,
-    room: Semaphore,
+pub struct WebhookIntake {
+    limits: IntakeLimits,
+    byte_budget: Semaphore,
     missed: Arc<AtomicBool>,
 }
 
-impl Intake {
-    /// `missed` is set when a delivery left alerts out: the next poll of Alertmanager is due at once.
-    pub fn new(limits: Limits, missed: Arc<AtomicBool>) -> Self {
-        // The semaphore's own bound is far above any memory.
-        let room = Semaphore::new(limits.in_flight_bytes_max.min(Semaphore::MAX_PERMITS));
-        Self { limits, room, missed }
+impl WebhookIntake {
+    /// `missed` is set when a delivery omitted alerts, which makes the next poll of Alertmanager due at once.
+    pub fn new(limits: IntakeLimits, missed: Arc<AtomicBool>) -> Self {
+        // The semaphore's own maximum is far above any real memory size.
+        let byte_budget = Semaphore::new(limits.in_flight_bytes_max.min(Semaphore::MAX_PERMITS));
+        Self { limits, byte_budget, missed }
     }
 
-    /// Bytes of the bodies being taken in at this moment.
+    /// Returns the bytes reserved for the bodies that are currently being received.
     pub fn bytes_in_flight(&self) -> usize {
-        self.limits.in_flight_bytes_max.saturating_sub(self.room.available_permits())
+        self.limits.in_flight_bytes_max.saturating_sub(self.byte_budget.available_permits())
     }
 
-    /// Takes one delivery in. `declared`: its Content-Length, if it has one.
-    pub async fn take<S, E>(
+    /// Receives and stores one delivery. `declared` is its Content-Length, if it has one.
+    pub async fn receive_delivery<S, E>(
         &self,
-        store: &dyn Inbox,
+        store: &dyn AlertInbox,
         wake: &Notify,
         now: Time,
         declared: Option<u64>,
         body: S,
-    ) -> Answer
+    ) -> IntakeOutcome
     where
         S: Stream<Item = Result<Bytes, E>> + Unpin,
     {
-        let collected =
-            match tokio::time::timeout(self.limits.arrives_within, self.collect(declared, body)).await {
-                Ok(collected) => collected,
-                Err(_) => Err(Answer::NotNow("the body did not arrive in time")),
-            };
+        let collected = match tokio::time::timeout(self.limits.arrives_within, self.read_body(declared, body)).await {
+            Ok(collected) => collected,
+            Err(_) => Err(IntakeOutcome::NotNow("the body did not arrive in time")),
+        };
         let answer = match collected {
-            Ok((body, _room)) => self.keep(store, body, now).await,
+            Ok((body, _room)) => self.store_body(store, body, now).await,
             Err(refusal) => refusal,
         };
-        log(&answer);
-        // Before the loop is woken: its turn must know.
-        if matches!(answer, Answer::Cut { .. }) {
+        log_outcome(&answer);
+        // Set the flag before waking the loop, so that its turn sees it.
+        if matches!(answer, IntakeOutcome::Truncated { .. }) {
             self.missed.store(true, Ordering::SeqCst);
             wake.notify_one();
         }
-        // Only for news: repetitions of what is known come every few seconds and must not make turns.
-        if matches!(answer, Answer::Stored(ingested) if ingested.new + ingested.resolved > 0) {
+        // Wake the loop only for changes. Repeats of known alerts arrive every few seconds and must not trigger turns.
+        if matches!(answer, IntakeOutcome::Stored(ingested) if ingested.new + ingested.resolved > 0) {
             wake.notify_one();
         }
         answer
     }
 
-    async fn collect<S, E>(
+    async fn read_body<S, E>(
         &self,
         declared: Option<u64>,
         mut body: S,
-    ) -> Result<(Vec<u8>, Vec<SemaphorePermit<'_>>), Answer>
+    ) -> Result<(Vec<u8>, Vec<SemaphorePermit<'_>>), IntakeOutcome>
     where
         S: Stream<Item = Result<Bytes, E>> + Unpin,
     {
         let max = self.limits.body_bytes_max;
         let declared = declared.map_or(0, |bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
         if declared > max {
-            self.pour_away(0, body).await;
-            return Err(Answer::TooLarge);
+            self.discard_body(0, body).await;
+            return Err(IntakeOutcome::TooLarge);
         }
-        // All of it before the first byte: two bodies that each wait for the other's room would both fail late.
-        let mut room = match self.reserve(declared) {
+        // Reserve the whole size before reading: two bodies that each need the other's share would both fail late.
+        let mut room = match self.reserve_bytes(declared) {
             Ok(room) => vec![room],
             Err(busy) => {
-                self.pour_away(0, body).await;
+                self.discard_body(0, body).await;
                 return Err(busy);
             }
         };
         let mut reserved = declared;
         let mut whole = Vec::with_capacity(declared.min(max));
         while let Some(chunk) = body.next().await {
-            let chunk = chunk.map_err(|_| Answer::NotNow("the sender broke off"))?;
+            let chunk = chunk.map_err(|_| IntakeOutcome::NotNow("the sender broke off"))?;
             let size = whole.len() + chunk.len();
             if size > max {
                 drop((whole, room));
-                self.pour_away(size, body).await;
-                return Err(Answer::TooLarge);
+                self.discard_body(size, body).await;
+                return Err(IntakeOutcome::TooLarge);
             }
             if size > reserved {
-                // In steps, so that a body of tiny chunks does not hold a permit for each.
+                // Reserve in larger steps, so that a body of tiny chunks does not hold one permit per chunk.
                 let more = (size - reserved).max(64 * 1024).min(max - reserved);
-                room.push(self.reserve(more)?);
+                room.push(self.reserve_bytes(more)?);
                 reserved += more;
             }
             whole.extend_from_slice(&chunk);
@@ -155,47 +153,47 @@ impl Intake {
         Ok((whole, room))
     }
 
-    fn reserve(&self, bytes: usize) -> Result<SemaphorePermit<'_>, Answer> {
-        let busy = || Answer::NotNow("too much is being taken in at this moment");
+    fn reserve_bytes(&self, bytes: usize) -> Result<SemaphorePermit<'_>, IntakeOutcome> {
+        let busy = || IntakeOutcome::NotNow("too much is being taken in at this moment");
         let bytes = u32::try_from(bytes).map_err(|_| busy())?;
-        self.room.try_acquire_many(bytes).map_err(|_| busy())
+        self.byte_budget.try_acquire_many(bytes).map_err(|_| busy())
     }
 
-    /// Reads a body on without keeping it, up to four times the limit: a connection closed under a sender that is still
-    /// writing is a broken pipe to it, and our answer is lost.
-    async fn pour_away<S, E>(&self, had: usize, mut body: S)
+    /// Reads and drops the rest of a body, up to four times the limit. If the connection closed while the sender was
+    /// still writing, it would get a broken pipe and miss our answer.
+    async fn discard_body<S, E>(&self, had: usize, mut body: S)
     where
         S: Stream<Item = Result<Bytes, E>> + Unpin,
     {
-        let mut poured = had;
-        while poured < self.limits.body_bytes_max.saturating_mul(4) {
+        let mut discarded = had;
+        while discarded < self.limits.body_bytes_max.saturating_mul(4) {
             match body.next().await {
-                Some(Ok(chunk)) => poured += chunk.len(),
+                Some(Ok(chunk)) => discarded += chunk.len(),
                 Some(Err(_)) | None => break,
             }
         }
     }
 
-    async fn keep(&self, store: &dyn Inbox, body: Vec<u8>, now: Time) -> Answer {
-        let Some((body, read)) = read(body, now).await else {
-            return Answer::NotNow("pitlane is stopping");
+    async fn store_body(&self, store: &dyn AlertInbox, body: Vec<u8>, now: Time) -> IntakeOutcome {
+        let Some((body, read)) = parse_body(body, now).await else {
+            return IntakeOutcome::NotNow("pitlane is stopping");
         };
         let parsed = match read {
             Ok(parsed) => parsed,
             Err(why) => {
                 tracing::warn!("a delivery could not be read and is kept for people: {why}");
-                return match store.poison(&body, &why.to_string(), now).await {
-                    Ok(()) => Answer::Poison,
-                    Err(trouble) => Answer::NotStored(trouble),
+                return match store.save_unreadable(&body, &why.to_string(), now).await {
+                    Ok(()) => IntakeOutcome::Unreadable,
+                    Err(error) => IntakeOutcome::NotStored(error),
                 };
             }
         };
         drop(body);
-        self.keep_parsed(store, parsed, now).await
+        self.store_parsed(store, parsed, now).await
     }
 
-    async fn keep_parsed(&self, store: &dyn Inbox, parsed: Parsed, now: Time) -> Answer {
-        let Parsed { episodes, bad, truncated } = parsed;
+    async fn store_parsed(&self, store: &dyn AlertInbox, parsed: ParsedDelivery, now: Time) -> IntakeOutcome {
+        let ParsedDelivery { episodes, unreadable, truncated } = parsed;
         if truncated > 0 {
             tracing::warn!(
                 truncated,
@@ -203,42 +201,45 @@ impl Intake {
                  (alertmanager: in pitlane's configuration): set its max_alerts to 0"
             );
         }
-        if let Err(trouble) = keep_bad(store, &bad, now).await {
-            return Answer::NotStored(trouble);
+        if let Err(error) = save_unreadable_alerts(store, &unreadable, now).await {
+            return IntakeOutcome::NotStored(error);
         }
-        match store.ingest(episodes).await {
-            Ok(ingested) if truncated > 0 => Answer::Cut { ingested, left_out: truncated },
-            Ok(ingested) => Answer::Stored(ingested),
-            Err(trouble) => Answer::NotStored(trouble),
+        match store.ingest_alerts(episodes).await {
+            Ok(ingested) if truncated > 0 => IntakeOutcome::Truncated { ingested, left_out: truncated },
+            Ok(ingested) => IntakeOutcome::Stored(ingested),
+            Err(error) => IntakeOutcome::NotStored(error),
         }
     }
 }
 
-fn log(answer: &Answer) {
+fn log_outcome(answer: &IntakeOutcome) {
     match answer {
-        Answer::Stored(_) | Answer::Cut { .. } | Answer::Poison | Answer::TooLarge => {}
-        Answer::NotNow(why) => tracing::warn!("a delivery was not taken in: {why}"),
-        Answer::NotStored(trouble) => {
-            tracing::error!("a delivery could not be stored, Alertmanager will repeat it: {trouble}");
+        IntakeOutcome::Stored(_)
+        | IntakeOutcome::Truncated { .. }
+        | IntakeOutcome::Unreadable
+        | IntakeOutcome::TooLarge => {}
+        IntakeOutcome::NotNow(why) => tracing::warn!("a delivery was not taken in: {why}"),
+        IntakeOutcome::NotStored(error) => {
+            tracing::error!("a delivery could not be stored, Alertmanager will repeat it: {error}");
         }
     }
 }
 
-/// `None`: the runtime ends, so nobody parses any more.
-async fn read(body: Vec<u8>, now: Time) -> Option<(Vec<u8>, Result<Parsed, NotADelivery>)> {
-    let small = body.len() <= INLINE_MAX;
+/// Returns `None` if the runtime is shutting down.
+async fn parse_body(body: Vec<u8>, now: Time) -> Option<(Vec<u8>, Result<ParsedDelivery, NotADelivery>)> {
+    let small = body.len() <= MAX_INLINE_PARSE_BYTES;
     let parsing = move || {
-        let read = parse(&body, now);
+        let read = parse_delivery(&body, now);
         (body, read)
     };
     if small { Some(parsing()) } else { tokio::task::spawn_blocking(parsing).await.ok() }
 }
 
-/// One row for all bad alerts of a body.
-async fn keep_bad(store: &dyn Inbox, bad: &Bad, now: Time) -> Result<(), Trouble> {
+/// Saves all unreadable alerts of a body as one row.
+async fn save_unreadable_alerts(store: &dyn AlertInbox, bad: &UnreadableAlerts, now: Time) -> Result<(), PortError> {
     if bad.count == 0 {
         return Ok(());
     }
-    tracing::warn!(alerts = bad.count, "{} alerts of a delivery could not be read: {}", bad.count, bad.why);
-    store.poison(&bad.sample, &format!("{} alerts; the first: {}", bad.count, bad.why), now).await
+    tracing::warn!(alerts = bad.count, "{} alerts of a delivery could not be read: {}", bad.count, bad.first_error);
+    store.save_unreadable(&bad.sample, &format!("{} alerts; the first: {}", bad.count, bad.first_error), now).await
 }

@@ -1,60 +1,59 @@
-//! The body of `GET /api/v2/alerts` becomes listed alerts, one in memory at a time: a hundred thousand are 58 MB.
+//! Parses the body of `GET /api/v2/alerts` as a stream, because a hundred thousand alerts take 58 MB.
 //!
-//! What nobody wants is dropped as it streams by. What cannot be read is counted, because a list with a hole is not
-//! whole.
+//! Unwanted alerts are dropped while parsing. An unreadable alert is recorded, because it makes the list incomplete.
 
 use std::io::Read;
 
-use pitlane_model::alert::Listed;
+use pitlane_model::alert::ListedAlert;
 use pitlane_model::matcher::Labels;
 use pitlane_model::time::Time;
 use serde::de::DeserializeSeed;
 use serde_json::value::RawValue;
 
-use super::alerts::{Alert, Alerts};
+use super::alerts::{AlertListVisitor, RawAlert};
 
-/// What one member lists.
+/// The alerts that one Alertmanager instance lists.
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Listing {
-    pub listed: Vec<Listed>,
+pub(super) struct AlertListing {
+    pub listed: Vec<ListedAlert>,
     /// What was wrong with the first alert that could not be read.
-    pub bad: Option<String>,
+    pub first_error: Option<String>,
 }
 
-/// Reads a whole answer. `at`: our clock, when it was asked for.
+/// Parses a complete response. `at` is the time of the request, by our clock.
 ///
 /// # Errors
-/// It is no list, or it breaks off.
-pub(super) fn read(
+/// The body is not a list, or is truncated.
+pub(super) fn parse_alert_listing(
     body: impl Read,
     at: Time,
     wanted: &(dyn Fn(&Labels) -> bool + Send + Sync),
-) -> Result<Listing, serde_json::Error> {
-    let mut listing = Listing::default();
+) -> Result<AlertListing, serde_json::Error> {
+    let mut listing = AlertListing::default();
     let mut json = serde_json::Deserializer::from_reader(body);
     let each = |alert: Box<RawValue>| {
-        match listed(alert.get(), at) {
+        match parse_listed_alert(alert.get(), at) {
             Ok(one) if wanted(&one.episode.labels) => listing.listed.push(one),
             Ok(_) => {}
-            Err(why) => _ = listing.bad.get_or_insert(why),
+            Err(why) => _ = listing.first_error.get_or_insert(why),
         }
         Ok(())
     };
-    Alerts::each(each).deserialize(&mut json)?;
+    AlertListVisitor::with_callback(each).deserialize(&mut json)?;
     json.end()?;
     Ok(listing)
 }
 
-fn listed(alert: &str, at: Time) -> Result<Listed, String> {
-    let alert = Alert::read(alert)?;
+fn parse_listed_alert(alert: &str, at: Time) -> Result<ListedAlert, String> {
+    let alert = RawAlert::from_json(alert)?;
     let suppressed = match alert.status["state"].as_str() {
         Some("suppressed") => true,
-        // `unprocessed`: came a moment ago, and no group has looked at it yet.
+        // `unprocessed` means that the alert has just arrived and is not in a group yet.
         Some("active" | "unprocessed") => false,
         Some(other) => return Err(format!("state {other:?} is not known")),
         None => return Err("it has no state".into()),
     };
-    Ok(Listed { episode: alert.firing(at)?, updated_at: alert.updated_at()?, suppressed })
+    Ok(ListedAlert { episode: alert.to_firing_episode(at)?, updated_at: alert.updated_at()?, suppressed })
 }
 
 #[cfg(test)]
@@ -66,20 +65,20 @@ mod tests {
         "status":{"inhibitedBy":[],"silencedBy":["e94c6f4d"],"state":"suppressed"},
         "updatedAt":"2026-11-21T22:39:28.466Z","labels":{"alarm_class":"fan","node":"pve9"}}"#;
 
-    fn at() -> Time {
+    fn poll_time() -> Time {
         "2026-11-21T22:40:00Z".parse().expect("a time")
     }
 
-    fn all(body: &str) -> Result<Listing, serde_json::Error> {
-        read(body.as_bytes(), at(), &|_: &Labels| true)
+    fn parse_unfiltered(body: &str) -> Result<AlertListing, serde_json::Error> {
+        parse_alert_listing(body.as_bytes(), poll_time(), &|_: &Labels| true)
     }
 
     #[test]
     fn a_suppressed_alert_is_listed_and_fires() {
-        let listing = all(&format!("[{LISTED}]")).expect("a list");
-        assert_eq!(listing.bad, None);
+        let listing = parse_unfiltered(&format!("[{LISTED}]")).expect("a list");
+        assert_eq!(listing.first_error, None);
         let [listed] = &listing.listed[..] else { panic!("one alert") };
-        assert!(listed.suppressed && listed.episode.fires());
+        assert!(listed.suppressed && listed.episode.is_firing());
         assert_eq!(listed.episode.fingerprint.as_str(), "530583933b3b7240");
         assert_eq!(listed.updated_at, "2026-11-21T22:39:28.466Z".parse().expect("a time"));
     }
@@ -88,7 +87,7 @@ mod tests {
     fn alerts_that_no_policy_wants_are_dropped() {
         let body = format!("[{LISTED},{}]", LISTED.replace("\"fan\"", "\"disk\""));
         let fans = |labels: &Labels| labels.get("alarm_class").is_some_and(|class| class == "fan");
-        assert_eq!(read(body.as_bytes(), at(), &fans).expect("a list").listed.len(), 1);
+        assert_eq!(parse_alert_listing(body.as_bytes(), poll_time(), &fans).expect("a list").listed.len(), 1);
     }
 
     #[test]
@@ -99,18 +98,18 @@ mod tests {
             ("\"startsAt\"", "\"starts\""),
             ("\"labels\"", "\"tags\""),
         ] {
-            let listing = all(&format!("[{},{LISTED}]", LISTED.replace(good, bad))).expect("a list");
+            let listing = parse_unfiltered(&format!("[{},{LISTED}]", LISTED.replace(good, bad))).expect("a list");
             assert_eq!(listing.listed.len(), 1, "{bad}");
-            assert!(listing.bad.is_some(), "{bad}");
+            assert!(listing.first_error.is_some(), "{bad}");
         }
     }
 
     #[test]
-    fn what_is_no_list_is_no_answer() {
+    fn a_body_that_is_not_a_list_is_an_error() {
         let cut = format!("[{LISTED},");
         for body in ["", "{}", "null", "\"error\"", cut.as_str(), "[] x"] {
-            assert!(all(body).is_err(), "{body}");
+            assert!(parse_unfiltered(body).is_err(), "{body}");
         }
-        assert_eq!(all("[]").expect("a list"), Listing::default());
+        assert_eq!(parse_unfiltered("[]").expect("a list"), AlertListing::default());
     }
 }

@@ -1,8 +1,9 @@
-//! Alertmanager: its webhook, the way in for alarms, and its API, which says what fires at this moment.
+//! Alertmanager: its webhook, through which alerts arrive, and its API, which lists what is firing.
 //!
-//! A delivery is authenticated, bounded, parsed and made durable, then the loop is woken. It must never act, and never
-//! answer 200 for what a power cut could still lose. A poll asks every member, and must never call a list whole
-//! while a member's part is missing. A silence is looked for before it is set, and none but ours is ended.
+//! A webhook delivery is authenticated, size-limited, parsed and stored durably; then the loop is woken. It never acts,
+//! and never answers 200 for data that a power cut could still lose. A poll asks every Alertmanager instance, and its
+//! list counts as complete only if none is missing. An existing silence is looked up before one is created, and only
+//! our own silences are ended.
 
 mod alerts;
 mod calls;
@@ -17,12 +18,12 @@ mod route;
 mod silences;
 mod sorter;
 
-pub use alerts::fingerprint;
-pub use calls::ApiCall;
-pub use directory::{ClusterAlarms, Directory, HasNode, SharedDirectory};
+pub use alerts::compute_fingerprint;
+pub use calls::AlertmanagerCall;
+pub use directory::{ClusterAlarms, ClusterDirectory, HasNode, SharedDirectory};
 pub use error::PollError;
-pub use intake::{Answer, Intake, Limits};
-pub use parse::{Bad, NotADelivery, Parsed, parse};
-pub use poll::{Alertmanagers, AlertmanagersConfig, Wanted};
-pub use route::{Receiver, Tokens, router};
-pub use sorter::{Sink, Sorter};
+pub use intake::{IntakeLimits, IntakeOutcome, WebhookIntake};
+pub use parse::{NotADelivery, ParsedDelivery, UnreadableAlerts, parse_delivery};
+pub use poll::{AlertFilter, Alertmanagers, AlertmanagersConfig};
+pub use route::{WebhookState, WebhookTokens, webhook_router};
+pub use sorter::{ClusterInbox, FleetInbox};

@@ -1,12 +1,12 @@
-//! A delivery's body becomes episodes. Unknown fields are skipped as they stream by.
+//! Parses a webhook body into episodes. Unknown fields are skipped without being kept in memory.
 //!
-//! Each alert's own `status` counts, not the envelope's, which says `firing` as long as any of its alerts fires.
+//! Each alert's own `status` counts, not the envelope's, which is `firing` as long as any of its alerts fires.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::fmt;
 
-use pitlane_model::alert::Episode;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::encoding;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::time::Time;
@@ -15,108 +15,108 @@ use serde_json::Value;
 use serde_json::de::Read;
 use serde_json::value::RawValue;
 
-use super::alerts::{Alert, Alerts};
+use super::alerts::{AlertListVisitor, RawAlert};
 
-/// Of the bad alerts of one body, this much is kept for people.
-const BAD_BYTES_MAX: usize = 64 * 1024;
+/// The most bytes of unreadable alerts that are saved from one body, for operators to inspect.
+const MAX_UNREADABLE_BYTES: usize = 64 * 1024;
 
-/// What a body told.
+/// The contents of one webhook body.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Parsed {
-    /// At most one for each (fingerprint, start), in the order first told.
-    pub episodes: Vec<Episode>,
-    pub bad: Bad,
-    /// Alerts that Alertmanager left out (`max_alerts`): these were never told to us.
+pub struct ParsedDelivery {
+    /// At most one episode per fingerprint and start time, in order of first appearance.
+    pub episodes: Vec<AlertEpisode>,
+    pub unreadable: UnreadableAlerts,
+    /// The number of alerts that Alertmanager omitted because of `max_alerts`.
     pub truncated: u64,
 }
 
-/// Alerts that could not be read, one JSON document a line, as far as there was room.
+/// The alerts that could not be parsed. `sample` holds one JSON document per line, up to a size limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Bad {
+pub struct UnreadableAlerts {
     pub count: usize,
     pub sample: Vec<u8>,
-    /// What was wrong with the first one.
-    pub why: String,
+    pub first_error: String,
 }
 
-/// The whole body is unreadable: not JSON, or not a delivery.
+/// The whole body is unreadable: it is not JSON, or not a webhook delivery.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not an Alertmanager delivery: {why}")]
 pub struct NotADelivery {
     why: String,
 }
 
-/// Reads a whole body. `received_at`: our clock, when it arrived.
+/// Parses a complete webhook body. `received_at` is its time of arrival, by our clock.
 ///
 /// # Errors
-/// The body is no JSON object with a list of `alerts`. Nothing of it is used then.
-pub fn parse(body: &[u8], received_at: Time) -> Result<Parsed, NotADelivery> {
-    let begun = |careful| {
-        let (parsed, known) = (Parsed::default(), HashMap::new());
-        Gathered { received_at, careful, parsed, known }
+/// The body is not a JSON object with a list of `alerts`; none of it is used then.
+pub fn parse_delivery(body: &[u8], received_at: Time) -> Result<ParsedDelivery, NotADelivery> {
+    let begun = |keep_raw_text| {
+        let (parsed, known) = (ParsedDelivery::default(), HashMap::new());
+        DeliveryBuilder { received_at, keep_raw_text, parsed, known }
     };
-    // Scripts that post a file send what an editor put before it.
-    let unmarked = encoding::marked(body).then(|| encoding::unmarked(body.to_vec()));
+    // A script that posts a file also sends the byte order mark that an editor put in it.
+    let unmarked = encoding::has_byte_order_mark(body).then(|| encoding::strip_byte_order_mark(body.to_vec()));
     let body = unmarked.as_deref().unwrap_or(body);
-    // As a text its parts need not each be looked at for what is no UTF-8.
+    // Validating the whole body as UTF-8 once is faster than validating each of its strings.
     let quick = std::str::from_utf8(body).ok().and_then(|text| {
         let json = serde_json::Deserializer::from_str(text);
-        begun(false).read(json).ok()
+        begun(false).parse_json(json).ok()
     });
-    let patient = || begun(true).read(serde_json::Deserializer::from_slice(body));
-    quick.map_or_else(patient, Ok).map_err(|error| NotADelivery { why: error.to_string() })
+    let thorough = || begun(true).parse_json(serde_json::Deserializer::from_slice(body));
+    quick.map_or_else(thorough, Ok).map_err(|error| NotADelivery { why: error.to_string() })
 }
 
-struct Gathered {
+struct DeliveryBuilder {
     received_at: Time,
-    /// Keeps the text of each alert until it is read, which takes twice as long: only where a body has a bad one.
-    careful: bool,
-    parsed: Parsed,
+    /// Keeps each alert's raw text until it is parsed. That takes twice as long, so it is used only for a body with an
+    /// unreadable alert.
+    keep_raw_text: bool,
+    parsed: ParsedDelivery,
     known: HashMap<(Fingerprint, Time), usize>,
 }
 
-impl Gathered {
-    fn read<'de, R: Read<'de>>(
+impl DeliveryBuilder {
+    fn parse_json<'de, R: Read<'de>>(
         mut self,
         mut json: serde_json::Deserializer<R>,
-    ) -> serde_json::Result<Parsed> {
-        Envelope(&mut self).deserialize(&mut json)?;
+    ) -> serde_json::Result<ParsedDelivery> {
+        EnvelopeVisitor(&mut self).deserialize(&mut json)?;
         json.end()?;
         Ok(self.parsed)
     }
 
-    fn alert(&mut self, alert: &Alert) -> Result<(), String> {
-        self.add_episode(episode(alert, self.received_at)?);
+    fn add_alert(&mut self, alert: &RawAlert) -> Result<(), String> {
+        self.add_episode(episode_from_alert(alert, self.received_at)?);
         Ok(())
     }
 
-    /// A body may name an alert twice; the order of its alerts means nothing.
-    fn add_episode(&mut self, episode: Episode) {
+    /// A body may contain an alert twice, in any order, so duplicates are merged.
+    fn add_episode(&mut self, episode: AlertEpisode) {
         let next = self.parsed.episodes.len();
         let at = *self.known.entry((episode.fingerprint.clone(), episode.starts_at)).or_insert(next);
         match self.parsed.episodes.get_mut(at) {
-            Some(known) => known.hear(&episode),
+            Some(known) => known.merge_delivery(&episode),
             None => self.parsed.episodes.push(episode),
         }
     }
 
-    fn bad(&mut self, alert: &str, why: &str) {
-        let bad = &mut self.parsed.bad;
+    fn add_unreadable(&mut self, alert: &str, why: &str) {
+        let bad = &mut self.parsed.unreadable;
         bad.count += 1;
         if bad.count == 1 {
-            bad.why = why.to_owned();
+            bad.first_error = why.to_owned();
         }
-        // Between the parts of a document a line may end; within its texts it cannot.
+        // JSON allows line breaks only between tokens, never inside strings, so removing them is safe.
         let line = alert.bytes().filter(|byte| !matches!(byte, b'\n' | b'\r'));
-        let room = BAD_BYTES_MAX.saturating_sub(bad.sample.len());
+        let room = MAX_UNREADABLE_BYTES.saturating_sub(bad.sample.len());
         bad.sample.extend(line.chain([b'\n']).take(room));
     }
 }
 
-/// The outer object: `alerts` and `truncatedAlerts`, everything else skipped without being kept.
-struct Envelope<'a>(&'a mut Gathered);
+/// Visits the outer object: reads `alerts` and `truncatedAlerts`, and skips everything else.
+struct EnvelopeVisitor<'a>(&'a mut DeliveryBuilder);
 
-impl<'de> DeserializeSeed<'de> for Envelope<'_> {
+impl<'de> DeserializeSeed<'de> for EnvelopeVisitor<'_> {
     type Value = ();
 
     fn deserialize<D: de::Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -124,7 +124,7 @@ impl<'de> DeserializeSeed<'de> for Envelope<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for Envelope<'_> {
+impl<'de> Visitor<'de> for EnvelopeVisitor<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -136,23 +136,23 @@ impl<'de> Visitor<'de> for Envelope<'_> {
         while let Some(key) = map.next_key::<Cow<'de, str>>()? {
             match key.as_ref() {
                 "alerts" => {
-                    if self.0.careful {
-                        map.next_value_seed(Alerts::each(|text: Box<RawValue>| {
-                            let read = Alert::read(text.get()).and_then(|alert| self.0.alert(&alert));
+                    if self.0.keep_raw_text {
+                        map.next_value_seed(AlertListVisitor::with_callback(|text: Box<RawValue>| {
+                            let read = RawAlert::from_json(text.get()).and_then(|alert| self.0.add_alert(&alert));
                             if let Err(why) = read {
-                                self.0.bad(text.get(), &why);
+                                self.0.add_unreadable(text.get(), &why);
                             }
                             Ok(())
                         }))?;
                     } else {
-                        map.next_value_seed(Alerts::each(|alert: Alert| self.0.alert(&alert)))?;
+                        map.next_value_seed(AlertListVisitor::with_callback(|alert: RawAlert| {
+                            self.0.add_alert(&alert)
+                        }))?;
                     }
                     found = true;
                 }
-                // A number; but if it ever is not, the alerts are what matters.
-                "truncatedAlerts" => {
-                    self.0.parsed.truncated = map.next_value::<Value>()?.as_u64().unwrap_or(0)
-                }
+                // This should be a number, but another type must not make the alerts unreadable.
+                "truncatedAlerts" => self.0.parsed.truncated = map.next_value::<Value>()?.as_u64().unwrap_or(0),
                 _ => drop(map.next_value::<IgnoredAny>()?),
             }
         }
@@ -160,15 +160,15 @@ impl<'de> Visitor<'de> for Envelope<'_> {
     }
 }
 
-fn episode(alert: &Alert, received_at: Time) -> Result<Episode, String> {
-    let episode = alert.firing(received_at)?;
+fn episode_from_alert(alert: &RawAlert, received_at: Time) -> Result<AlertEpisode, String> {
+    let episode = alert.to_firing_episode(received_at)?;
     match alert.status.as_str() {
-        // While it fires, endsAt is Go's zero time, or a time at which it would resolve by itself.
+        // While an alert fires, `endsAt` is Go's zero time, or the time at which it would resolve by itself.
         Some("firing") => Ok(episode),
-        // When it ended, if that is not told, is when we heard of it.
+        // Without an end time, the alert counts as ended when it was received.
         Some("resolved") => {
             let end = alert.ends_at()?.unwrap_or(received_at).max(episode.starts_at);
-            Ok(Episode { ends_at: Some(end), ..episode })
+            Ok(AlertEpisode { ends_at: Some(end), ..episode })
         }
         Some(other) => Err(format!("status {other:?} is neither firing nor resolved")),
         None => Err("it has no status".into()),
@@ -181,30 +181,31 @@ mod tests {
 
     const AT: &str = "2026-03-01T10:00:00Z";
 
-    fn at() -> Time {
+    fn arrival_time() -> Time {
         AT.parse().expect(AT)
     }
 
-    fn read(alerts: &str) -> Parsed {
-        parse(format!(r#"{{"version":"4","alerts":[{alerts}]}}"#).as_bytes(), at()).expect("a delivery")
+    fn parse_alerts(alerts: &str) -> ParsedDelivery {
+        parse_delivery(format!(r#"{{"version":"4","alerts":[{alerts}]}}"#).as_bytes(), arrival_time())
+            .expect("a delivery")
     }
 
     const FIRING: &str = r#"{"status":"firing","labels":{"node":"a"},"startsAt":"2026-03-01T09:00:00Z","endsAt":"0001-01-01T00:00:00Z"}"#;
 
     #[test]
-    fn an_alert_s_own_status_and_end_count() {
+    fn each_alerts_own_status_and_end_time_count() {
         for (status, ends_at, ended) in [
             ("firing", "0001-01-01T00:00:00Z", None),
-            // At which it would resolve by itself.
+            // The time at which the alert would resolve by itself.
             ("firing", "2026-03-01T10:05:00Z", None),
             ("resolved", "2026-03-01T09:30:00+00:00", Some("2026-03-01T09:30:00Z")),
-            // Then it ended when we heard of it.
+            // Without an end time, the alert ends when it is received.
             ("resolved", "0001-01-01T00:00:00Z", Some(AT)),
         ] {
             let alert = FIRING.replace("firing", status).replace("0001-01-01T00:00:00Z", ends_at);
             let body = format!(r#"{{"status":"firing","alerts":[{alert}]}}"#);
-            let add_episode = parse(body.as_bytes(), at()).expect("a delivery").episodes;
-            assert_eq!(add_episode[0].ends_at, ended.map(|end| end.parse().expect("a time")), "{alert}");
+            let value = parse_delivery(body.as_bytes(), arrival_time()).expect("a delivery").episodes;
+            assert_eq!(value[0].ends_at, ended.map(|end| end.parse().expect("a time")), "{alert}");
         }
     }
 
@@ -225,84 +226,76 @@ mod tests {
             r#"{"labels":{"a":"b"},"startsAt":"2026-03-01T09:00:00Z"}"#,
         ];
         for alert in bad {
-            let parsed = read(&format!("{alert},{FIRING}"));
-            assert_eq!((parsed.episodes.len(), parsed.bad.count), (1, 1), "{alert}");
-            assert!(!parsed.bad.why.is_empty() && parsed.bad.sample.ends_with(b"\n"), "{alert}");
+            let parsed = parse_alerts(&format!("{alert},{FIRING}"));
+            assert_eq!((parsed.episodes.len(), parsed.unreadable.count), (1, 1), "{alert}");
+            assert!(!parsed.unreadable.first_error.is_empty() && parsed.unreadable.sample.ends_with(b"\n"), "{alert}");
         }
     }
 
     #[test]
-    fn a_body_is_read_as_an_editor_saved_it() {
+    fn a_body_with_a_byte_order_mark_is_parsed() {
         let body = format!("\u{feff}{{\"alerts\":[{FIRING}]}}\r\n");
         let wide: Vec<u8> = body.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [body.as_bytes(), &wide] {
-            assert_eq!(parse(bytes, at()), parse(&body.as_bytes()[3..], at()));
-            assert_eq!(parse(bytes, at()).expect("a delivery").episodes.len(), 1);
+            assert_eq!(parse_delivery(bytes, arrival_time()), parse_delivery(&body.as_bytes()[3..], arrival_time()));
+            assert_eq!(parse_delivery(bytes, arrival_time()).expect("a delivery").episodes.len(), 1);
         }
     }
 
     #[test]
     fn what_is_kept_of_bad_alerts_is_bounded() {
-        let parsed = read(&vec![format!(r#""{}""#, "x".repeat(1000)); 1000].join(","));
-        assert_eq!((parsed.bad.count, parsed.bad.sample.len()), (1000, BAD_BYTES_MAX));
+        let parsed = parse_alerts(&vec![format!(r#""{}""#, "x".repeat(1000)); 1000].join(","));
+        assert_eq!((parsed.unreadable.count, parsed.unreadable.sample.len()), (1000, MAX_UNREADABLE_BYTES));
     }
 
     #[test]
-    fn a_body_that_is_no_delivery_is_refused_whole() {
-        for body in [
-            "",
-            "{",
-            "[]",
-            "null",
-            "{}",
-            r#"{"alerts":null}"#,
-            r#"{"alerts":{}}"#,
-            "\u{0}",
-            "{\"alerts\":[]} x",
-        ] {
-            assert!(parse(body.as_bytes(), at()).is_err(), "{body:?}");
+    fn a_body_that_is_not_a_delivery_is_refused_entirely() {
+        for body in
+            ["", "{", "[]", "null", "{}", r#"{"alerts":null}"#, r#"{"alerts":{}}"#, "\u{0}", "{\"alerts\":[]} x"]
+        {
+            assert!(parse_delivery(body.as_bytes(), arrival_time()).is_err(), "{body:?}");
         }
         let cut = format!(r#"{{"alerts":[{FIRING},"#);
-        assert!(parse(cut.as_bytes(), at()).is_err());
-        assert!(parse(b"{\"alerts\":[\"\xff\"]}", at()).is_err());
+        assert!(parse_delivery(cut.as_bytes(), arrival_time()).is_err());
+        assert!(parse_delivery(b"{\"alerts\":[\"\xff\"]}", arrival_time()).is_err());
     }
 
     #[test]
-    fn twice_in_one_body_is_once_and_resolved_wins_wherever_it_stands() {
+    fn duplicate_alerts_are_merged_and_resolved_wins_in_any_order() {
         let resolved = FIRING.replace("firing", "resolved").replace("0001-01-01T00", "2026-03-01T10");
         for alerts in [format!("{FIRING},{resolved},{FIRING}"), format!("{resolved},{FIRING}")] {
-            let add_episode = read(&alerts).episodes;
-            assert_eq!(add_episode.len(), 1);
-            assert!(!add_episode[0].fires());
+            let value = parse_alerts(&alerts).episodes;
+            assert_eq!(value.len(), 1);
+            assert!(!value[0].is_firing());
         }
     }
 
     #[test]
     fn truncated_alerts_are_counted() {
         let body = br#"{"alerts":[],"truncatedAlerts":35,"routeLabels":{"new":"field"}}"#;
-        assert_eq!(parse(body, at()).expect("a delivery").truncated, 35);
+        assert_eq!(parse_delivery(body, arrival_time()).expect("a delivery").truncated, 35);
         let odd = br#"{"truncatedAlerts":"many","alerts":[]}"#;
-        assert_eq!(parse(odd, at()).expect("a delivery").truncated, 0);
+        assert_eq!(parse_delivery(odd, arrival_time()).expect("a delivery").truncated, 0);
     }
 
     #[test]
-    fn long_and_foreign_labels_pass() {
+    fn long_and_non_ascii_labels_are_accepted() {
         let long = "ü".repeat(5000);
-        let add_episode =
-            read(&FIRING.replace(r#""node":"a""#, &format!(r#""node":"{long}","\u0026x":"1""#))).episodes;
-        assert_eq!(add_episode[0].labels["node"], *long);
-        assert_eq!(&add_episode[0].labels["&x"], "1");
+        let value =
+            parse_alerts(&FIRING.replace(r#""node":"a""#, &format!(r#""node":"{long}","\u0026x":"1""#))).episodes;
+        assert_eq!(value[0].labels["node"], *long);
+        assert_eq!(&value[0].labels["&x"], "1");
     }
 
     #[test]
-    fn a_fingerprint_that_could_be_none_is_made_from_the_labels() {
-        let known_by = |add_episode: &str| {
-            let alert = FIRING.replace("{\"status", &format!("{{\"fingerprint\":{add_episode},\"status"));
-            read(&alert).episodes[0].fingerprint.clone()
+    fn an_invalid_fingerprint_is_recomputed_from_the_labels() {
+        let known_by = |value: &str| {
+            let alert = FIRING.replace("{\"status", &format!("{{\"fingerprint\":{value},\"status"));
+            parse_alerts(&alert).episodes[0].fingerprint.clone()
         };
         assert_eq!(known_by("\"00ff\"").as_str(), "00ff");
-        for add_episode in ["\"\"", "7", "null", "\"\\u001b[31m\"", &format!("\"{}\"", "f".repeat(9_000))] {
-            assert_eq!(known_by(add_episode), read(FIRING).episodes[0].fingerprint, "{add_episode:.60}");
+        for value in ["\"\"", "7", "null", "\"\\u001b[31m\"", &format!("\"{}\"", "f".repeat(9_000))] {
+            assert_eq!(known_by(value), parse_alerts(FIRING).episodes[0].fingerprint, "{value:.60}");
         }
     }
 
@@ -310,6 +303,6 @@ mod tests {
     fn ten_thousand_alerts_are_one_body() {
         let alerts: Vec<String> =
             (0..10_000).map(|n| FIRING.replace(r#""node":"a""#, &format!(r#""n":"{n}""#))).collect();
-        assert_eq!(read(&alerts.join(",")).episodes.len(), 10_000);
+        assert_eq!(parse_alerts(&alerts.join(",")).episodes.len(), 10_000);
     }
 }

@@ -1,6 +1,5 @@
-//! Asking every Alertmanager what fires. Alerts are not gossiped between the members of a pair, so each is asked, and
-//! what counts is the union: one that lists an alert is enough for it to fire, and only where all answer is anything
-//! known to be absent.
+//! Polls every Alertmanager instance for its firing alerts. The instances of a pair do not share alerts, so the result
+//! is their union: an alert fires if any instance lists it, and is known to be absent only if all of them answer.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, Read};
@@ -10,199 +9,200 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::join_all;
-use pitlane_model::alert::{EpisodeKey, Listed};
+use pitlane_model::alert::{EpisodeKey, ListedAlert};
 use pitlane_model::matcher::Labels;
 use pitlane_model::observed::AlarmsView;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::silence::{Silence, SilencesView};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::silence::{DesiredSilence, SilencesView};
 use pitlane_model::time::Time;
-use pitlane_net::http::{Client, Failure, Login, Settings};
-use pitlane_net::tls::{OwnCertificate, Trust};
-use pitlane_ports::{Alarms, Clock, EndSilence};
+use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings};
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
+use pitlane_ports::{AlarmPort, Clock, SilenceSelector};
 use reqwest::{StatusCode, Url};
 use tokio::sync::mpsc;
 
-use super::calls::ApiCall;
+use super::calls::AlertmanagerCall;
 use super::error::PollError;
-use super::listing::{Listing, read};
+use super::listing::{AlertListing, parse_alert_listing};
 
-/// From the first packet to the last byte; below the loop's own 11 s. A hundred thousand alerts were measured at 7.7 s.
-const LIMIT: Duration = Duration::from_secs(10);
-const CONNECT: Duration = Duration::from_secs(3);
-/// A hundred thousand alerts are 58 MB.
+/// The deadline for a whole request, below the loop's own 11 s. A hundred thousand alerts were measured at 7.7 s.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// The size limit for the alert list. A hundred thousand alerts take 58 MB.
 const BODY_MAX: usize = 96 << 20;
-/// Ended silences stay listed for days; a house with thirty thousand of them has about so much.
-const SILENCES_MAX: usize = 16 << 20;
-/// Chunks on their way from the network to the parser: about a megabyte.
+/// The size limit for the silence list. Expired silences stay listed for days, and thirty thousand of them take about
+/// this much.
+const SILENCES_BODY_MAX: usize = 16 << 20;
+/// The number of chunks buffered between the network and the parser, about a megabyte in total.
 const CHUNKS_MAX: usize = 16;
-/// The longest text of a refusal that is shown.
-const WORDS_MAX: usize = 200;
+/// The most characters shown of an error response.
+const ERROR_TEXT_MAX: usize = 200;
 
-/// Which alerts are worth keeping: those that some policy wants.
-pub type Wanted = Arc<dyn Fn(&Labels) -> bool + Send + Sync>;
+/// Selects the alerts worth keeping: those that some policy matches.
+pub type AlertFilter = Arc<dyn Fn(&Labels) -> bool + Send + Sync>;
 
-/// Whom to ask, and for what.
+/// Which Alertmanager instances to poll, and for which alerts.
 #[derive(Clone)]
 pub struct AlertmanagersConfig {
-    /// Every member of the pair, each with its path prefix if it has one.
+    /// The URL of every instance, including its path prefix if it has one.
     pub urls: Vec<Url>,
-    /// Only alerts that are routed to this receiver; `None`: all of the house.
+    /// Restricts the poll to alerts routed to this receiver; `None` lists all alerts.
     pub receiver: Option<String>,
-    pub login: Login,
-    /// Certificates (PEM) to believe; `None`: those of the machine.
-    pub trust: Trust,
-    /// Shown to a server that asks for a certificate.
-    pub certificate: Option<OwnCertificate>,
-    pub wanted: Wanted,
+    pub login: HttpAuth,
+    /// The certificates to trust.
+    pub trust: TlsTrust,
+    /// The client certificate, for a server that asks for one.
+    pub certificate: Option<ClientCertificate>,
+    pub filter: AlertFilter,
 }
 
-/// All members together.
+/// A client for all Alertmanager instances together.
 pub struct Alertmanagers {
-    pub(super) client: Client,
-    pub(super) members: Vec<Member>,
+    pub(super) client: HttpClient,
+    pub(super) instances: Vec<AlertmanagerInstance>,
     pub(super) receiver: Option<String>,
-    wanted: Wanted,
+    filter: AlertFilter,
     pub(super) clock: Arc<dyn Clock>,
 }
 
-pub(super) struct Member {
-    /// Host and port: for people.
+pub(super) struct AlertmanagerInstance {
+    /// The host and port, for messages.
     pub(super) name: String,
-    alerts: Url,
-    /// Of the API, with a slash at its end.
-    pub(super) api: Url,
+    alerts_url: Url,
+    /// The base URL of the API, with a trailing slash.
+    pub(super) api_url: Url,
 }
 
 impl Alertmanagers {
     /// # Errors
-    /// A matter of configuration: an address, the token, the certificates.
+    /// An address, the token or the certificates are configured wrongly.
     pub fn new(config: AlertmanagersConfig, clock: Arc<dyn Clock>) -> Result<Self, PollError> {
         if config.urls.is_empty() {
-            return Err(PollError::Nobody);
+            return Err(PollError::NoInstances);
         }
-        let members = config.urls.into_iter().map(|url| member(url, config.receiver.as_deref()));
-        let members = members.collect::<Result<Vec<Member>, PollError>>()?;
-        let client = Client::new(Settings {
+        let instances = config.urls.into_iter().map(|url| instance_from_url(url, config.receiver.as_deref()));
+        let instances = instances.collect::<Result<Vec<AlertmanagerInstance>, PollError>>()?;
+        let client = HttpClient::new(HttpClientSettings {
             trust: config.trust,
             certificate: config.certificate,
             login: config.login,
-            deadline: LIMIT,
-            connect: CONNECT,
-            body_max: SILENCES_MAX,
-            idle: Duration::from_secs(90),
-            ..Settings::default()
+            deadline: REQUEST_TIMEOUT,
+            connect_timeout: CONNECT_TIMEOUT,
+            body_max: SILENCES_BODY_MAX,
+            idle_timeout: Duration::from_secs(90),
+            ..HttpClientSettings::default()
         })?;
-        Ok(Self { client, members, receiver: config.receiver, wanted: config.wanted, clock })
+        Ok(Self { client, instances, receiver: config.receiver, filter: config.filter, clock })
     }
 
-    /// For tests that cannot wait ten seconds.
+    /// Shortens the request deadline, for tests that cannot wait ten seconds.
     #[must_use]
-    pub fn with_limit(mut self, limit: Duration) -> Self {
+    pub fn with_deadline(mut self, limit: Duration) -> Self {
         self.client.deadline = limit;
         self
     }
 
-    async fn ask(&self, member: &Member, at: Time) -> Result<Listing, PollError> {
+    async fn poll_instance(&self, member: &AlertmanagerInstance, at: Time) -> Result<AlertListing, PollError> {
         let limit = self.client.deadline;
         let (answer, receiver) =
-            tokio::join!(tokio::time::timeout(limit, self.fetch(member, at)), self.check_receiver(member));
+            tokio::join!(tokio::time::timeout(limit, self.fetch_alerts(member, at)), self.check_receiver(member));
         receiver?;
-        answer.unwrap_or(Err(Failure::TooSlow(limit).into()))
+        answer.unwrap_or(Err(HttpCallError::TooSlow(limit).into()))
     }
 
-    async fn fetch(&self, member: &Member, at: Time) -> Result<Listing, PollError> {
-        let request = self.client.request(ApiCall::Alerts.method(), member.alerts.clone());
-        let mut response = self.client.open(request).await?;
+    async fn fetch_alerts(&self, member: &AlertmanagerInstance, at: Time) -> Result<AlertListing, PollError> {
+        let request = self.client.build_request(AlertmanagerCall::Alerts.http_method(), member.alerts_url.clone());
+        let mut response = self.client.send_without_deadline(request).await?;
         if response.status() != StatusCode::OK {
-            let words = response.chunk().await.ok().flatten().unwrap_or_default();
-            return Err(refusal(response.status(), &words));
+            let response_body = response.chunk().await.ok().flatten().unwrap_or_default();
+            return Err(error_from_status(response.status(), &response_body));
         }
         let (sender, chunks) = mpsc::channel::<Bytes>(CHUNKS_MAX);
-        let wanted = Arc::clone(&self.wanted);
+        let wanted = Arc::clone(&self.filter);
         let reading = tokio::task::spawn_blocking(move || {
-            // The parser takes single bytes.
-            let body = BufReader::with_capacity(64 << 10, Chunks { chunks, now: Bytes::new() });
-            read(body, at, wanted.as_ref())
+            // The JSON parser reads single bytes, so it needs a buffer.
+            let body = BufReader::with_capacity(64 << 10, ChunkReader { chunks, current: Bytes::new() });
+            parse_alert_listing(body, at, wanted.as_ref())
         });
         let mut size = 0;
-        while let Some(chunk) = response.chunk().await.map_err(Failure::from)? {
+        while let Some(chunk) = response.chunk().await.map_err(HttpCallError::from)? {
             size += chunk.len();
             if size > BODY_MAX {
-                return Err(PollError::Garbled(format!("it is larger than {} MiB", BODY_MAX >> 20)));
+                return Err(PollError::BadResponse(format!("it is larger than {} MiB", BODY_MAX >> 20)));
             }
-            // A parser that has given up wants no more; what it says is the reason.
+            // The parser has stopped with an error, which is reported below.
             if sender.send(chunk).await.is_err() {
                 break;
             }
         }
         drop(sender);
         match reading.await {
-            Ok(listing) => listing.map_err(|why| PollError::Garbled(format!("no list of alerts: {why}"))),
-            Err(_) => Err(PollError::Garbled("pitlane is stopping".to_owned())),
+            Ok(listing) => listing.map_err(|why| PollError::BadResponse(format!("no list of alerts: {why}"))),
+            Err(_) => Err(PollError::BadResponse("pitlane is stopping".to_owned())),
         }
     }
 }
 
 #[async_trait]
-impl Alarms for Alertmanagers {
-    /// True when it was asked for: what is listed later is the next poll's.
-    async fn poll(&self) -> Seen<AlarmsView> {
+impl AlarmPort for Alertmanagers {
+    /// The result is dated at the start of the poll; anything listed later is left to the next poll.
+    async fn poll_alerts(&self) -> Seen<AlarmsView> {
         let at = self.clock.now();
-        let answers = join_all(self.members.iter().map(|member| self.ask(member, at))).await;
-        let mut union: BTreeMap<EpisodeKey, Listed> = BTreeMap::new();
+        let answers = join_all(self.instances.iter().map(|member| self.poll_instance(member, at))).await;
+        let mut union: BTreeMap<EpisodeKey, ListedAlert> = BTreeMap::new();
         let mut silent = Vec::new();
         let mut answered = 0;
         let mut last = None;
-        for (member, answer) in self.members.iter().zip(answers) {
+        for (member, answer) in self.instances.iter().zip(answers) {
             match answer {
-                Ok(Listing { listed, bad }) => {
+                Ok(AlertListing { listed, first_error }) => {
                     answered += 1;
-                    silent
-                        .extend(bad.map(|why| format!("{}: an alert could not be read: {why}", member.name)));
-                    listed.into_iter().for_each(|listed| join(&mut union, listed));
+                    silent.extend(first_error.map(|why| format!("{}: an alert could not be read: {why}", member.name)));
+                    listed.into_iter().for_each(|listed| merge_listed_alert(&mut union, listed));
                 }
                 Err(error) => {
-                    let trouble = Trouble::from(error);
-                    silent.push(format!("{}: {}", member.name, trouble.text()));
+                    let trouble = PortError::from(error);
+                    silent.push(format!("{}: {}", member.name, trouble.message()));
                     last = Some(trouble);
                 }
             }
         }
         if let (0, Some(trouble)) = (answered, last) {
-            return named(trouble, silent.join("; ")).into();
+            return with_error_text(trouble, silent.join("; ")).into();
         }
         let listed = union.into_values().collect();
         Seen::known(AlarmsView { whole: silent.is_empty(), silent, listed, ..AlarmsView::default() }, at)
     }
 
-    async fn silences(&self) -> Seen<SilencesView> {
+    async fn list_silences(&self) -> Seen<SilencesView> {
         self.list_silences().await
     }
 
-    async fn silence(&self, silence: &Silence, until: Time) -> Result<(), Trouble> {
+    async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
         self.set_silence(silence, until).await
     }
 
-    async fn end_silence(&self, which: &EndSilence) -> Result<(), Trouble> {
-        self.end(which).await
+    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError> {
+        self.end_matching_silences(which).await
     }
 }
 
-/// Only a good answer is one.
-pub(super) fn refusal(status: StatusCode, words: &[u8]) -> PollError {
+/// Converts a response other than 200 into an error.
+pub(super) fn error_from_status(status: StatusCode, response_body: &[u8]) -> PollError {
     match status {
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => PollError::Unauthorised(status),
-        status if status.is_server_error() => PollError::NotAtWork(status),
+        status if status.is_server_error() => PollError::Unavailable(status),
         status => {
-            let text = String::from_utf8_lossy(&words[..words.len().min(4 * WORDS_MAX)]).into_owned();
-            let text = text.chars().filter(|c| !c.is_control()).take(WORDS_MAX).collect();
+            let text =
+                String::from_utf8_lossy(&response_body[..response_body.len().min(4 * ERROR_TEXT_MAX)]).into_owned();
+            let text = text.chars().filter(|c| !c.is_control()).take(ERROR_TEXT_MAX).collect();
             PollError::Refused { status, text }
         }
     }
 }
 
-/// Two members list one episode: the later word counts, and it is suppressed only where both suppress it.
-fn join(union: &mut BTreeMap<EpisodeKey, Listed>, listed: Listed) {
+/// Merges an episode that two instances list: the later update counts, and it is suppressed only if both suppress it.
+fn merge_listed_alert(union: &mut BTreeMap<EpisodeKey, ListedAlert>, listed: ListedAlert) {
     match union.get_mut(&listed.episode.key()) {
         None => drop(union.insert(listed.episode.key(), listed)),
         Some(known) => {
@@ -212,59 +212,60 @@ fn join(union: &mut BTreeMap<EpisodeKey, Listed>, listed: Listed) {
     }
 }
 
-/// The kind of the last trouble, with the words of all. Never "not configured": it is, and nobody answers.
-pub(super) fn named(trouble: Trouble, text: String) -> Trouble {
-    match trouble {
-        Trouble::TooSlow(_) => Trouble::TooSlow(text),
-        Trouble::Refused(_) => Trouble::Refused(text),
-        Trouble::Nonsense(_) => Trouble::Nonsense(text),
-        Trouble::Unreachable(_) | Trouble::NoTrace(_) | Trouble::NotConfigured(_) | Trouble::NotYet(_) => {
-            Trouble::Unreachable(text)
+/// Returns an error of the same kind as `error`, with `text` as its message. `NotConfigured` becomes `Unreachable`,
+/// because Alertmanager is configured and only fails to answer.
+pub(super) fn with_error_text(error: PortError, text: String) -> PortError {
+    match error {
+        PortError::TooSlow(_) => PortError::TooSlow(text),
+        PortError::Refused(_) => PortError::Refused(text),
+        PortError::BadResponse(_) => PortError::BadResponse(text),
+        PortError::Unreachable(_) | PortError::NotFound(_) | PortError::NotConfigured(_) | PortError::NotYet(_) => {
+            PortError::Unreachable(text)
         }
     }
 }
 
-fn member(url: Url, receiver: Option<&str>) -> Result<Member, PollError> {
+fn instance_from_url(url: Url, receiver: Option<&str>) -> Result<AlertmanagerInstance, PollError> {
     let mut base = url.clone();
     if !base.path().ends_with('/') {
         base.set_path(&format!("{}/", base.path()));
     }
-    let api = base.join("api/v2/").map_err(|_| PollError::Url(url.clone()))?;
-    let mut alerts = ApiCall::Alerts.url(&api).ok_or_else(|| PollError::Url(url.clone()))?;
-    let Some(host) = alerts.host_str().filter(|_| matches!(alerts.scheme(), "http" | "https")) else {
+    let api_url = base.join("api/v2/").map_err(|_| PollError::Url(url.clone()))?;
+    let mut alerts_url = AlertmanagerCall::Alerts.request_url(&api_url).ok_or_else(|| PollError::Url(url.clone()))?;
+    let Some(host) = alerts_url.host_str().filter(|_| matches!(alerts_url.scheme(), "http" | "https")) else {
         return Err(PollError::Url(url));
     };
-    let port = alerts.port_or_known_default().unwrap_or_default();
+    let port = alerts_url.port_or_known_default().unwrap_or_default();
     let name = format!("{host}:{port}");
     {
-        let mut query = alerts.query_pairs_mut();
+        let mut query = alerts_url.query_pairs_mut();
         for which in ["active", "silenced", "inhibited", "unprocessed"] {
             query.append_pair(which, "true");
         }
         if let Some(receiver) = receiver {
-            // It takes a pattern, which it anchors by itself.
+            // The parameter is a regular expression, which Alertmanager anchors itself.
             query.append_pair("receiver", &regex::escape(receiver));
         }
     }
-    Ok(Member { name, alerts, api })
+    Ok(AlertmanagerInstance { name, alerts_url, api_url })
 }
 
-/// Chunks from the network as something to read from: the parser never has more than a megabyte before it.
-struct Chunks {
+/// Adapts chunks from the network to `Read`, so that the parser never has more than about a megabyte buffered.
+struct ChunkReader {
     chunks: mpsc::Receiver<Bytes>,
-    now: Bytes,
+    current: Bytes,
 }
 
-impl Read for Chunks {
+impl Read for ChunkReader {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
-        while self.now.is_empty() {
+        while self.current.is_empty() {
             match self.chunks.blocking_recv() {
-                Some(next) => self.now = next,
+                Some(next) => self.current = next,
                 None => return Ok(0),
             }
         }
-        let n = buffer.len().min(self.now.len());
-        buffer[..n].copy_from_slice(&self.now.split_to(n));
+        let n = buffer.len().min(self.current.len());
+        buffer[..n].copy_from_slice(&self.current.split_to(n));
         Ok(n)
     }
 }

@@ -1,16 +1,16 @@
-//! Does the configured receiver exist? Alertmanager answers a query for an unknown receiver with an empty list, which looks as if
-//! nothing fires.
+//! Checks that the configured receiver exists. Alertmanager answers a query for an unknown receiver with an empty list,
+//! which looks as if nothing fires.
 
-use pitlane_model::plain::plain;
-use pitlane_model::words::list;
+use pitlane_model::sanitize::sanitize_name;
+use pitlane_model::words::format_list;
 use reqwest::StatusCode;
 use serde::Deserialize;
 
-use super::calls::ApiCall;
+use super::calls::AlertmanagerCall;
 use super::error::PollError;
-use super::poll::{Alertmanagers, Member};
+use super::poll::{AlertmanagerInstance, Alertmanagers};
 
-/// A large installation has hundreds of receivers.
+/// The most receiver names in an error message. A large installation has hundreds.
 const NAMES_SHOWN: usize = 8;
 
 #[derive(Deserialize)]
@@ -20,25 +20,28 @@ struct ListedReceiver {
 
 impl Alertmanagers {
     /// # Errors
-    /// The member lists its receivers, and ours is not among them.
-    pub(super) async fn check_receiver(&self, member: &Member) -> Result<(), PollError> {
+    /// The instance lists its receivers, and the configured one is not among them.
+    pub(super) async fn check_receiver(&self, member: &AlertmanagerInstance) -> Result<(), PollError> {
         let Some(wanted) = &self.receiver else { return Ok(()) };
-        // A proxy may let only the alerts through. Every Alertmanager has at least one receiver.
-        let names = tokio::time::timeout(self.client.deadline / 3, self.receiver_names(member)).await;
+        // An empty list means unknown: a proxy may allow only the alerts path, and every Alertmanager has at least one
+        // receiver.
+        let names = tokio::time::timeout(self.client.deadline / 3, self.fetch_receiver_names(member)).await;
         let mut names = names.ok().flatten().unwrap_or_default();
         if names.is_empty() || names.contains(wanted) {
             return Ok(());
         }
         names.truncate(1_000);
-        names.sort_by_cached_key(|name| strsim::levenshtein(&plain(name), wanted));
-        let known = list(names.iter().take(NAMES_SHOWN).map(|name| plain(name)));
+        names.sort_by_cached_key(|name| strsim::levenshtein(&sanitize_name(name), wanted));
+        let known = format_list(names.iter().take(NAMES_SHOWN).map(|name| sanitize_name(name)));
         Err(PollError::NoReceiver { wanted: wanted.clone(), known })
     }
 
-    async fn receiver_names(&self, member: &Member) -> Option<Vec<String>> {
-        let request = self.client.request(ApiCall::Receivers.method(), ApiCall::Receivers.url(&member.api)?);
-        let answer =
-            self.client.send(request).await.ok().filter(|answer| answer.status() == StatusCode::OK)?;
+    async fn fetch_receiver_names(&self, member: &AlertmanagerInstance) -> Option<Vec<String>> {
+        let request = self.client.build_request(
+            AlertmanagerCall::Receivers.http_method(),
+            AlertmanagerCall::Receivers.request_url(&member.api_url)?,
+        );
+        let answer = self.client.send(request).await.ok().filter(|answer| answer.status() == StatusCode::OK)?;
         let receivers: Vec<ListedReceiver> = serde_json::from_slice(answer.body()).ok()?;
         Some(receivers.into_iter().map(|receiver| receiver.name).collect())
     }

@@ -1,5 +1,4 @@
-//! `POST /alerts/alertmanager`, for those who bring the token or a certificate that the listener
-//! knows.
+//! The route `POST /alerts/alertmanager`, for senders with a known token or client certificate.
 
 use std::sync::Arc;
 
@@ -10,62 +9,61 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use pitlane_model::access::{KnownClient, KnownToken, Role};
-use pitlane_ports::{Clock, Inbox};
+use pitlane_ports::{AlertInbox, Clock};
 use sha2::{Digest, Sha256};
 use subtle::{Choice, ConstantTimeEq};
 use tokio::sync::Notify;
 
-use super::intake::{Answer, Intake};
+use super::intake::{IntakeOutcome, WebhookIntake};
 
-/// Seconds after which a sender that was told "not now" may come again.
+/// The seconds after which a sender that got a 503 may retry.
 const RETRY_AFTER: HeaderValue = HeaderValue::from_static("2");
 
-/// What the route needs.
+/// The shared state of the webhook route.
 #[derive(Clone)]
-pub struct Receiver {
-    pub store: Arc<dyn Inbox>,
+pub struct WebhookState {
+    pub store: Arc<dyn AlertInbox>,
     pub clock: Arc<dyn Clock>,
     /// Notified after something new is stored.
     pub wake: Arc<Notify>,
-    pub intake: Arc<Intake>,
-    pub tokens: Tokens,
-    /// Hears of every answer: for metrics.
-    pub on_answer: Arc<dyn Fn(&Answer) + Send + Sync>,
+    pub intake: Arc<WebhookIntake>,
+    pub tokens: WebhookTokens,
+    /// Called with the outcome of every delivery, for metrics.
+    pub on_outcome: Arc<dyn Fn(&IntakeOutcome) + Send + Sync>,
 }
 
-/// Who may deliver: tokens of the role `alerts`. With none of them nobody may.
+/// The hashes of the tokens with the role `alerts`. If there are none, no token is accepted.
 #[derive(Clone, Debug, Default)]
-pub struct Tokens(Arc<[[u8; 32]]>);
+pub struct WebhookTokens(Arc<[[u8; 32]]>);
 
-impl Tokens {
-    pub fn of(known: &[KnownToken]) -> Self {
+impl WebhookTokens {
+    pub fn from_known_tokens(known: &[KnownToken]) -> Self {
         Self(known.iter().filter(|token| token.role == Role::Alerts).map(|token| token.sha256).collect())
     }
 
-    /// For those who know their tokens by SHA-256 alone.
-    pub fn of_hashes(hashes: impl IntoIterator<Item = [u8; 32]>) -> Self {
+    /// Creates the set from SHA-256 hashes of tokens.
+    pub fn from_hashes(hashes: impl IntoIterator<Item = [u8; 32]>) -> Self {
         Self(hashes.into_iter().collect())
     }
 
-    /// Hashes are compared, all of them and to the end: the time taken tells nothing about any token.
-    fn know(&self, headers: &HeaderMap) -> bool {
-        let Some(token) = bearer(headers) else { return false };
-        let ingested: [u8; 32] = Sha256::digest(token).into();
-        let known = self.0.iter().fold(Choice::from(0), |known, one| known | one.ct_eq(&ingested));
+    /// Compares against all hashes in constant time, so that timing reveals nothing about any token.
+    fn has_valid_bearer(&self, headers: &HeaderMap) -> bool {
+        let Some(token) = bearer_token(headers) else { return false };
+        let hash: [u8; 32] = Sha256::digest(token).into();
+        let known = self.0.iter().fold(Choice::from(0), |known, one| known | one.ct_eq(&hash));
         known.into()
     }
 }
 
-/// The webhook alone, to be merged into the operators' listener.
-pub fn router(receiver: Receiver) -> Router {
-    Router::new().route("/alerts/alertmanager", post(deliver)).with_state(receiver)
+/// Returns a router with only the webhook, to be merged into the operators' listener.
+pub fn webhook_router(receiver: WebhookState) -> Router {
+    Router::new().route("/alerts/alertmanager", post(handle_delivery)).with_state(receiver)
 }
 
-async fn deliver(State(receiver): State<Receiver>, request: Request) -> Response {
-    let by_certificate =
-        request.extensions().get::<KnownClient>().is_some_and(|known| known.role == Role::Alerts);
-    if !by_certificate && !receiver.tokens.know(request.headers()) {
-        // Before a byte of the body is read: strangers do not fill our memory.
+async fn handle_delivery(State(receiver): State<WebhookState>, request: Request) -> Response {
+    let by_certificate = request.extensions().get::<KnownClient>().is_some_and(|known| known.role == Role::Alerts);
+    if !by_certificate && !receiver.tokens.has_valid_bearer(request.headers()) {
+        // Refuse before reading the body, so that unauthenticated senders cannot fill our memory.
         let challenge = [(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))];
         return (StatusCode::UNAUTHORIZED, challenge, "a bearer token is needed\n").into_response();
     }
@@ -75,35 +73,33 @@ async fn deliver(State(receiver): State<Receiver>, request: Request) -> Response
         .and_then(|value| value.to_str().ok())
         .and_then(|text| text.parse().ok());
     let body = Body::into_data_stream(request.into_body());
-    let Receiver { store, clock, wake, intake, on_answer, .. } = &receiver;
-    let answer = intake.take(store.as_ref(), wake, clock.now(), declared, body).await;
-    on_answer(&answer);
-    say(answer)
+    let WebhookState { store, clock, wake, intake, on_outcome, .. } = &receiver;
+    let answer = intake.receive_delivery(store.as_ref(), wake, clock.now(), declared, body).await;
+    on_outcome(&answer);
+    outcome_response(answer)
 }
 
-fn say(answer: Answer) -> Response {
-    let again = |text: String| {
-        (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, RETRY_AFTER)], text).into_response()
-    };
+fn outcome_response(answer: IntakeOutcome) -> Response {
+    let again =
+        |text: String| (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, RETRY_AFTER)], text).into_response();
     match answer {
-        Answer::Stored(ingested) => {
-            format!("{} new, {} resolved, {} known\n", ingested.new, ingested.resolved, ingested.known)
-                .into_response()
+        IntakeOutcome::Stored(hash) => {
+            format!("{} new, {} resolved, {} known\n", hash.new, hash.resolved, hash.known).into_response()
         }
-        Answer::Cut { ingested, left_out } => format!(
+        IntakeOutcome::Truncated { ingested: hash, left_out } => format!(
             "{} new, {} resolved, {} known; {left_out} left out by max_alerts\n",
-            ingested.new, ingested.resolved, ingested.known
+            hash.new, hash.resolved, hash.known
         )
         .into_response(),
-        Answer::Poison => "it could not be read; it is kept for people\n".into_response(),
-        Answer::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "the body is too large\n").into_response(),
-        Answer::NotNow(why) => again(format!("{why}\n")),
-        // The reason is in our log; the sender learns only what to do.
-        Answer::NotStored(_) => again("it could not be stored; send it again\n".into()),
+        IntakeOutcome::Unreadable => "it could not be read; it is kept for people\n".into_response(),
+        IntakeOutcome::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "the body is too large\n").into_response(),
+        IntakeOutcome::NotNow(why) => again(format!("{why}\n")),
+        // The reason is in our log; the sender is only told to retry.
+        IntakeOutcome::NotStored(_) => again("it could not be stored; send it again\n".into()),
     }
 }
 
-fn bearer(headers: &HeaderMap) -> Option<&str> {
+fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim()).filter(|token| !token.is_empty())
 }
@@ -113,12 +109,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_empty_token_delivers_nothing_whatever_the_file_says() {
-        let tokens = Tokens::of_hashes([Sha256::digest("").into(), Sha256::digest("am").into()]);
+    fn an_empty_token_is_refused_even_if_its_hash_is_configured() {
+        let tokens = WebhookTokens::from_hashes([Sha256::digest("").into(), Sha256::digest("am").into()]);
         for (sent, known) in [("Bearer ", false), ("Bearer", false), ("bearer am", true)] {
             let mut headers = HeaderMap::new();
             headers.insert(header::AUTHORIZATION, HeaderValue::from_static(sent));
-            assert_eq!(tokens.know(&headers), known, "{sent:?}");
+            assert_eq!(tokens.has_valid_bearer(&headers), known, "{sent:?}");
         }
     }
 }

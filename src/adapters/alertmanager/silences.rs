@@ -1,36 +1,37 @@
-//! Our silences in Alertmanager. They are gossiped between the members of a pair, so one that answers is enough to set
-//! one; each is asked what it knows, and of two versions of one silence the younger counts.
+//! Manages our silences in Alertmanager. The instances of a pair share silences, so one that answers is enough to
+//! create one. All are read, and of two versions of a silence the newer one counts.
 //!
-//! A silence is searched by its mark before it is set, so a process that restarts before the answer sets no second one.
-//! What somebody else set or changed is never touched. Nothing is asked of a second member when the first may have done
-//! it all the same.
+//! A silence is looked up by its mark before it is created, so a process that restarts before the response does not
+//! create a second one. Silences that somebody else created or edited are never touched. A request is not repeated on a
+//! second instance if the first may have carried it out.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::silence::{CREATED_BY, Silence, SilenceMark, SilenceMatcher, Silenced, SilencesView};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::silence::{CREATED_BY, DesiredSilence, ListedSilence, SilenceMark, SilenceMatcher, SilencesView};
 use pitlane_model::time::Time;
-use pitlane_net::http::Failure;
-use pitlane_ports::EndSilence;
+use pitlane_net::http::HttpCallError;
+use pitlane_ports::SilenceSelector;
 use reqwest::{RequestBuilder, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::calls::ApiCall;
+use super::calls::AlertmanagerCall;
 use super::error::PollError;
-use super::poll::{Alertmanagers, Member, named, refusal};
+use super::poll::{AlertmanagerInstance, Alertmanagers, error_from_status, with_error_text};
 
-/// Of ours. A cluster has one for each node that is out; the ended ones of some days beside them.
-const OURS_MAX: usize = 1_000;
+/// The most silences of ours that are listed. A cluster has one for each node that is out, plus the expired ones of the
+/// last few days.
+const MAX_OWN_SILENCES: usize = 1_000;
 
-/// As the API lists it. What else it tells is none of our business.
+/// A silence as the API lists it, reduced to the fields that pitlane uses.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Wire {
+struct RawSilence {
     id: String,
-    status: Status,
+    status: RawSilenceStatus,
     updated_at: Time,
     starts_at: Time,
     ends_at: Time,
@@ -38,220 +39,232 @@ struct Wire {
 }
 
 #[derive(Debug, Deserialize)]
-struct Status {
-    state: State,
+struct RawSilenceStatus {
+    state: RawSilenceState,
 }
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum State {
+enum RawSilenceState {
     Active,
     Pending,
     Expired,
 }
 
-/// One of ours, as the member with the youngest version of it tells.
+/// One of our silences, in the newest version that any instance lists.
 struct OwnSilence {
-    wire: Wire,
-    shown: Silenced,
-    /// Indices of the members that list it: only these can change it.
+    raw: RawSilence,
+    summary: ListedSilence,
+    /// The indices of the instances that list the silence; only they can change it.
     known_to: Vec<usize>,
 }
 
-/// What all members that answer know of ours, by id.
-struct Found {
+/// Our silences by ID, merged from all instances that answered.
+struct FoundSilences {
     own: BTreeMap<String, OwnSilence>,
-    /// Indices of the members that answered.
+    /// The indices of the instances that answered.
     answered: Vec<usize>,
-    silent: Vec<String>,
+    failures: Vec<String>,
 }
 
 impl Alertmanagers {
     pub(super) async fn list_silences(&self) -> Seen<SilencesView> {
         let at = self.clock.now();
-        match self.in_time(self.find()).await {
+        match self.with_timeout(self.find_own_silences()).await {
             Ok(found) => {
-                let mut silences: Vec<Silenced> = found.own.into_values().map(|own| own.shown).collect();
+                let mut silences: Vec<ListedSilence> = found.own.into_values().map(|own| own.summary).collect();
                 silences.sort_by_key(|silence| (!silence.active, std::cmp::Reverse(silence.ends_at)));
-                silences.truncate(OURS_MAX);
-                Seen::known(SilencesView { silences, silent: found.silent }, at)
+                silences.truncate(MAX_OWN_SILENCES);
+                Seen::known(SilencesView { silences, silent: found.failures }, at)
             }
-            Err(trouble) => trouble.into(),
+            Err(error) => error.into(),
         }
     }
 
-    async fn in_time<T>(&self, what: impl Future<Output = Result<T, Trouble>>) -> Result<T, Trouble> {
+    async fn with_timeout<T>(&self, what: impl Future<Output = Result<T, PortError>>) -> Result<T, PortError> {
         let limit = self.client.deadline;
         let done = tokio::time::timeout(limit, what).await;
-        done.unwrap_or_else(|_| Err(PollError::from(Failure::TooSlow(limit)).into()))
+        done.unwrap_or_else(|_| Err(PollError::from(HttpCallError::TooSlow(limit)).into()))
     }
 
-    pub(super) async fn set_silence(&self, silence: &Silence, until: Time) -> Result<(), Trouble> {
+    pub(super) async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
         let set = async {
             let wanted = silence.matchers();
-            let Found { own, answered, .. } = self.find().await?;
+            let FoundSilences { own, answered, .. } = self.find_own_silences().await?;
             let mine = own.into_values().filter(|own| {
-                let same = wanted.iter().all(|matcher| own.wire.matchers.contains(matcher));
-                own.is_ours_and_active() && own.shown.mark == silence.mark && same
+                let same = wanted.iter().all(|matcher| own.raw.matchers.contains(matcher));
+                own.is_ours_and_active() && own.summary.mark == silence.mark && same
             });
-            match mine.max_by_key(|own| own.wire.ends_at) {
-                Some(own) => self.extend(&own, silence, until).await,
-                None => self.create(&answered, silence, &wanted, until).await,
+            match mine.max_by_key(|own| own.raw.ends_at) {
+                Some(own) => self.extend_silence(&own, silence, until).await,
+                None => self.create_silence(&answered, silence, &wanted, until).await,
             }
         };
-        self.in_time(set).await
+        self.with_timeout(set).await
     }
 
-    pub(super) async fn end(&self, which: &EndSilence) -> Result<(), Trouble> {
+    pub(super) async fn end_matching_silences(&self, which: &SilenceSelector) -> Result<(), PortError> {
         let end = async {
-            let found = self.find().await?;
-            let meant = |own: &&OwnSilence| match which {
-                EndSilence::Of(mark) => own.shown.mark == *mark,
-                EndSilence::Id(id) => own.shown.id == *id,
+            let found = self.find_own_silences().await?;
+            let is_selected = |own: &&OwnSilence| match which {
+                SilenceSelector::Mark(mark) => own.summary.mark == *mark,
+                SilenceSelector::Id(id) => own.summary.id == *id,
             };
-            for own in found.own.values().filter(|own| own.is_ours_and_active()).filter(meant) {
-                self.at_one(&own.known_to, ApiCall::End(&own.shown.id), None).await?;
+            for own in found.own.values().filter(|own| own.is_ours_and_active()).filter(is_selected) {
+                self.send_to_one_instance(&own.known_to, AlertmanagerCall::EndSilence(&own.summary.id), None).await?;
             }
             Ok(())
         };
-        self.in_time(end).await
+        self.with_timeout(end).await
     }
 
-    /// The same id, the same matchers in the same order, the same start: anything else would be another silence.
-    async fn extend(&self, own: &OwnSilence, silence: &Silence, until: Time) -> Result<(), Trouble> {
-        let Wire { id, starts_at, matchers, .. } = &own.wire;
+    /// Keeps the ID, the start and the order of the matchers; with any other change, Alertmanager would create a new
+    /// silence.
+    async fn extend_silence(&self, own: &OwnSilence, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
+        let RawSilence { id, starts_at, matchers, .. } = &own.raw;
         let body = json!({
             "id": id, "matchers": matchers, "startsAt": starts_at.to_string(), "endsAt": until.to_string(),
-            "createdBy": CREATED_BY, "comment": silence.comment(),
+            "createdBy": CREATED_BY, "comment": silence.render_comment(),
         });
-        self.at_one(&own.known_to, ApiCall::Silence, Some(body)).await
+        self.send_to_one_instance(&own.known_to, AlertmanagerCall::SetSilence, Some(body)).await
     }
 
-    async fn create(
+    async fn create_silence(
         &self,
         answered: &[usize],
-        silence: &Silence,
+        silence: &DesiredSilence,
         matchers: &[SilenceMatcher],
         until: Time,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), PortError> {
         let now = self.clock.now();
         let body = json!({
             "matchers": matchers, "startsAt": now.to_string(), "endsAt": until.to_string(),
-            "createdBy": CREATED_BY, "comment": silence.comment(),
+            "createdBy": CREATED_BY, "comment": silence.render_comment(),
         });
-        self.at_one(answered, ApiCall::Silence, Some(body)).await
+        self.send_to_one_instance(answered, AlertmanagerCall::SetSilence, Some(body)).await
     }
 
-    /// Sends to the first member that can be reached. After an error answer no other member is tried: the call may have taken effect.
-    async fn at_one(&self, members: &[usize], call: ApiCall<'_>, body: Option<Value>) -> Result<(), Trouble> {
+    /// Sends the call to the first reachable instance. After an error response no other instance is tried, because the
+    /// call may have taken effect.
+    async fn send_to_one_instance(
+        &self,
+        members: &[usize],
+        call: AlertmanagerCall<'_>,
+        body: Option<Value>,
+    ) -> Result<(), PortError> {
         let mut silent = Vec::new();
-        for member in members.iter().filter_map(|n| self.members.get(*n)) {
-            let mut request = self.client.request(call.method(), url(member, call)?);
+        for member in members.iter().filter_map(|n| self.instances.get(*n)) {
+            let mut request = self.client.build_request(call.http_method(), call_url(member, call)?);
             if let Some(body) = &body {
                 request = request.json(body);
             }
-            match self.say(request).await {
+            match self.send_request(request).await {
                 Ok(_) => return Ok(()),
-                Err(PollError::Call(failure)) if failure.certainly_not_sent() => {
+                Err(PollError::Call(failure)) if failure.was_certainly_not_sent() => {
                     silent.push(format!("{}: {failure}", member.name));
                 }
                 Err(error) => {
-                    let trouble = Trouble::from(error);
-                    let text = format!("{}: {}", member.name, trouble.text());
-                    return Err(named(trouble, text));
+                    let trouble = PortError::from(error);
+                    let text = format!("{}: {}", member.name, trouble.message());
+                    return Err(with_error_text(trouble, text));
                 }
             }
         }
-        Err(Trouble::Unreachable(silent.join("; ")))
+        Err(PortError::Unreachable(silent.join("; ")))
     }
 
-    async fn find(&self) -> Result<Found, Trouble> {
-        // A member that hangs must leave time for the calls to the others.
+    async fn find_own_silences(&self) -> Result<FoundSilences, PortError> {
+        // An instance that hangs must leave time for the calls to the others.
         let limit = self.client.deadline / 3;
-        let reads = self.members.iter().map(|member| async move {
-            let answer = tokio::time::timeout(limit, self.ask_silences(member)).await;
-            answer.unwrap_or(Err(Failure::TooSlow(limit).into()))
+        let reads = self.instances.iter().map(|member| async move {
+            let answer = tokio::time::timeout(limit, self.fetch_own_silences(member)).await;
+            answer.unwrap_or(Err(HttpCallError::TooSlow(limit).into()))
         });
         let answers = join_all(reads).await;
-        let mut found = Found { own: BTreeMap::new(), answered: Vec::new(), silent: Vec::new() };
+        let mut found = FoundSilences { own: BTreeMap::new(), answered: Vec::new(), failures: Vec::new() };
         let mut last = None;
         for (n, answer) in answers.into_iter().enumerate() {
             match answer {
                 Ok(list) => {
                     found.answered.push(n);
-                    list.into_iter().for_each(|(wire, shown)| join(&mut found.own, n, wire, shown));
+                    list.into_iter().for_each(|(raw, shown)| merge_silence(&mut found.own, n, raw, shown));
                 }
                 Err(error) => {
-                    let trouble = Trouble::from(error);
-                    found.silent.push(format!("{}: {}", self.members[n].name, trouble.text()));
+                    let trouble = PortError::from(error);
+                    found.failures.push(format!("{}: {}", self.instances[n].name, trouble.message()));
                     last = Some(trouble);
                 }
             }
         }
         match last {
-            Some(trouble) if found.answered.is_empty() => Err(named(trouble, found.silent.join("; "))),
+            Some(trouble) if found.answered.is_empty() => Err(with_error_text(trouble, found.failures.join("; "))),
             _ => Ok(found),
         }
     }
 
-    /// The body of a good answer.
-    async fn say(&self, request: RequestBuilder) -> Result<Bytes, PollError> {
+    /// Sends a request and returns the body of a 200 response.
+    async fn send_request(&self, request: RequestBuilder) -> Result<Bytes, PollError> {
         let answer = self.client.send(request).await?;
         match answer.status() {
             StatusCode::OK => Ok(answer.into_body()),
-            status => Err(refusal(status, answer.body())),
+            status => Err(error_from_status(status, answer.body())),
         }
     }
 
-    /// Those of one member that bear a mark of ours.
-    async fn ask_silences(&self, member: &Member) -> Result<Vec<(Wire, Silenced)>, PollError> {
-        let url = url(member, ApiCall::Silences).map_err(|_| PollError::Url(member.api.clone()))?;
-        let body = self.say(self.client.request(ApiCall::Silences.method(), url)).await?;
-        ours_in(&body).map_err(|why| PollError::Garbled(format!("no list of silences: {why}")))
+    /// Returns one instance's silences that carry a mark of ours.
+    async fn fetch_own_silences(
+        &self,
+        member: &AlertmanagerInstance,
+    ) -> Result<Vec<(RawSilence, ListedSilence)>, PollError> {
+        let url = call_url(member, AlertmanagerCall::Silences).map_err(|_| PollError::Url(member.api_url.clone()))?;
+        let body = self.send_request(self.client.build_request(AlertmanagerCall::Silences.http_method(), url)).await?;
+        parse_own_silences(&body).map_err(|why| PollError::BadResponse(format!("no list of silences: {why}")))
     }
 }
 
 impl OwnSilence {
     fn is_ours_and_active(&self) -> bool {
-        self.shown.active && !self.shown.edited
+        self.summary.active && !self.summary.edited
     }
 }
 
-fn url(member: &Member, call: ApiCall<'_>) -> Result<Url, Trouble> {
-    call.url(&member.api).ok_or_else(|| Trouble::NotConfigured(format!("{} cannot be asked", member.name)))
+fn call_url(member: &AlertmanagerInstance, call: AlertmanagerCall<'_>) -> Result<Url, PortError> {
+    call.request_url(&member.api_url)
+        .ok_or_else(|| PortError::NotConfigured(format!("{} cannot be asked", member.name)))
 }
 
-/// Somebody else's may look as they like; one of ours that cannot be read leaves the list with a hole.
-fn ours_in(body: &[u8]) -> Result<Vec<(Wire, Silenced)>, serde_json::Error> {
+/// Other people's silences are skipped whatever their format. An unreadable one of ours is an error, because the list
+/// would be incomplete.
+fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, serde_json::Error> {
     let list: Vec<Value> = serde_json::from_slice(body)?;
     let mut own = Vec::new();
     for item in list {
         let text = |key: &str| item[key].as_str().unwrap_or_default().to_owned();
         let (created_by, comment) = (text("createdBy"), text("comment"));
-        if SilenceMark::read(&created_by, &comment, &[]).is_none() {
+        if SilenceMark::parse_from_comment(&created_by, &comment, &[]).is_none() {
             continue;
         }
-        let wire: Wire = serde_json::from_value(item)?;
-        // It becomes a part of an address.
-        if !wire.id.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-') {
-            return Err(serde::de::Error::custom(format!("{:?} is no id of a silence", wire.id)));
+        let raw: RawSilence = serde_json::from_value(item)?;
+        // The ID becomes part of a URL.
+        if !raw.id.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-') {
+            return Err(serde::de::Error::custom(format!("{:?} is no id of a silence", raw.id)));
         }
-        if let Some((mark, edited)) = SilenceMark::read(&created_by, &comment, &wire.matchers) {
-            let active = wire.status.state != State::Expired;
-            let shown = Silenced { id: wire.id.clone(), mark, edited, active, ends_at: wire.ends_at };
-            own.push((wire, shown));
+        if let Some((mark, edited)) = SilenceMark::parse_from_comment(&created_by, &comment, &raw.matchers) {
+            let active = raw.status.state != RawSilenceState::Expired;
+            let shown = ListedSilence { id: raw.id.clone(), mark, edited, active, ends_at: raw.ends_at };
+            own.push((raw, shown));
         }
     }
     Ok(own)
 }
 
-fn join(all: &mut BTreeMap<String, OwnSilence>, member: usize, wire: Wire, shown: Silenced) {
-    match all.get_mut(&wire.id) {
-        None => _ = all.insert(wire.id.clone(), OwnSilence { wire, shown, known_to: vec![member] }),
+fn merge_silence(all: &mut BTreeMap<String, OwnSilence>, member: usize, raw: RawSilence, summary: ListedSilence) {
+    match all.get_mut(&raw.id) {
+        None => _ = all.insert(raw.id.clone(), OwnSilence { raw, summary, known_to: vec![member] }),
         Some(known) => {
             known.known_to.push(member);
-            if wire.updated_at > known.wire.updated_at {
-                (known.wire, known.shown) = (wire, shown);
+            if raw.updated_at > known.raw.updated_at {
+                (known.raw, known.summary) = (raw, summary);
             }
         }
     }

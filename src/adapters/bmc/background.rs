@@ -1,84 +1,85 @@
-//! One question to a controller, asked in the background: a slow controller takes minutes to answer, and no turn waits for it.
+//! Repeats one BMC read in the background, because a slow BMC takes minutes to answer and no turn may wait for it.
 //!
-//! The last whole answer is shown, with the time at which its reading began. The decision judges whether that is too old.
+//! Callers get the last complete result, with the time at which its read began. The decision checks whether that is too
+//! old.
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Period;
 use pitlane_ports::Clock;
 use tokio_util::task::AbortOnDropHandle;
 
-/// So long the first answer is worth waiting for. A sick node does not wait longer for a slow controller.
-const FIRST_MAX: Duration = Duration::from_secs(120);
+/// How long the first result counts as pending. A faulty node's drain waits no longer than this for a slow BMC.
+const FIRST_RESULT_WAIT: Duration = Duration::from_secs(120);
 
-/// The last answer, and the reading that brings the next one. It ends with this value: a service that stops waits for no controller.
-pub(super) struct Background<T> {
-    /// From the beginning of one reading to that of the next at least this: a controller that is always asked has no time
-    /// left for its fans.
-    apart: Duration,
+/// Holds the last result and the read in progress. Dropping it aborts the read, so a stopping service waits for no BMC.
+pub(super) struct BackgroundReader<T> {
+    /// The minimum time between the starts of two reads. A BMC that is queried constantly has no time left to control
+    /// its fans.
+    interval: Duration,
     clock: Arc<dyn Clock>,
-    state: Mutex<State<T>>,
+    state: Mutex<ReaderState<T>>,
 }
 
-struct State<T> {
+struct ReaderState<T> {
     last: Seen<T>,
-    reading: Option<Reading<T>>,
+    reading: Option<RunningRead<T>>,
 }
 
-struct Reading<T> {
-    /// By `Clock::ran`, which setting the clock does not change.
+struct RunningRead<T> {
+    /// The start time by `Clock::monotonic_elapsed`, which setting the system clock does not affect.
     began: Duration,
     answer: Arc<OnceLock<Seen<T>>>,
     task: AbortOnDropHandle<()>,
 }
 
-impl<T: Clone + Send + Sync + 'static> Background<T> {
-    pub fn new(apart: Duration, clock: Arc<dyn Clock>) -> Self {
-        Self { apart, clock, state: Mutex::new(State { last: Seen::NotAsked, reading: None }) }
+impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
+    pub fn new(interval: Duration, clock: Arc<dyn Clock>) -> Self {
+        Self { interval, clock, state: Mutex::new(ReaderState { last: Seen::NotAsked, reading: None }) }
     }
 
-    /// The last answer. If it is time for another one, `ask` begins to get it.
-    pub fn last<F>(&self, ask: impl FnOnce() -> F) -> Seen<T>
+    /// Returns the last result, and starts a new read with `ask` if one is due.
+    pub fn latest_result<F>(&self, ask: impl FnOnce() -> F) -> Seen<T>
     where
         F: Future<Output = Seen<T>> + Send + 'static,
     {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        let State { last, reading } = &mut *state;
+        let ReaderState { last, reading } = &mut *state;
         if let Some(answer) = reading.as_ref().and_then(|reading| reading.answer.get()) {
             last.clone_from(answer);
         }
-        let ran = self.clock.ran();
-        let took = |reading: &Reading<T>| ran.saturating_sub(reading.began);
-        let due = |reading: &Reading<T>| reading.task.is_finished() && took(reading) >= self.apart;
+        let ran = self.clock.monotonic_elapsed();
+        let took = |reading: &RunningRead<T>| ran.saturating_sub(reading.began);
+        let due = |reading: &RunningRead<T>| reading.task.is_finished() && took(reading) >= self.interval;
         if reading.as_ref().is_none_or(due) {
             let answer = Arc::new(OnceLock::new());
             let (slot, asking) = (Arc::clone(&answer), ask());
             let task = AbortOnDropHandle::new(tokio::spawn(async move {
                 let _ = slot.set(asking.await);
             }));
-            *reading = Some(Reading { began: ran, answer, task });
+            *reading = Some(RunningRead { began: ran, answer, task });
         }
         match (&*last, reading) {
-            (Seen::NotAsked, Some(reading)) => first(took(reading)),
+            (Seen::NotAsked, Some(reading)) => pending_first_result(took(reading)),
             (last, _) => last.clone(),
         }
     }
 
-    /// For a change that makes every earlier answer wrong, also one that is still being read.
-    pub fn forget(&self) {
+    /// Drops the last result and any read in progress. Call it after a change that makes them wrong.
+    pub fn invalidate(&self) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        *state = State { last: Seen::NotAsked, reading: None };
+        *state = ReaderState { last: Seen::NotAsked, reading: None };
     }
 }
 
-fn first<T>(took: Duration) -> Seen<T> {
+fn pending_first_result<T>(took: Duration) -> Seen<T> {
     let span = Period::secs(took.as_secs());
-    if took < FIRST_MAX {
-        return Trouble::NotYet(format!("the BMC is being read, for {span} so far")).into();
+    if took < FIRST_RESULT_WAIT {
+        return PortError::NotYet(format!("the BMC is being read, for {span} so far")).into();
     }
-    Trouble::TooSlow(format!("the BMC has been read for {span} and is not done")).into()
+    PortError::TooSlow(format!("the BMC has been read for {span} and is not done")).into()
 }
 
 #[cfg(test)]
@@ -92,49 +93,49 @@ mod tests {
 
     /// A clock that only the test moves.
     #[derive(Default)]
-    struct Seconds(AtomicU64);
+    struct ManualClock(AtomicU64);
 
-    impl Clock for Seconds {
+    impl Clock for ManualClock {
         fn now(&self) -> Time {
             Time::from_second(1_800_000_000).expect("an instant")
         }
 
-        fn ran(&self) -> Duration {
+        fn monotonic_elapsed(&self) -> Duration {
             Duration::from_secs(self.0.load(Ordering::Relaxed))
         }
     }
 
-    /// A controller that answers when it is let, and counts how often it was asked.
-    struct Slow {
-        clock: Arc<Seconds>,
-        let_go: Arc<Semaphore>,
-        asked: Arc<AtomicU64>,
-        background: Background<u64>,
+    /// A fake BMC that answers only when the test allows it, and counts its reads.
+    struct SlowBmc {
+        clock: Arc<ManualClock>,
+        permits: Arc<Semaphore>,
+        read_count: Arc<AtomicU64>,
+        background: BackgroundReader<u64>,
     }
 
-    impl Slow {
+    impl SlowBmc {
         fn new() -> Self {
-            let clock = Arc::new(Seconds::default());
-            let background = Background::new(Duration::from_secs(60), clock.clone());
-            Self { clock, let_go: Arc::new(Semaphore::new(0)), asked: Arc::default(), background }
+            let clock = Arc::new(ManualClock::default());
+            let background = BackgroundReader::new(Duration::from_secs(60), clock.clone());
+            Self { clock, permits: Arc::new(Semaphore::new(0)), read_count: Arc::default(), background }
         }
 
-        fn last(&self) -> Seen<u64> {
-            let (let_go, asked, at) = (self.let_go.clone(), self.asked.clone(), self.clock.now());
-            self.background.last(|| async move {
+        fn latest_result(&self) -> Seen<u64> {
+            let (permits, asked, at) = (self.permits.clone(), self.read_count.clone(), self.clock.now());
+            self.background.latest_result(|| async move {
                 let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
-                let_go.acquire().await.expect("never closed").forget();
+                permits.acquire().await.expect("never closed").forget();
                 Seen::known(number, at)
             })
         }
 
-        fn later(&self, secs: u64) {
+        fn advance_clock(&self, secs: u64) {
             self.clock.0.fetch_add(secs, Ordering::Relaxed);
         }
 
-        async fn answers(&self, expected: u64) {
-            self.let_go.add_permits(1);
-            while self.last().any_age() != Some(&expected) {
+        async fn release_and_await(&self, expected: u64) {
+            self.permits.add_permits(1);
+            while self.latest_result().last_value() != Some(&expected) {
                 tokio::task::yield_now().await;
             }
         }
@@ -142,46 +143,49 @@ mod tests {
 
     #[tokio::test]
     async fn the_last_answer_is_shown_while_the_next_one_takes_minutes() {
-        let slow = Slow::new();
-        assert!(matches!(slow.last(), Seen::Unknown { why: Trouble::NotYet(_) }));
-        slow.later(119);
-        assert!(matches!(slow.last(), Seen::Unknown { why: Trouble::NotYet(_) }), "worth waiting for");
-        slow.later(1);
-        assert!(matches!(slow.last(), Seen::Unknown { why: Trouble::TooSlow(_) }), "a drain waits no longer");
-        slow.answers(1).await;
+        let slow = SlowBmc::new();
+        assert!(matches!(slow.latest_result(), Seen::Unknown { why: PortError::NotYet(_) }));
+        slow.advance_clock(119);
+        assert!(matches!(slow.latest_result(), Seen::Unknown { why: PortError::NotYet(_) }), "worth waiting for");
+        slow.advance_clock(1);
+        assert!(
+            matches!(slow.latest_result(), Seen::Unknown { why: PortError::TooSlow(_) }),
+            "a drain waits no longer"
+        );
+        slow.release_and_await(1).await;
         tokio::task::yield_now().await;
-        assert_eq!(slow.asked.load(Ordering::Relaxed), 2, "the next is on its way: a minute has passed");
-        slow.later(300);
-        assert_eq!(slow.last().any_age(), Some(&1));
-        assert_eq!(slow.asked.load(Ordering::Relaxed), 2, "never two at once");
-        slow.answers(2).await;
+        assert_eq!(slow.read_count.load(Ordering::Relaxed), 2, "the next is on its way: a minute has passed");
+        slow.advance_clock(300);
+        assert_eq!(slow.latest_result().last_value(), Some(&1));
+        assert_eq!(slow.read_count.load(Ordering::Relaxed), 2, "never two at once");
+        slow.release_and_await(2).await;
     }
 
     #[tokio::test]
     async fn a_quick_controller_is_asked_once_a_minute() {
-        let slow = Slow::new();
-        slow.last();
-        slow.answers(1).await;
-        slow.later(59);
-        slow.last();
+        let slow = SlowBmc::new();
+        slow.latest_result();
+        slow.release_and_await(1).await;
+        slow.advance_clock(59);
+        slow.latest_result();
         tokio::task::yield_now().await;
-        assert_eq!(slow.asked.load(Ordering::Relaxed), 1);
-        slow.later(1);
-        slow.last();
-        slow.answers(2).await;
+        assert_eq!(slow.read_count.load(Ordering::Relaxed), 1);
+        slow.advance_clock(1);
+        slow.latest_result();
+        slow.release_and_await(2).await;
     }
 
     #[tokio::test]
-    async fn a_reading_ends_with_whoever_wanted_it_and_what_is_forgotten_is_read_again() {
-        let slow = Slow::new();
-        slow.last();
-        slow.answers(1).await;
-        slow.background.forget();
-        assert!(matches!(slow.last(), Seen::Unknown { why: Trouble::NotYet(_) }));
+    async fn dropping_the_reader_aborts_its_read_and_invalidating_starts_a_new_one() {
+        let slow = SlowBmc::new();
+        slow.latest_result();
+        slow.release_and_await(1).await;
+        slow.background.invalidate();
+        assert!(matches!(slow.latest_result(), Seen::Unknown { why: PortError::NotYet(_) }));
         tokio::task::yield_now().await;
-        let let_go = Arc::downgrade(&slow.let_go);
+        let permits = Arc::downgrade(&slow.permits);
         drop(slow);
-        while let_go.strong_count() > 0 {
+        while permits.strong_count() > 0 {
             tokio::task::yield_now().await;
         }
     }

@@ -1,39 +1,39 @@
-//! What can go wrong between us and a management controller.
+//! Errors of calls to a BMC.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use pitlane_model::seen::Trouble;
-use pitlane_net::http::{Failure, Setup};
+use pitlane_model::seen::PortError;
+use pitlane_net::http::{HttpCallError, HttpSetupError};
 use reqwest::StatusCode;
 
 use crate::child::ChildError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BmcError {
-    // Configuration
+    // Configuration errors
     #[error("the BMC's address {0} cannot be asked")]
     Address(String),
     #[error("the client for a BMC: {0}")]
-    Setup(#[from] Setup),
+    Setup(#[from] HttpSetupError),
     #[error("writing {}", path.display())]
     File { path: PathBuf, source: std::io::Error },
     #[error("{0}")]
     Account(&'static str),
     #[error("the BMC shows {0} systems; name one of them with system:")]
-    Systems(usize),
+    SeveralSystems(usize),
 
-    // On the way
+    // Transport errors
     #[error("asking the BMC for {path}: {failure}")]
-    Call { path: String, failure: Failure },
+    Call { path: String, failure: HttpCallError },
     #[error("the BMC gave no answer within {0:?}")]
     TooSlow(Duration),
     #[error("the BMC no longer answers")]
-    Silent,
+    NoLongerAnswering,
     #[error("running {program}")]
     Program { program: &'static str, source: ChildError },
 
-    // Its answer
+    // Errors in the response
     #[error("the BMC does not accept our account ({status} for {path})")]
     Unauthorised { path: String, status: StatusCode },
     #[error("the BMC wants a licence for {path}{why}")]
@@ -45,19 +45,19 @@ pub enum BmcError {
     #[error("{program}: {words}")]
     ProgramFailed { program: &'static str, words: String },
     #[error("the BMC's answer: {0}")]
-    Garbled(String),
+    BadResponse(String),
     #[error("the BMC has no locate LED for {0} that can be read back")]
-    NoLamp(String),
+    NoLocatorLed(String),
 }
 
 impl BmcError {
-    /// The controller answers, and refuses this one page.
-    pub fn is_about_one_page(&self) -> bool {
+    /// Whether the BMC is answering, and refused only this one resource.
+    pub fn is_single_resource_error(&self) -> bool {
         matches!(self, Self::Licence { .. } | Self::Forbidden { .. } | Self::Status { .. })
     }
 }
 
-impl From<BmcError> for Trouble {
+impl From<BmcError> for PortError {
     fn from(error: BmcError) -> Self {
         let text = error.to_string();
         match error {
@@ -65,35 +65,29 @@ impl From<BmcError> for Trouble {
             | BmcError::Setup(_)
             | BmcError::File { .. }
             | BmcError::Account(_)
-            | BmcError::Systems(_) => Self::NotConfigured(text),
-            BmcError::Call { failure, .. } => failure.trouble(text),
-            BmcError::TooSlow(_) | BmcError::Silent => Self::TooSlow(text),
+            | BmcError::SeveralSystems(_) => Self::NotConfigured(text),
+            BmcError::Call { failure, .. } => failure.to_read_error(text),
+            BmcError::TooSlow(_) | BmcError::NoLongerAnswering => Self::TooSlow(text),
             BmcError::Program { source, .. } => match source {
-                ChildError::Missing { .. } => {
-                    Self::NotConfigured(format!("{source}: install freeipmi-tools"))
-                }
+                ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install freeipmi-tools")),
                 ChildError::TooSlow { .. } => Self::TooSlow(format!("{text}: {source}")),
-                _ => Self::Nonsense(format!("{text}: {source}")),
+                _ => Self::BadResponse(format!("{text}: {source}")),
             },
             BmcError::Unauthorised { .. }
             | BmcError::Licence { .. }
             | BmcError::Forbidden { .. }
-            | BmcError::NoLamp(_) => Self::Refused(text),
-            // A controller that is busy with itself answers 503 and its like.
+            | BmcError::NoLocatorLed(_) => Self::Refused(text),
+            // A busy BMC answers 503 or another server error.
             BmcError::Status { status, .. } if status.is_server_error() => Self::Unreachable(text),
             BmcError::Status { .. } => Self::Refused(text),
-            BmcError::ProgramFailed { ref words, .. }
-                if words.contains("timeout") || words.contains("timed out") =>
-            {
+            BmcError::ProgramFailed { ref words, .. } if words.contains("timeout") || words.contains("timed out") => {
                 Self::TooSlow(text)
             }
-            BmcError::ProgramFailed { ref words, .. }
-                if words.contains("password") || words.contains("privilege") =>
-            {
+            BmcError::ProgramFailed { ref words, .. } if words.contains("password") || words.contains("privilege") => {
                 Self::Refused(text)
             }
             BmcError::ProgramFailed { .. } => Self::Unreachable(text),
-            BmcError::Garbled(_) => Self::Nonsense(text),
+            BmcError::BadResponse(_) => Self::BadResponse(text),
         }
     }
 }

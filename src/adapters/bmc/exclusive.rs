@@ -1,23 +1,23 @@
-//! One question at a time to one controller: its processor is small, and its sessions are few.
+//! Allows one request at a time per BMC, because a BMC has a small processor and few sessions.
 //!
-//! Several nodes may share a controller, and for a moment after the configuration was read again the old and the new
-//! adapter know the same one. So the locks are the process's, by address.
+//! Several nodes may share a BMC, and just after a configuration reload the old and the new adapter both use it. The
+//! locks are therefore process-wide, keyed by address.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-/// Held for one question and its answer. Waiting is in order, so a long list of parts keeps no lamp waiting for long.
-pub(super) type Exclusive = tokio::sync::Mutex<()>;
+/// Held for one request and its response. The lock is fair, so a long parts list does not delay an LED switch for long.
+pub(super) type BmcLock = tokio::sync::Mutex<()>;
 
-static CONTROLLERS: Mutex<BTreeMap<String, Weak<Exclusive>>> = Mutex::new(BTreeMap::new());
+static LOCKS_BY_ADDRESS: Mutex<BTreeMap<String, Weak<BmcLock>>> = Mutex::new(BTreeMap::new());
 
-pub(super) fn of(address: &str) -> Arc<Exclusive> {
-    let mut controllers = CONTROLLERS.lock().unwrap_or_else(PoisonError::into_inner);
+pub(super) fn lock_for_address(address: &str) -> Arc<BmcLock> {
+    let mut controllers = LOCKS_BY_ADDRESS.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(known) = controllers.get(address).and_then(Weak::upgrade) {
         return known;
     }
     controllers.retain(|_, lock| lock.strong_count() > 0);
-    let new = Arc::new(Exclusive::default());
+    let new = Arc::new(BmcLock::default());
     controllers.insert(address.to_owned(), Arc::downgrade(&new));
     new
 }

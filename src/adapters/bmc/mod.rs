@@ -1,7 +1,7 @@
-//! The machines' management controllers, each by the protocol that it speaks.
+//! The machines' management controllers (BMCs), over Redfish or IPMI.
 //!
-//! Nothing here switches a machine's power: it reads, and it switches lamps. Controllers are slow, so they are read in the
-//! background, and each look gets the last answer with its time.
+//! This adapter reads, and switches locator LEDs; it never switches power. BMCs are slow, so they are read in the
+//! background, and each observation gets the last result with its time.
 
 mod background;
 mod error;
@@ -15,28 +15,28 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use background::Background;
+use background::BackgroundReader;
 pub use error::BmcError;
 pub use ipmi::IpmiConfig;
+use pitlane_model::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{BmcView, Inventory, LocateTarget};
-use pitlane_model::reach::Call;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::step::Switch;
-use pitlane_ports::{Bmc, Clock};
+use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::OnOff;
+use pitlane_ports::{BmcPort, Clock};
 pub use redfish::RedfishConfig;
 
-/// One whole list of parts: a drive may take eleven seconds, a first list of sensors minutes.
-const LIST_MAX: Duration = Duration::from_secs(420);
-/// Lists begin so far apart.
-const LIST_APART: Duration = Duration::from_secs(60);
-/// Power and lamps, while a list is read beside it.
-const VIEW_MAX: Duration = Duration::from_secs(120);
-const VIEW_APART: Duration = Duration::from_secs(5);
+/// The deadline for a complete parts list. One drive may take eleven seconds, and the first sensor list minutes.
+const INVENTORY_TIMEOUT: Duration = Duration::from_secs(420);
+/// The minimum time between the starts of two reads of the parts list.
+const INVENTORY_INTERVAL: Duration = Duration::from_secs(60);
+/// The deadline for reading power and LEDs, which may share the BMC with a read of the parts list.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(120);
+const STATUS_INTERVAL: Duration = Duration::from_secs(5);
 
-/// What pitlane can say to controllers. Nothing of it switches power.
-pub fn statement() -> Vec<Call> {
-    [redfish::statement(), ipmi::statement()].concat()
+/// Returns every call that pitlane can make to a BMC. None of them switches power.
+pub fn list_calls() -> Vec<ExternalCall> {
+    [redfish::list_calls(), ipmi::list_calls()].concat()
 }
 
 /// How one machine's controller is reached.
@@ -46,44 +46,44 @@ pub enum BmcConfig {
     Ipmi(IpmiConfig),
 }
 
-enum Controller {
-    Redfish(Box<redfish::Redfish>),
-    Ipmi(ipmi::Ipmi),
+enum BmcClient {
+    Redfish(Box<redfish::RedfishClient>),
+    Ipmi(ipmi::IpmiClient),
 }
 
-impl Controller {
-    async fn look(&self) -> Result<BmcView, BmcError> {
+impl BmcClient {
+    async fn read_status(&self) -> Result<BmcView, BmcError> {
         match self {
-            Self::Redfish(redfish) => redfish.look().await,
-            Self::Ipmi(ipmi) => ipmi.look().await,
+            Self::Redfish(redfish) => redfish.read_status().await,
+            Self::Ipmi(ipmi) => ipmi.read_status().await,
         }
     }
 
-    async fn inventory(&self) -> Result<Inventory, BmcError> {
+    async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
         match self {
-            Self::Redfish(redfish) => redfish.inventory().await,
-            Self::Ipmi(ipmi) => ipmi.inventory().await,
+            Self::Redfish(redfish) => redfish.read_inventory().await,
+            Self::Ipmi(ipmi) => ipmi.read_inventory().await,
         }
     }
 }
 
-struct Machine {
-    controller: Arc<Controller>,
-    view: Background<BmcView>,
-    parts: Background<Inventory>,
+struct MachineBmc {
+    controller: Arc<BmcClient>,
+    view: BackgroundReader<BmcView>,
+    parts: BackgroundReader<PartInventory>,
 }
 
-/// Every controller that pitlane may ask.
-pub struct Bmcs {
-    machines: BTreeMap<NodeName, Machine>,
+/// The BMCs of all configured machines.
+pub struct BmcAdapter {
+    machines: BTreeMap<NodeName, MachineBmc>,
     clock: Arc<dyn Clock>,
 }
 
-impl Bmcs {
-    /// Nothing is sent yet. `private`: our own directory, for the files that keep passwords off the command line.
+impl BmcAdapter {
+    /// Sends nothing yet. `private` is our own directory, for the files that keep passwords off the command line.
     ///
     /// # Errors
-    /// A matter of configuration: addresses, certificates, files.
+    /// An address, a certificate or a file is configured wrongly.
     pub fn new(
         nodes: BTreeMap<NodeName, BmcConfig>,
         private: PathBuf,
@@ -91,13 +91,13 @@ impl Bmcs {
     ) -> Result<Self, BmcError> {
         let machine = |(node, config): (NodeName, BmcConfig)| {
             let controller = match config {
-                BmcConfig::Redfish(config) => Controller::Redfish(Box::new(redfish::Redfish::new(config)?)),
-                BmcConfig::Ipmi(config) => Controller::Ipmi(ipmi::Ipmi::new(&node, config, &private)?),
+                BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(redfish::RedfishClient::new(config)?)),
+                BmcConfig::Ipmi(config) => BmcClient::Ipmi(ipmi::IpmiClient::new(&node, config, &private)?),
             };
-            let machine = Machine {
+            let machine = MachineBmc {
                 controller: Arc::new(controller),
-                view: Background::new(VIEW_APART, clock.clone()),
-                parts: Background::new(LIST_APART, clock.clone()),
+                view: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
+                parts: BackgroundReader::new(INVENTORY_INTERVAL, clock.clone()),
             };
             Ok::<_, BmcError>((node, machine))
         };
@@ -105,66 +105,66 @@ impl Bmcs {
         Ok(Self { machines, clock })
     }
 
-    fn machine(&self, node: &NodeName) -> Result<&Machine, Trouble> {
-        let none = || Trouble::NotConfigured(format!("no BMC of {node} is configured"));
+    fn bmc_of_node(&self, node: &NodeName) -> Result<&MachineBmc, PortError> {
+        let none = || PortError::NotConfigured(format!("no BMC of {node} is configured"));
         self.machines.get(node).ok_or_else(none)
     }
 
-    /// Power and locate LEDs, read while the caller waits.
-    pub async fn read_view(&self, node: &NodeName) -> Seen<BmcView> {
-        match self.machine(node) {
-            Ok(machine) => seen(&*self.clock, machine.controller.look()).await,
+    /// Reads the power state and locator LEDs directly, not in the background.
+    pub async fn read_status_now(&self, node: &NodeName) -> Seen<BmcView> {
+        match self.bmc_of_node(node) {
+            Ok(machine) => into_seen(&*self.clock, machine.controller.read_status()).await,
             Err(why) => why.into(),
         }
     }
 
-    /// The parts, read while the caller waits: minutes.
-    pub async fn read_parts(&self, node: &NodeName) -> Seen<Inventory> {
-        match self.machine(node) {
-            Ok(machine) => seen(&*self.clock, machine.controller.inventory()).await,
+    /// Reads the parts list directly, not in the background. That can take minutes.
+    pub async fn read_inventory_now(&self, node: &NodeName) -> Seen<PartInventory> {
+        match self.bmc_of_node(node) {
+            Ok(machine) => into_seen(&*self.clock, machine.controller.read_inventory()).await,
             Err(why) => why.into(),
         }
     }
 }
 
 #[async_trait]
-impl Bmc for Bmcs {
-    async fn look(&self, node: &NodeName) -> Seen<BmcView> {
-        let machine = match self.machine(node) {
+impl BmcPort for BmcAdapter {
+    async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView> {
+        let machine = match self.bmc_of_node(node) {
             Ok(machine) => machine,
             Err(why) => return why.into(),
         };
         let (controller, clock) = (machine.controller.clone(), self.clock.clone());
-        machine.view.last(|| async move { seen(&*clock, controller.look()).await })
+        machine.view.latest_result(|| async move { into_seen(&*clock, controller.read_status()).await })
     }
 
-    async fn inventory(&self, node: &NodeName) -> Seen<Inventory> {
-        let machine = match self.machine(node) {
+    async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
+        let machine = match self.bmc_of_node(node) {
             Ok(machine) => machine,
             Err(why) => return why.into(),
         };
         let (controller, clock) = (machine.controller.clone(), self.clock.clone());
-        machine.parts.last(|| async move { seen(&*clock, controller.inventory()).await })
+        machine.parts.latest_result(|| async move { into_seen(&*clock, controller.read_inventory()).await })
     }
 
-    async fn locate(&self, node: &NodeName, target: &LocateTarget, to: Switch) -> Result<(), Trouble> {
-        let machine = self.machine(node)?;
-        machine.view.forget();
+    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
+        let machine = self.bmc_of_node(node)?;
+        machine.view.invalidate();
         let switched = match &*machine.controller {
-            Controller::Redfish(redfish) => redfish.locate(target, to).await,
-            Controller::Ipmi(ipmi) => ipmi.locate(target, to).await,
+            BmcClient::Redfish(redfish) => redfish.switch_locator_led(target, to).await,
+            BmcClient::Ipmi(ipmi) => ipmi.switch_locator_led(target, to).await,
         };
-        // Whatever became of it: what was read of the lamps meanwhile tells nothing.
-        machine.view.forget();
+        // Whether or not the switch succeeded, any LED state read in the meantime is unreliable.
+        machine.view.invalidate();
         Ok(switched?)
     }
 }
 
-async fn seen<T>(clock: &dyn Clock, answer: impl Future<Output = Result<T, BmcError>>) -> Seen<T> {
-    // Dated before the question, so that its age is never understated.
+async fn into_seen<T>(clock: &dyn Clock, answer: impl Future<Output = Result<T, BmcError>>) -> Seen<T> {
+    // Take the time before the request, so that the result's age is never understated.
     let at = clock.now();
     match answer.await {
         Ok(value) => Seen::known(value, at),
-        Err(why) => Trouble::from(why).into(),
+        Err(why) => PortError::from(why).into(),
     }
 }

@@ -1,13 +1,13 @@
-//! Everything we ever say to Ceph: a closed list. What is not here cannot be asked for, whatever the key allows.
+//! The complete list of commands that pitlane sends to Ceph. Nothing else can be sent, whatever the key allows.
 
 use std::collections::BTreeSet;
 
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::{HostName, OsdId};
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_model::step::Switch;
+use pitlane_model::step::OnOff;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Command {
+pub enum CephCommand {
     QuorumStatus,
     Status,
     OsdTree,
@@ -16,20 +16,22 @@ pub enum Command {
     OsdMetadata,
     CrushRules,
     FsDump,
-    /// `mon`, `mgr` or `mds`: on which machines they run. Asked for only where their names do not say it.
+    /// Reads on which machines the `mon`, `mgr` or `mds` daemons run. Used only for daemons that are not named after
+    /// their host.
     Metadata(&'static str),
-    /// How many placement groups each OSD holds. Asked for only where `ok-to-stop` counted none.
+    /// Reads how many placement groups each OSD holds. Used only if `ok-to-stop` counted none.
     OsdDf,
-    /// One joint question; answers per OSD say nothing about a host.
+    /// Asks about all OSDs together; separate answers per OSD prove nothing about a host.
     OkToStop(BTreeSet<OsdId>),
-    /// One name a call: in a list, one bad name is only a line on stderr.
-    Noout(HostName, Switch),
+    /// Takes one host per call, because in a list a bad name only causes a line on stderr.
+    Noout(HostName, OnOff),
     FailMgr(String),
 }
 
-impl Command {
-    /// The words, spelled out: the client completes abbreviations, so a short form might mean something else one day.
-    pub fn words(&self) -> Vec<String> {
+impl CephCommand {
+    /// Returns the arguments, spelled out in full: the client completes abbreviations, so a short form might change its
+    /// meaning.
+    pub fn to_args(&self) -> Vec<String> {
         let fixed = |words: &[&str]| words.iter().map(|&w| w.to_owned()).collect();
         match self {
             Self::QuorumStatus => fixed(&["quorum_status"]),
@@ -46,14 +48,14 @@ impl Command {
                 let ids = ids.iter().map(OsdId::to_string);
                 ["osd", "ok-to-stop"].map(str::to_owned).into_iter().chain(ids).collect()
             }
-            Self::Noout(host, Switch::On) => fixed(&["osd", "set-group", "noout", host.as_str()]),
-            Self::Noout(host, Switch::Off) => fixed(&["osd", "unset-group", "noout", host.as_str()]),
+            Self::Noout(host, OnOff::On) => fixed(&["osd", "set-group", "noout", host.as_str()]),
+            Self::Noout(host, OnOff::Off) => fixed(&["osd", "unset-group", "noout", host.as_str()]),
             Self::FailMgr(name) => fixed(&["mgr", "fail", name]),
         }
     }
 
-    /// One of each, with what is filled in as capitals.
-    pub fn all() -> Vec<Self> {
+    /// Returns one command of each kind, with upper-case placeholders as arguments.
+    pub fn all_examples() -> Vec<Self> {
         let host = || HostName::from("HOST");
         vec![
             Self::QuorumStatus,
@@ -69,52 +71,52 @@ impl Command {
             Self::OsdMetadata,
             Self::CrushRules,
             Self::OkToStop([OsdId(0)].into()),
-            Self::Noout(host(), Switch::On),
-            Self::Noout(host(), Switch::Off),
+            Self::Noout(host(), OnOff::On),
+            Self::Noout(host(), OnOff::Off),
             Self::FailMgr("MGR".to_owned()),
         ]
     }
 
-    /// The capability that it needs, and whether it changes anything.
-    pub(super) fn needs(&self) -> (&'static str, Effect) {
+    /// Returns the capability that the command needs, and whether it changes anything.
+    pub(super) fn capability_and_effect(&self) -> (&'static str, CallEffect) {
         match self {
             Self::QuorumStatus | Self::Status | Self::OsdTree | Self::OsdDump | Self::MgrDump => {
-                ("mon 'allow r'", Effect::Read)
+                ("mon 'allow r'", CallEffect::Read)
             }
             Self::OsdMetadata | Self::CrushRules | Self::FsDump | Self::Metadata(_) => {
-                ("mon 'allow r'", Effect::Read)
+                ("mon 'allow r'", CallEffect::Read)
             }
-            Self::OkToStop(_) | Self::OsdDf => ("mon 'allow r', mgr 'allow r'", Effect::Read),
-            Self::Noout(_, Switch::On) => {
-                (r#"mon 'allow command "osd set-group" with flags=noout'"#, Effect::Change)
+            Self::OkToStop(_) | Self::OsdDf => ("mon 'allow r', mgr 'allow r'", CallEffect::Read),
+            Self::Noout(_, OnOff::On) => {
+                (r#"mon 'allow command "osd set-group" with flags=noout'"#, CallEffect::Change)
             }
-            Self::Noout(_, Switch::Off) => {
-                (r#"mon 'allow command "osd unset-group" with flags=noout'"#, Effect::Change)
+            Self::Noout(_, OnOff::Off) => {
+                (r#"mon 'allow command "osd unset-group" with flags=noout'"#, CallEffect::Change)
             }
-            Self::FailMgr(_) => (r#"mon 'allow command "mgr fail"'"#, Effect::Change),
+            Self::FailMgr(_) => (r#"mon 'allow command "mgr fail"'"#, CallEffect::Change),
         }
     }
 
-    /// What pitlane can say to Ceph.
-    pub fn statement() -> Vec<Call> {
+    /// Returns every command that pitlane can send to Ceph.
+    pub fn list_calls() -> Vec<ExternalCall> {
         let describe = |command: Self| {
-            let (needs, effect) = command.needs();
+            let (needs, effect) = command.capability_and_effect();
             let words = match &command {
                 Self::OkToStop(_) => "osd ok-to-stop ID...".to_owned(),
-                command => command.text(),
+                command => command.command_line(),
             };
-            Call::new(System::Ceph, "run", format!("ceph {words}"), effect, needs)
+            ExternalCall::new(ExternalSystem::Ceph, "run", format!("ceph {words}"), effect, needs)
         };
-        Self::all().into_iter().map(describe).collect()
+        Self::all_examples().into_iter().map(describe).collect()
     }
 
-    /// For messages, and to find it in a recording.
-    pub fn text(&self) -> String {
-        self.words().join(" ")
+    /// Returns the command as one line, for messages and as the key in recordings.
+    pub fn command_line(&self) -> String {
+        self.to_args().join(" ")
     }
 }
 
-/// A name that may stand in a command: nothing that the client could read as an option, a list or a pattern.
+/// Whether a name is safe as an argument, so that the client cannot read it as an option, a list or a pattern.
 pub fn is_plain_name(name: &str) -> bool {
     (1..=128).contains(&name.len())
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -127,9 +129,9 @@ mod tests {
 
     #[test]
     fn a_host_is_asked_about_as_a_whole() {
-        let both = Command::OkToStop([OsdId(3), OsdId(2)].into());
-        assert_eq!(both.text(), "osd ok-to-stop 2 3");
-        assert_eq!(Command::Noout("node2".into(), Switch::Off).text(), "osd unset-group noout node2");
+        let both = CephCommand::OkToStop([OsdId(3), OsdId(2)].into());
+        assert_eq!(both.command_line(), "osd ok-to-stop 2 3");
+        assert_eq!(CephCommand::Noout("node2".into(), OnOff::Off).command_line(), "osd unset-group noout node2");
     }
 
     #[test]

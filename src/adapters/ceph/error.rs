@@ -1,13 +1,13 @@
-//! What can go wrong between us and Ceph, told from the exit code and the client's own words.
+//! Errors of calls to Ceph, classified by the client's exit code and error text.
 //!
-//! The exit code and the errno decide where they can: texts change between releases.
+//! The exit code and the errno decide where possible, because texts change between releases.
 
 use std::time::Duration;
 
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use super::runner::Answer;
-use crate::child::{ChildError, last_words};
+use super::runner::CephOutput;
+use crate::child::{ChildError, last_error_line};
 
 #[derive(Debug, thiserror::Error)]
 pub enum CephError {
@@ -17,7 +17,7 @@ pub enum CephError {
     TooSlow { command: String, limit: Duration },
     #[error("no monitor let us in: {text}")]
     NoMonitor { text: String },
-    /// Whatever the monitors say without a majority may be old, HEALTH_OK included.
+    /// Without quorum, anything that the monitors report may be old, including HEALTH_OK.
     #[error("the monitors have no quorum ({have} of {all} agree)")]
     NoQuorum { have: usize, all: usize },
     #[error("the keyring file is missing")]
@@ -31,25 +31,25 @@ pub enum CephError {
     #[error("`ceph {command}` was refused with {rc}: {text}")]
     Refused { command: String, rc: i32, text: String },
     #[error("{0}")]
-    Unwilling(String),
+    InvalidRequest(String),
     #[error("the answer to `ceph {command}`: {why}")]
-    Garbled { command: String, why: String },
-    /// A manager that just took over does not know the placement groups yet.
+    BadResponse { command: String, why: String },
+    /// A manager that has just taken over does not know the placement groups yet.
     #[error("the manager does not know all placement groups yet: {text}")]
     NotYet { text: String },
-    /// Done by its own word, and not there when we looked.
+    /// The command reported success, but reading back showed no effect.
     #[error("`ceph {command}` said that it is done, but it is not: {why}")]
     NotDone { command: String, why: String },
 }
 
 impl CephError {
-    /// What a client that left with `answer.rc` (not 0) wanted to say.
-    pub fn of(command: &str, answer: &Answer) -> Self {
+    /// Classifies the output of a client that exited with a code other than 0.
+    pub fn from_output(command: &str, answer: &CephOutput) -> Self {
         let stderr = answer.stderr.as_str();
-        let (command, text) = (command.to_owned(), last_words(stderr));
+        let (command, text) = (command.to_owned(), last_error_line(stderr));
         let connecting = stderr.contains("error connecting to the cluster");
-        // Never by the word "keyring": the client complains that there is none where its configuration points to, and
-        // goes on with the one that we gave it.
+        // Do not match on the word "keyring": the client warns if its configured keyring is missing, and then continues
+        // with the one that we passed.
         match answer.rc {
             13 if connecting => Self::KeyUnknown,
             13 => Self::Denied { command, text },
@@ -62,26 +62,24 @@ impl CephError {
         }
     }
 
-    /// An effect asked for may have happened although this is an error.
-    pub fn leaves_doubt(&self) -> bool {
+    /// Whether the requested change may have happened despite this error.
+    pub fn may_have_taken_effect(&self) -> bool {
         match self {
-            Self::TooSlow { .. } | Self::Garbled { .. } => true,
-            Self::Client { source, .. } => {
-                !matches!(source, ChildError::Missing { .. } | ChildError::Start { .. })
-            }
+            Self::TooSlow { .. } | Self::BadResponse { .. } => true,
+            Self::Client { source, .. } => !matches!(source, ChildError::Missing { .. } | ChildError::Start { .. }),
             _ => false,
         }
     }
 }
 
-impl From<CephError> for Trouble {
+impl From<CephError> for PortError {
     fn from(error: CephError) -> Self {
         let text = error.to_string();
         match error {
             CephError::Client { source, .. } => match source {
                 ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install ceph-common")),
                 ChildError::TooSlow { .. } => Self::TooSlow(format!("{text}: {source}")),
-                _ => Self::Nonsense(format!("{text}: {source}")),
+                _ => Self::BadResponse(format!("{text}: {source}")),
             },
             CephError::TooSlow { .. } | CephError::NotYet { .. } => Self::TooSlow(text),
             CephError::NoMonitor { .. } | CephError::NoQuorum { .. } => Self::Unreachable(text),
@@ -89,8 +87,8 @@ impl From<CephError> for Trouble {
             CephError::KeyUnknown
             | CephError::Denied { .. }
             | CephError::Refused { .. }
-            | CephError::Unwilling(_) => Self::Refused(text),
-            CephError::Garbled { .. } | CephError::NotDone { .. } => Self::Nonsense(text),
+            | CephError::InvalidRequest(_) => Self::Refused(text),
+            CephError::BadResponse { .. } | CephError::NotDone { .. } => Self::BadResponse(text),
         }
     }
 }

@@ -1,24 +1,24 @@
-//! Which OSD stands in which host bucket, and which bucket is which member of the cluster.
+//! Maps OSDs to CRUSH host buckets, and buckets to members of the cluster.
 //!
-//! A bucket's name is often the member's name, and often not. We never guess: the OSDs themselves say on which host
-//! they run, and a member is mapped only if everything fits together, one bucket to one member.
+//! A bucket is not always named after its member, so nothing is guessed from names. The OSDs report the host on which
+//! they run, and a member is mapped only if exactly one bucket matches it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::Osd;
 
-use super::command::Command;
+use super::command::CephCommand;
 use super::error::CephError;
-use super::wire::{Metadata, Tree, TreeNode};
+use super::wire::{OsdTreeResponse, RawOsdMetadata, RawTreeNode};
 
-/// Every OSD in the tree. Stray ones hold no data by CRUSH's rules and are in no bucket: they are left out.
+/// Returns every OSD in the tree. Stray OSDs are in no bucket and hold no data by CRUSH's rules, so they are left out.
 ///
 /// # Errors
-/// A tree that contradicts itself.
-pub fn osds(tree: &Tree) -> Result<BTreeMap<OsdId, Osd>, CephError> {
-    let garbled = |why: String| CephError::Garbled { command: Command::OsdTree.text(), why };
-    let parents: BTreeMap<i64, &TreeNode> = tree
+/// The tree is inconsistent.
+pub fn osds_from_tree(tree: &OsdTreeResponse) -> Result<BTreeMap<OsdId, Osd>, CephError> {
+    let garbled = |why: String| CephError::BadResponse { command: CephCommand::OsdTree.command_line(), why };
+    let parents: BTreeMap<i64, &RawTreeNode> = tree
         .nodes
         .iter()
         .filter(|node| node.id < 0)
@@ -32,25 +32,19 @@ pub fn osds(tree: &Tree) -> Result<BTreeMap<OsdId, Osd>, CephError> {
         let id = u32::try_from(node.id).map_err(|_| garbled(format!("OSD {} is below zero", node.id)))?;
         let status = node.status.as_deref().ok_or_else(|| garbled(format!("OSD {id} has no status")))?;
         let weight = node.reweight.ok_or_else(|| garbled(format!("OSD {id} has no reweight")))?;
-        let host = HostName(host_above(parent, &parents).name.clone());
+        let host = HostName(find_host_bucket(parent, &parents).name.clone());
         osds.insert(
             OsdId(id),
-            Osd {
-                host,
-                up: status == "up",
-                r#in: weight > 0.0,
-                version: None,
-                class: node.device_class.clone(),
-            },
+            Osd { host, up: status == "up", r#in: weight > 0.0, version: None, class: node.device_class.clone() },
         );
     }
     Ok(osds)
 }
 
-/// The host bucket that an OSD stands in; its own parent where there is none above it (no member is mapped to that).
-fn host_above<'a>(start: &'a TreeNode, parents: &BTreeMap<i64, &'a TreeNode>) -> &'a TreeNode {
+/// Returns the host bucket at or above `start`. If there is none, returns `start`, to which no member is mapped.
+fn find_host_bucket<'a>(start: &'a RawTreeNode, parents: &BTreeMap<i64, &'a RawTreeNode>) -> &'a RawTreeNode {
     let mut bucket = start;
-    // Bounded by the tree's size: a tree that bites its own tail must not hold us.
+    // The loop is bounded by the tree's size, in case the tree has a cycle.
     for _ in 0..=parents.len() {
         if bucket.kind == "host" {
             return bucket;
@@ -63,39 +57,44 @@ fn host_above<'a>(start: &'a TreeNode, parents: &BTreeMap<i64, &'a TreeNode>) ->
     start
 }
 
-/// Is there a host bucket of this very name? A rack, a root, an OSD or a device class is none.
-pub fn is_host(tree: &Tree, name: &HostName) -> bool {
+/// Whether a host bucket has exactly this name. Racks, roots, OSDs and device classes do not count.
+pub fn is_host_bucket(tree: &OsdTreeResponse, name: &HostName) -> bool {
     tree.nodes.iter().any(|node| node.kind == "host" && node.name == name.0)
 }
 
-/// OSDs to which CRUSH gives nothing.
-pub fn weightless(tree: &Tree) -> BTreeSet<OsdId> {
+/// Returns the OSDs with a CRUSH weight of zero.
+pub fn zero_weight_osds(tree: &OsdTreeResponse) -> BTreeSet<OsdId> {
     let nothing = tree.nodes.iter().filter(|node| node.kind == "osd" && node.crush_weight == Some(0.0));
     nothing.filter_map(|node| u32::try_from(node.id).ok().map(OsdId)).collect()
 }
 
-/// Member → bucket, as far as there is no doubt.
-pub type Members = BTreeMap<NodeName, HostName>;
-/// Member → its buckets, where an administrator has split them by disk type: `pve1` and `pve1-ssd`.
-pub type Split = BTreeMap<NodeName, BTreeSet<HostName>>;
+/// The host bucket of each member that has exactly one.
+pub type BucketByMember = BTreeMap<NodeName, HostName>;
+/// The buckets of each member that has several, such as `pve1` and `pve1-ssd` split by disk type.
+pub type SplitBuckets = BTreeMap<NodeName, BTreeSet<HostName>>;
 
-/// In doubt are buckets whose OSDs run on two machines, for example after a disk was carried over: they are in neither map.
-pub fn members(osds: &BTreeMap<OsdId, Osd>, metadata: &[Metadata], tree: &Tree) -> (Members, Split) {
+/// A bucket whose OSDs run on two machines, for example after a disk was moved, is ambiguous and appears in neither
+/// map.
+pub fn map_members_to_buckets(
+    osds: &BTreeMap<OsdId, Osd>,
+    metadata: &[RawOsdMetadata],
+    tree: &OsdTreeResponse,
+) -> (BucketByMember, SplitBuckets) {
     let mut runs_on: BTreeMap<&HostName, BTreeSet<NodeName>> = BTreeMap::new();
     let mut stands_in: BTreeMap<NodeName, BTreeSet<&HostName>> = BTreeMap::new();
     for daemons in metadata {
         let Some(osd) = u32::try_from(daemons.id).ok().and_then(|id| osds.get(&OsdId(id))) else {
             continue;
         };
-        let Some(name) = daemons.hostname.as_deref().map(short).filter(|name| !name.is_empty()) else {
+        let Some(name) = daemons.hostname.as_deref().map(short_host_name).filter(|name| !name.is_empty()) else {
             continue;
         };
         runs_on.entry(&osd.host).or_default().insert(name.into());
         stands_in.entry(name.into()).or_default().insert(&osd.host);
     }
-    let (mut members, mut split) = (Members::new(), Split::new());
+    let (mut members, mut split) = (BucketByMember::new(), SplitBuckets::new());
     for (member, buckets) in stands_in {
-        if !buckets.iter().all(|bucket| runs_on[bucket].len() == 1 && is_host(tree, bucket)) {
+        if !buckets.iter().all(|bucket| runs_on[bucket].len() == 1 && is_host_bucket(tree, bucket)) {
             continue;
         }
         let mut buckets: Vec<HostName> = buckets.into_iter().cloned().collect();
@@ -107,8 +106,8 @@ pub fn members(osds: &BTreeMap<OsdId, Osd>, metadata: &[Metadata], tree: &Tree) 
     (members, split)
 }
 
-/// A member's name is its host name's first label; some machines report the whole one.
-pub fn short(hostname: &str) -> &str {
+/// A member's name is the first label of its host name, but some machines report the full name.
+pub fn short_host_name(hostname: &str) -> &str {
     hostname.split('.').next().unwrap_or_default()
 }
 
@@ -116,9 +115,9 @@ pub fn short(hostname: &str) -> &str {
 mod tests {
     use super::*;
 
-    /// Buckets as (name, type, OSDs); every OSD is up and in.
-    fn tree(buckets: &[(&str, &str, &[i64])]) -> Tree {
-        let bucket = |(n, &(name, kind, ids)): (usize, &(&str, &str, &[i64]))| TreeNode {
+    /// Builds a tree from buckets given as (name, type, OSDs). Every OSD is up and in.
+    fn tree_with_buckets(buckets: &[(&str, &str, &[i64])]) -> OsdTreeResponse {
+        let bucket = |(n, &(name, kind, ids)): (usize, &(&str, &str, &[i64]))| RawTreeNode {
             id: -(n as i64) - 2,
             name: name.into(),
             kind: kind.into(),
@@ -128,7 +127,7 @@ mod tests {
             crush_weight: None,
             device_class: None,
         };
-        let osd = |&id: &i64| TreeNode {
+        let osd = |&id: &i64| RawTreeNode {
             id,
             name: format!("osd.{id}"),
             kind: "osd".into(),
@@ -138,22 +137,22 @@ mod tests {
             crush_weight: Some(1.0),
             device_class: None,
         };
-        let mut nodes: Vec<TreeNode> = buckets.iter().enumerate().map(bucket).collect();
+        let mut nodes: Vec<RawTreeNode> = buckets.iter().enumerate().map(bucket).collect();
         nodes.extend(buckets.iter().flat_map(|(_, _, ids)| ids.iter().map(osd)));
-        Tree { nodes }
+        OsdTreeResponse { nodes }
     }
 
-    fn mapped(buckets: &[(&str, &str, &[i64])], daemons: &[(i64, &str)]) -> Vec<(String, String)> {
-        let tree = tree(buckets);
-        let osds = osds(&tree).expect("a sound tree");
-        let daemons: Vec<Metadata> = daemons
+    fn mapped_members(buckets: &[(&str, &str, &[i64])], daemons: &[(i64, &str)]) -> Vec<(String, String)> {
+        let tree = tree_with_buckets(buckets);
+        let osds = osds_from_tree(&tree).expect("a sound tree");
+        let daemons: Vec<RawOsdMetadata> = daemons
             .iter()
-            .map(|&(id, h)| Metadata { id, hostname: Some(h.into()), ceph_version_short: None })
+            .map(|&(id, h)| RawOsdMetadata { id, hostname: Some(h.into()), ceph_version_short: None })
             .collect();
-        members(&osds, &daemons, &tree).0.into_iter().map(|(node, host)| (node.0, host.0)).collect()
+        map_members_to_buckets(&osds, &daemons, &tree).0.into_iter().map(|(node, host)| (node.0, host.0)).collect()
     }
 
-    fn pair(node: &str, host: &str) -> (String, String) {
+    fn member_and_bucket(node: &str, host: &str) -> (String, String) {
         (node.into(), host.into())
     }
 
@@ -161,39 +160,42 @@ mod tests {
     fn a_bucket_is_known_by_its_osds_not_by_its_name() {
         let buckets: [(&str, &str, &[i64]); 2] = [("rack1-a", "host", &[0, 1]), ("pve1", "host", &[2])];
         let daemons = [(0, "pve1.example.net"), (1, "pve1"), (2, "pve2")];
-        assert_eq!(mapped(&buckets, &daemons), [pair("pve1", "rack1-a"), pair("pve2", "pve1")]);
+        assert_eq!(
+            mapped_members(&buckets, &daemons),
+            [member_and_bucket("pve1", "rack1-a"), member_and_bucket("pve2", "pve1")]
+        );
     }
 
     #[test]
     fn ambiguous_hosts_are_not_mapped() {
         let two_machines: [(&str, &str, &[i64]); 2] = [("a", "host", &[0, 1]), ("b", "host", &[2])];
-        assert_eq!(mapped(&two_machines, &[(0, "pve1"), (1, "pve2"), (2, "pve2")]), []);
+        assert_eq!(mapped_members(&two_machines, &[(0, "pve1"), (1, "pve2"), (2, "pve2")]), []);
         let bare: [(&str, &str, &[i64]); 1] = [("default", "root", &[0])];
-        assert_eq!(mapped(&bare, &[(0, "pve1")]), []);
+        assert_eq!(mapped_members(&bare, &[(0, "pve1")]), []);
     }
 
     #[test]
-    fn an_osd_that_never_started_raises_no_doubt_and_a_stray_one_is_nowhere() {
-        let mut tree = tree(&[("a", "host", &[0, 1])]);
+    fn stray_and_never_started_osds_do_not_prevent_the_mapping() {
+        let mut tree = tree_with_buckets(&[("a", "host", &[0, 1])]);
         tree.nodes[0].children.pop();
-        let osds = osds(&tree).expect("a sound tree");
+        let osds = osds_from_tree(&tree).expect("a sound tree");
         assert_eq!(osds.keys().collect::<Vec<_>>(), [&OsdId(0)]);
         let daemons = [
-            Metadata { id: 0, hostname: Some("pve1".into()), ceph_version_short: None },
-            Metadata { id: 1, hostname: None, ceph_version_short: None },
+            RawOsdMetadata { id: 0, hostname: Some("pve1".into()), ceph_version_short: None },
+            RawOsdMetadata { id: 1, hostname: None, ceph_version_short: None },
         ];
-        assert_eq!(members(&osds, &daemons, &tree).0.len(), 1);
+        assert_eq!(map_members_to_buckets(&osds, &daemons, &tree).0.len(), 1);
     }
 
     #[test]
     fn a_member_whose_osds_stand_in_two_buckets_is_known_by_both() {
-        let tree = tree(&[("pve1", "host", &[0]), ("pve1-ssd", "host", &[1]), ("pve2", "host", &[2])]);
-        let daemons = [(0, "pve1"), (1, "pve1"), (2, "pve2")].map(|(id, host)| Metadata {
+        let tree = tree_with_buckets(&[("pve1", "host", &[0]), ("pve1-ssd", "host", &[1]), ("pve2", "host", &[2])]);
+        let daemons = [(0, "pve1"), (1, "pve1"), (2, "pve2")].map(|(id, host)| RawOsdMetadata {
             id,
             hostname: Some(host.into()),
             ceph_version_short: None,
         });
-        let (members, split) = members(&osds(&tree).expect("a sound tree"), &daemons, &tree);
+        let (members, split) = map_members_to_buckets(&osds_from_tree(&tree).expect("a sound tree"), &daemons, &tree);
         assert_eq!(members, [("pve2".into(), "pve2".into())].into());
         assert_eq!(split, [("pve1".into(), ["pve1".into(), "pve1-ssd".into()].into())].into());
     }

@@ -1,18 +1,18 @@
-//! What our key may do, capability by capability, without doing any of it.
+//! Checks each capability of our key without changing anything.
 //!
-//! A monitor checks the rights first and the argument afterwards. So each command that changes something is asked with a name
-//! that nothing in Ceph can have: "access denied" is a missing capability, every other answer is a right that is there. What
-//! remains is an entry in Ceph's audit log and, for `mgr fail`, a new number of the same manager map.
+//! A monitor checks the capability before the argument. So each changing command is sent with a name that nothing in
+//! Ceph can have: "access denied" means that the capability is missing, and any other answer that it is present. The
+//! only traces are an entry in Ceph's audit log and, for `mgr fail`, a new epoch of the unchanged manager map.
 
 use pitlane_model::rights::CephRights;
-use pitlane_model::seen::Trouble;
-use pitlane_model::step::Switch;
+use pitlane_model::seen::PortError;
+use pitlane_model::step::OnOff;
 use tokio::time::Instant;
 
-use super::{CephClient, CephError, Command};
+use super::{CephClient, CephCommand, CephError};
 
-/// CRUSH takes no name with a colon, and Proxmox names a daemon as its node.
-const NOBODY: &str = "pitlane:asks-for-its-rights";
+/// A name that cannot exist: CRUSH allows no colon in names, and Proxmox names a daemon after its node.
+const IMPOSSIBLE_NAME: &str = "pitlane:asks-for-its-rights";
 
 const MGR_READ: &str = "mgr 'allow r'";
 
@@ -21,38 +21,41 @@ impl CephClient {
     ///
     /// # Errors
     /// The key is not accepted, or no monitor answers.
-    pub async fn rights(&self) -> Result<CephRights, Trouble> {
+    pub async fn probe_capabilities(&self) -> Result<CephRights, PortError> {
         let mut found = CephRights::default();
-        let reads = match self.allowed(&Command::QuorumStatus).await {
+        let reads = match self.is_command_allowed(&CephCommand::QuorumStatus).await {
             Ok(reads) => reads,
             Err(error) => return Err(error.into()),
         };
         if !reads {
-            found.lacks.push(Command::QuorumStatus.needs().0.to_owned());
+            found.lacks.push(CephCommand::QuorumStatus.capability_and_effect().0.to_owned());
         }
         let changes = [
-            Command::Noout(NOBODY.into(), Switch::On),
-            Command::Noout(NOBODY.into(), Switch::Off),
-            Command::FailMgr(NOBODY.to_owned()),
+            CephCommand::Noout(IMPOSSIBLE_NAME.into(), OnOff::On),
+            CephCommand::Noout(IMPOSSIBLE_NAME.into(), OnOff::Off),
+            CephCommand::FailMgr(IMPOSSIBLE_NAME.to_owned()),
         ];
         for command in changes {
-            found.add(command.needs().0, self.allowed(&command).await.map_err(|error| error.to_string()));
+            found.record_check(
+                command.capability_and_effect().0,
+                self.is_command_allowed(&command).await.map_err(|error| error.to_string()),
+            );
         }
-        // Without the map of the managers the client looks for one until it is stopped.
+        // Without read access to the manager map, the client would search for a manager until it is killed.
         let mgr = match reads {
-            true => self.allowed(&Command::OsdDf).await.map_err(|error| error.to_string()),
+            true => self.is_command_allowed(&CephCommand::OsdDf).await.map_err(|error| error.to_string()),
             false => Err("only a key that may read from the monitors finds the manager".to_owned()),
         };
-        found.add(MGR_READ, mgr);
+        found.record_check(MGR_READ, mgr);
         Ok(found)
     }
 
-    async fn allowed(&self, command: &Command) -> Result<bool, CephError> {
-        let answer = self.call(command, Instant::now() + self.limits.call).await?;
+    async fn is_command_allowed(&self, command: &CephCommand) -> Result<bool, CephError> {
+        let answer = self.run_command(command, Instant::now() + self.timeouts.call).await?;
         if answer.rc == 0 {
             return Ok(true);
         }
-        match CephError::of(&command.text(), &answer) {
+        match CephError::from_output(&command.command_line(), &answer) {
             CephError::Denied { .. } => Ok(false),
             CephError::Refused { .. } | CephError::NotYet { .. } => Ok(true),
             error => Err(error),

@@ -1,67 +1,70 @@
-//! The answers of one round, put together.
+//! Combines the responses of one observation into a `CephView`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::HostName;
-use pitlane_model::observed::{CephView, HealthCheck, Mds};
+use pitlane_model::observed::{CephHealthCheck, CephView, MetadataServer};
 
 use super::error::CephError;
-use super::wire::{Dump, FsDump, Health, Metadata, MgrDump, PgMap, QuorumStatus, Rule, Status, Tree};
+use super::wire::{
+    CephStatusResponse, FsDumpResponse, MgrDumpResponse, OsdDumpResponse, OsdTreeResponse, QuorumStatusResponse,
+    RawCrushRule, RawHealth, RawOsdMetadata, RawPgMap,
+};
 use super::{hosts, pools};
 
-/// The answers of one round, in the order in which they were asked for.
-pub struct Round {
-    pub quorum: QuorumStatus,
-    pub tree: Tree,
-    pub dump: Dump,
-    pub mgrs: MgrDump,
-    pub rules: Vec<Rule>,
-    pub metadata: Vec<Metadata>,
-    pub status: Status,
-    /// `None`: the status says that there is none.
-    pub filesystems: Option<FsDump>,
-    /// Of daemons whose names do not say it.
+/// The responses of one observation.
+pub struct CephResponses {
+    pub quorum: QuorumStatusResponse,
+    pub tree: OsdTreeResponse,
+    pub dump: OsdDumpResponse,
+    pub mgrs: MgrDumpResponse,
+    pub rules: Vec<RawCrushRule>,
+    pub metadata: Vec<RawOsdMetadata>,
+    pub status: CephStatusResponse,
+    /// `None` if the status says that there is no filesystem.
+    pub filesystems: Option<FsDumpResponse>,
+    /// The machines of the daemons that are not named after their host.
     pub machines: BTreeMap<String, String>,
 }
 
-impl Round {
+impl CephResponses {
     /// # Errors
-    /// What we decide on is missing or contradicts itself.
-    pub fn view(self) -> Result<CephView, CephError> {
-        let mut osds = hosts::osds(&self.tree)?;
+    /// Data that decisions depend on is missing or inconsistent.
+    pub fn into_view(self) -> Result<CephView, CephError> {
+        let mut osds = hosts::osds_from_tree(&self.tree)?;
         for (id, osd) in &mut osds {
             let metadata = self.metadata.iter().find(|m| m.id == i64::from(id.0));
             osd.version = metadata.and_then(|m| m.ceph_version_short.clone());
         }
-        let (hosts, split) = hosts::members(&osds, &self.metadata, &self.tree);
+        let (hosts, split) = hosts::map_members_to_buckets(&osds, &self.metadata, &self.tree);
         Ok(CephView {
-            pools: pools::pools(&self.dump, &self.rules)?,
-            // In quorum at the beginning of the round and at its end.
+            pools: pools::parse_pools(&self.dump, &self.rules)?,
+            // Only monitors that were in quorum both at the start and at the end of the observation count.
             quorum: self.quorum.quorum_names.intersection(&self.status.quorum_names).cloned().collect(),
             monitors: self.quorum.monmap.mons.into_iter().map(|mon| mon.name).collect(),
-            active_mgr: self.mgrs.active().map(str::to_owned),
+            active_mgr: self.mgrs.active_manager().map(str::to_owned),
             standby_mgrs: self.mgrs.standbys.into_iter().map(|mgr| mgr.name).collect(),
-            checks: checks(self.status.health),
-            pgs: pgs(&self.status.pgmap),
-            mds: self.filesystems.map(mds).unwrap_or_default(),
+            checks: health_checks(self.status.health),
+            pgs: pg_counts_by_state(&self.status.pgmap),
+            mds: self.filesystems.map(metadata_servers).unwrap_or_default(),
             hosts,
             split,
-            weightless: hosts::weightless(&self.tree),
+            weightless: hosts::zero_weight_osds(&self.tree),
             machines: self.machines,
             noout_since: BTreeMap::new(),
             flags: cluster_flags(&self.dump),
-            host_flags: marks(&self.dump),
+            host_flags: scoped_flags(&self.dump),
             osds,
         })
     }
 }
 
 /// A standby-replay MDS counts as a standby for its own filesystem.
-fn mds(dump: FsDump) -> Vec<Mds> {
-    let standby = dump.standbys.into_iter().map(|mds| Mds { name: mds.name, serves: None });
+fn metadata_servers(dump: FsDumpResponse) -> Vec<MetadataServer> {
+    let standby = dump.standbys.into_iter().map(|mds| MetadataServer { name: mds.name, serves: None });
     let serving = dump.filesystems.into_iter().flat_map(|fs| {
         let name = fs.mdsmap.fs_name;
-        fs.mdsmap.info.into_values().map(move |mds| Mds {
+        fs.mdsmap.info.into_values().map(move |mds| MetadataServer {
             serves: (!mds.state.starts_with("up:standby")).then(|| name.clone()),
             name: mds.name,
         })
@@ -69,8 +72,8 @@ fn mds(dump: FsDump) -> Vec<Mds> {
     standby.chain(serving).collect()
 }
 
-fn checks(health: Health) -> BTreeMap<String, HealthCheck> {
-    let check = |c: super::wire::Check| HealthCheck {
+fn health_checks(health: RawHealth) -> BTreeMap<String, CephHealthCheck> {
+    let check = |c: super::wire::RawHealthCheck| CephHealthCheck {
         severity: c.severity,
         summary: c.summary.message,
         muted: c.muted,
@@ -79,7 +82,7 @@ fn checks(health: Health) -> BTreeMap<String, HealthCheck> {
 }
 
 /// Placement groups without a listed state are counted as `unknown`.
-fn pgs(map: &PgMap) -> BTreeMap<String, u64> {
+fn pg_counts_by_state(map: &RawPgMap) -> BTreeMap<String, u64> {
     let mut states: BTreeMap<String, u64> = BTreeMap::new();
     for state in &map.pgs_by_state {
         *states.entry(state.state_name.clone()).or_default() += state.count;
@@ -91,16 +94,15 @@ fn pgs(map: &PgMap) -> BTreeMap<String, u64> {
     states
 }
 
-fn cluster_flags(dump: &Dump) -> BTreeSet<String> {
-    let from_text = || {
-        dump.flags.iter().flat_map(|f| f.split(',')).filter(|f| !f.is_empty()).map(str::to_owned).collect()
-    };
+fn cluster_flags(dump: &OsdDumpResponse) -> BTreeSet<String> {
+    let from_text =
+        || dump.flags.iter().flat_map(|f| f.split(',')).filter(|f| !f.is_empty()).map(str::to_owned).collect();
     dump.flags_set.clone().unwrap_or_else(from_text)
 }
 
-/// The flags of buckets, of single OSDs (`osd.4`) and of device classes (`class hdd`); no bucket has such a name. pitlane
-/// sets flags on buckets only, so flags of the other two kinds were always set by a person.
-fn marks(dump: &Dump) -> BTreeMap<HostName, BTreeSet<String>> {
+/// Returns the flags of buckets, of single OSDs (key `osd.4`) and of device classes (key `class hdd`); no bucket has
+/// such a name. pitlane sets flags only on buckets, so the other two kinds were always set by an operator.
+fn scoped_flags(dump: &OsdDumpResponse) -> BTreeMap<HostName, BTreeSet<String>> {
     const GROUP: [&str; 4] = ["noup", "nodown", "noin", "noout"];
     let of_class = dump.device_class_flags.iter().map(|(class, f)| (format!("class {class}"), f.clone()));
     let of_osd = dump.osds.iter().map(|osd| {

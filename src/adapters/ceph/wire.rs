@@ -1,142 +1,143 @@
-//! Ceph's JSON, as 16 to 20 write it. Read leniently: what we do not need may be missing or new, but what we decide on
-//! must be there. A missing list of OSDs is an error, never an empty one. Deliberately not read: `status`'s own summary
-//! of the OSD map (flat in 16, nested in older ones; the tree and the dump say more) and the health's one-word level.
+//! Ceph's JSON formats, for releases 16 to 20. Fields that pitlane does not need may be missing or new, but those that
+//! decisions depend on are required: a missing list of OSDs is an error, never an empty list. Two things are
+//! deliberately not read: the OSD map summary in `status` (flat in 16, nested before; the tree and the dump have more
+//! detail) and the overall health level.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, de};
 
-use super::command::Command;
+use super::command::CephCommand;
 use super::error::CephError;
 
-/// Reads an answer. The client sends a line feed ahead of some.
-pub fn read<T: DeserializeOwned>(command: &Command, text: &str) -> Result<T, CephError> {
+/// Parses a command's output. The client prints a line feed before some outputs.
+pub fn parse_output<T: DeserializeOwned>(command: &CephCommand, text: &str) -> Result<T, CephError> {
     serde_json::from_str(text.trim())
-        .map_err(|e| CephError::Garbled { command: command.text(), why: e.to_string() })
+        .map_err(|e| CephError::BadResponse { command: command.command_line(), why: e.to_string() })
 }
 
 #[derive(Debug, Deserialize)]
-pub struct QuorumStatus {
-    /// The only sign of a lost quorum: empty, or a minority.
+pub struct QuorumStatusResponse {
+    /// The only sign of a lost quorum is that this is empty or a minority.
     pub quorum_names: BTreeSet<String>,
-    pub monmap: MonMap,
+    pub monmap: RawMonMap,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct MonMap {
-    pub mons: Vec<Named>,
+pub struct RawMonMap {
+    pub mons: Vec<RawDaemon>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Named {
+pub struct RawDaemon {
     pub name: String,
-    /// `192.0.2.11:6789/0`: monitors have it.
+    /// An address such as `192.0.2.11:6789/0`; only monitors have one.
     #[serde(default)]
     pub public_addr: Option<String>,
 }
 
-impl Named {
-    pub fn address(&self) -> Option<String> {
+impl RawDaemon {
+    pub fn ip_address(&self) -> Option<String> {
         let (host, _) = self.public_addr.as_deref()?.rsplit_once(':')?;
         Some(host.trim_matches(['[', ']']).to_owned())
     }
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Status {
-    pub health: Health,
+pub struct CephStatusResponse {
+    pub health: RawHealth,
     pub quorum_names: BTreeSet<String>,
-    pub pgmap: PgMap,
-    /// `None`: not said. Then nobody knows whether there is a filesystem.
-    pub fsmap: Option<FsMap>,
+    pub pgmap: RawPgMap,
+    /// If this is missing, it is unknown whether there is a filesystem.
+    pub fsmap: Option<RawFsMap>,
 }
 
-impl Status {
-    /// It says itself that no filesystem is served. What is missing says nothing.
+impl CephStatusResponse {
+    /// Whether the status explicitly lists no filesystem. A missing field proves nothing.
     pub fn serves_no_filesystem(&self) -> bool {
         self.fsmap.as_ref().and_then(|map| map.by_rank.as_ref()).is_some_and(Vec::is_empty)
     }
 }
 
-/// Enough to know whether there is anything to ask.
+/// The part of the filesystem map that shows whether `fs dump` is needed.
 #[derive(Debug, Deserialize)]
-pub struct FsMap {
+pub struct RawFsMap {
     pub by_rank: Option<Vec<serde_json::Value>>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct FsDump {
-    pub standbys: Vec<Named>,
-    pub filesystems: Vec<Filesystem>,
+pub struct FsDumpResponse {
+    pub standbys: Vec<RawDaemon>,
+    pub filesystems: Vec<RawFilesystem>,
 }
 
-impl FsDump {
-    /// All metadata servers, whether they serve or stand by.
-    pub fn names(&self) -> Vec<&str> {
+impl FsDumpResponse {
+    /// Returns the names of all metadata servers, active or standby.
+    pub fn mds_names(&self) -> Vec<&str> {
         let serving = self.filesystems.iter().flat_map(|fs| fs.mdsmap.info.values().map(|mds| &mds.name));
         self.standbys.iter().map(|mds| &mds.name).chain(serving).map(String::as_str).collect()
     }
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Filesystem {
-    pub mdsmap: MdsMap,
+pub struct RawFilesystem {
+    pub mdsmap: RawMdsMap,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct MdsMap {
+pub struct RawMdsMap {
     pub fs_name: String,
-    /// By the daemon's number.
-    pub info: BTreeMap<String, MdsInfo>,
+    /// The metadata servers, keyed by their ID.
+    pub info: BTreeMap<String, RawMdsInfo>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct MdsInfo {
+pub struct RawMdsInfo {
     pub name: String,
-    /// `up:active`, `up:standby-replay`, `up:rejoin`, …
+    /// Such as `up:active`, `up:standby-replay` or `up:rejoin`.
     pub state: String,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Health {
-    pub checks: BTreeMap<String, Check>,
+pub struct RawHealth {
+    pub checks: BTreeMap<String, RawHealthCheck>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Check {
+pub struct RawHealthCheck {
     pub severity: String,
-    pub summary: Summary,
+    pub summary: RawCheckSummary,
     #[serde(default)]
     pub muted: bool,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Summary {
+pub struct RawCheckSummary {
     pub message: String,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct PgMap {
+pub struct RawPgMap {
     /// Absent while there is no pool.
     #[serde(default)]
-    pub pgs_by_state: Vec<PgState>,
+    pub pgs_by_state: Vec<RawPgState>,
     pub num_pgs: u64,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct PgState {
+pub struct RawPgState {
     pub state_name: String,
     pub count: u64,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Tree {
-    pub nodes: Vec<TreeNode>,
+pub struct OsdTreeResponse {
+    pub nodes: Vec<RawTreeNode>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct TreeNode {
+pub struct RawTreeNode {
     /// Buckets count downwards from -1, OSDs upwards from 0.
     pub id: i64,
     pub name: String,
@@ -148,7 +149,7 @@ pub struct TreeNode {
     pub status: Option<String>,
     /// OSDs only: 0 is out.
     pub reweight: Option<f64>,
-    /// OSDs only: how much CRUSH gives it; 0 is nothing.
+    /// OSDs only: the CRUSH weight; with 0 the OSD gets no data.
     pub crush_weight: Option<f64>,
     /// OSDs only: `ssd`, `hdd`, …
     #[serde(default)]
@@ -156,42 +157,43 @@ pub struct TreeNode {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct Dump {
-    /// `noout,sortbitwise,…`; the list is newer than the string.
+pub struct OsdDumpResponse {
+    /// The cluster flags as text, such as `noout,sortbitwise`. Newer releases also send them as `flags_set`.
     pub flags: Option<String>,
     pub flags_set: Option<BTreeSet<String>>,
-    /// CRUSH bucket → flags. Without it other people's marks would be unseen, so it must be there.
+    /// The flags of each CRUSH bucket. The field is required, because without it flags set by others would go
+    /// unnoticed.
     pub crush_node_flags: BTreeMap<String, BTreeSet<String>>,
     #[serde(default)]
     pub device_class_flags: BTreeMap<String, BTreeSet<String>>,
     /// Changes with every change of the CRUSH map.
     pub crush_version: Option<u64>,
-    pub osds: Vec<DumpOsd>,
-    pub pools: Vec<DumpPool>,
+    pub osds: Vec<RawOsd>,
+    pub pools: Vec<RawPool>,
     #[serde(default)]
     pub erasure_code_profiles: BTreeMap<String, BTreeMap<String, String>>,
 }
 
-/// `osd dump` cut down to the flags: all that reading a flag back needs.
+/// The part of `osd dump` that is needed to read a host's flag back.
 #[derive(Debug, Deserialize)]
-pub struct Flags {
+pub struct OsdFlagsResponse {
     pub crush_node_flags: BTreeMap<String, BTreeSet<String>>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct DumpOsd {
+pub struct RawOsd {
     pub osd: i64,
-    /// The epoch of its last start.
+    /// The map epoch of the OSD's last start.
     pub up_from: Option<u64>,
-    /// `exists`, `up`, `noout`, …
+    /// Such as `exists`, `up` and `noout`.
     #[serde(default)]
     pub state: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct DumpPool {
+pub struct RawPool {
     pub pool_name: String,
-    /// 1 replicated, 3 erasure.
+    /// 1 for a replicated pool, 3 for an erasure-coded one.
     #[serde(rename = "type")]
     pub kind: u32,
     pub size: u32,
@@ -202,72 +204,71 @@ pub struct DumpPool {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct MgrDump {
+pub struct MgrDumpResponse {
     pub available: bool,
     pub active_name: String,
-    pub standbys: Vec<Named>,
+    pub standbys: Vec<RawDaemon>,
 }
 
-impl MgrDump {
-    /// None while a new one is still starting: it answers nothing yet.
-    pub fn active(&self) -> Option<&str> {
+impl MgrDumpResponse {
+    /// Returns `None` while a new manager is still starting and cannot answer yet.
+    pub fn active_manager(&self) -> Option<&str> {
         (self.available && !self.active_name.is_empty()).then_some(self.active_name.as_str())
     }
 
-    pub fn standby(&self, name: &str) -> bool {
+    pub fn has_standby(&self, name: &str) -> bool {
         self.standbys.iter().any(|s| s.name == name)
     }
 }
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct Metadata {
+pub struct RawOsdMetadata {
     pub id: i64,
     /// Absent for an OSD that never started.
     pub hostname: Option<String>,
-    /// `16.2.15`
+    /// Such as `16.2.15`.
     pub ceph_version_short: Option<String>,
 }
 
-/// `mon metadata`, `mgr metadata`, `mds metadata`.
+/// One entry of `mon metadata`, `mgr metadata` or `mds metadata`.
 #[derive(Debug, Deserialize)]
-pub struct DaemonMetadata {
+pub struct RawDaemonMetadata {
     pub name: String,
     pub hostname: Option<String>,
 }
 
-/// `osd df`
 #[derive(Debug, Deserialize)]
-pub struct OsdDf {
-    pub nodes: Vec<OsdUse>,
+pub struct OsdDfResponse {
+    pub nodes: Vec<RawOsdUsage>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct OsdUse {
+pub struct RawOsdUsage {
     pub id: i64,
-    /// Placement groups that it holds.
+    /// The number of placement groups that the OSD holds.
     pub pgs: u64,
 }
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct Rule {
+pub struct RawCrushRule {
     pub rule_id: i64,
-    pub steps: Vec<RuleStep>,
+    pub steps: Vec<RawRuleStep>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct RuleStep {
+pub struct RawRuleStep {
     pub op: String,
     #[serde(default)]
     pub num: i64,
     #[serde(default, rename = "type")]
     pub kind: String,
-    /// Of a `take`: the bucket, and after a tilde the device class: `default~hdd`.
+    /// For a `take` step: the bucket and, after a tilde, the device class, such as `default~hdd`.
     #[serde(default)]
     pub item_name: String,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct OkBody {
+pub struct OkToStopResponse {
     pub ok_to_stop: bool,
     #[serde(deserialize_with = "ids")]
     pub osds: BTreeSet<u32>,
@@ -275,19 +276,19 @@ pub struct OkBody {
     pub num_not_ok_pgs: u64,
 }
 
-/// Numbers, or their digits: Ceph writes ids both ways in its answers.
+/// Deserializes OSD IDs, which Ceph writes either as numbers or as strings of digits.
 fn ids<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeSet<u32>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
-    enum Id {
+    enum RawOsdId {
         Number(u32),
         Digits(String),
     }
-    Vec::<Id>::deserialize(from)?
+    Vec::<RawOsdId>::deserialize(from)?
         .into_iter()
         .map(|id| match id {
-            Id::Number(n) => Ok(n),
-            Id::Digits(d) => d.parse().map_err(de::Error::custom),
+            RawOsdId::Number(n) => Ok(n),
+            RawOsdId::Digits(d) => d.parse().map_err(de::Error::custom),
         })
         .collect()
 }

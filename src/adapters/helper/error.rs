@@ -1,21 +1,21 @@
-//! What can go wrong between us and the helper on a member, told from ssh's and the helper's exit codes.
+//! Errors of calls to the helper on a member, classified by the exit codes of ssh and the helper.
 
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use crate::child::{ChildError, Output, last_words};
+use crate::child::{ChildError, ChildOutput, last_error_line};
 
 #[derive(Debug, thiserror::Error)]
 pub enum HelperError {
     #[error("no member with pitlane-hand is configured")]
     NoMembers,
     #[error("no member is left to ask: {0}")]
-    Nobody(String),
+    NoMemberLeft(String),
     #[error("running ssh to {member}")]
     Ssh { member: NodeName, source: ChildError },
-    /// Exit 255: ssh itself, before or instead of the helper.
+    /// Exit code 255: ssh itself failed, not the helper.
     #[error("{member}: {text}")]
     Connection { member: NodeName, text: String },
     #[error("{member} does not accept our key")]
@@ -35,7 +35,7 @@ pub enum HelperError {
     #[error("{member} gave no answer within {limit:.0?}")]
     TooSlow { member: NodeName, limit: Duration },
     #[error("the answer of {member}: {why}")]
-    Garbled { member: NodeName, why: String },
+    BadResponse { member: NodeName, why: String },
     #[error("{0:?} is not a name that can be sent")]
     NotAName(String),
     #[error("{member} said that {what} is done, but it is not")]
@@ -43,10 +43,10 @@ pub enum HelperError {
 }
 
 impl HelperError {
-    /// What an exit code other than 0 means.
-    pub fn of(member: &NodeName, asked: &str, output: &Output) -> Self {
+    /// Classifies an exit code other than 0.
+    pub fn from_output(member: &NodeName, asked: &str, output: &ChildOutput) -> Self {
         let member = member.clone();
-        let text = last_words(&output.stderr);
+        let text = last_error_line(&output.stderr);
         let text = text.trim_start_matches("pitlane-hand: ").trim_start_matches("pitlane-work: ").to_owned();
         match output.rc {
             1 => Self::Tool { member, text },
@@ -57,35 +57,33 @@ impl HelperError {
             255 if output.stderr.contains("Host key verification failed") => Self::WrongHostKey { member },
             255 if output.stderr.contains("Permission denied") => Self::KeyRefused { member },
             255 => Self::Connection { member, text },
-            rc => Self::Garbled { member, why: format!("an unknown exit code {rc}: {text}") },
+            rc => Self::BadResponse { member, why: format!("an unknown exit code {rc}: {text}") },
         }
     }
 
-    /// The helper was not reached, so another member may be asked. Never true once it has answered: a refusal asked
-    /// around until somebody agrees is no refusal. A connection lost midway counts as not reached too: every verb sets
-    /// something, so the same words on another member can only do the same again.
-    pub fn unreached(&self) -> bool {
+    /// Whether the helper was not reached, so that another member may be asked. That is never so once it has answered,
+    /// because a refusal must not be bypassed by asking elsewhere. A connection lost midway counts as not reached:
+    /// every verb is idempotent, so repeating it on another member is safe.
+    pub fn is_unreachable(&self) -> bool {
         matches!(self, Self::Connection { .. } | Self::KeyRefused { .. } | Self::WrongHostKey { .. })
     }
 
-    /// An effect asked for may have happened although this is an error.
-    pub fn leaves_doubt(&self) -> bool {
+    /// Whether the requested change may have happened despite this error.
+    pub fn may_have_taken_effect(&self) -> bool {
         matches!(self, Self::ToolTooSlow { .. } | Self::TooSlow { .. })
     }
 }
 
-impl From<HelperError> for Trouble {
+impl From<HelperError> for PortError {
     fn from(error: HelperError) -> Self {
         let text = error.to_string();
         match error {
-            HelperError::Nobody(_) | HelperError::Connection { .. } | HelperError::WrongHostKey { .. } => {
+            HelperError::NoMemberLeft(_) | HelperError::Connection { .. } | HelperError::WrongHostKey { .. } => {
                 Self::Unreachable(text)
             }
             HelperError::Ssh { source, .. } => match source {
-                ChildError::Missing { .. } => {
-                    Self::NotConfigured(format!("{source}: install openssh-client"))
-                }
-                _ => Self::Nonsense(format!("{text}: {source}")),
+                ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install openssh-client")),
+                _ => Self::BadResponse(format!("{text}: {source}")),
             },
             HelperError::NoMembers | HelperError::NotInstalled { .. } => Self::NotConfigured(text),
             HelperError::KeyRefused { .. }
@@ -93,8 +91,8 @@ impl From<HelperError> for Trouble {
             | HelperError::Refused { .. }
             | HelperError::NotAName(_) => Self::Refused(text),
             HelperError::ToolTooSlow { .. } | HelperError::TooSlow { .. } => Self::TooSlow(text),
-            HelperError::Usage { .. } | HelperError::Garbled { .. } | HelperError::NotDone { .. } => {
-                Self::Nonsense(text)
+            HelperError::Usage { .. } | HelperError::BadResponse { .. } | HelperError::NotDone { .. } => {
+                Self::BadResponse(text)
             }
         }
     }

@@ -1,9 +1,10 @@
-//! The root helper `pitlane-hand` on the members, over SSH with a forced command: what Proxmox's API cannot do.
+//! Calls the root helper `pitlane-hand` on the members, over SSH with a forced command, for what Proxmox's API cannot
+//! do.
 //!
-//! It must never: ask through a node that is to be avoided (it may be half dead, and the answer with it); ask another
-//! member after one has refused; or believe a member that calls itself by another name than the one we dialled.
+//! It must never: go through a node that is to be avoided (it may be failing, and its answer unreliable); ask another
+//! member after one has refused; or trust a member that reports a different name than the one we connected to.
 //!
-//! The script itself is `src/adapters/helper/pitlane-hand`; its head lists the verbs and the exit codes.
+//! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
 mod error;
 mod ssh;
@@ -17,43 +18,43 @@ use async_trait::async_trait;
 pub use error::HelperError;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::ids::{HostName, NodeName};
-use pitlane_model::observed::software::Software;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{HelperVersion, HelperView};
-use pitlane_model::round::Job;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::step::Switch;
-use pitlane_ports::{Clock, Helper};
+use pitlane_model::round::HelperJob;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::OnOff;
+use pitlane_ports::{Clock, HelperPort};
 use serde::Deserialize;
-pub use ssh::{HelperConfig, Member};
+pub use ssh::{HelperConfig, HelperMember};
 use tokio::time::Instant;
-pub use verb::Verb;
-use verb::word;
+pub use verb::HelperVerb;
+use verb::switch_argument;
 
-/// Of the script beside this file. It rises with each change that members have to take over.
+/// The version of the script next to this file. It increases with each change that must be installed on the members.
 const VERSION: u64 = 2;
 
-/// Members that are asked at the same time, when all of them are.
-const AT_ONCE: usize = 8;
+/// How many members are queried in parallel when all of them are asked.
+const MAX_PARALLEL_CALLS: usize = 8;
 
-/// The helpers of one cluster.
+/// A client for the helpers on the members of one cluster.
 pub struct SshHelper {
     config: HelperConfig,
     clock: Arc<dyn Clock>,
 }
 
-/// What `show` prints, as far as we need it.
+/// The fields that pitlane uses from the output of the verb `show`.
 #[derive(Debug, Deserialize)]
-struct Shown {
+struct HelperShowResponse {
     /// The helper's version.
     hand: u64,
-    /// The member's own name for itself; null when it does not know.
+    /// The name that the member reports for itself; null if it does not know it.
     node: Option<String>,
-    /// null: it cannot say.
+    /// Null if the member cannot determine it.
     quorate: Option<bool>,
-    /// CRUSH bucket → flags; null: no Ceph, or it does not answer there.
+    /// The flags of each CRUSH bucket; null if there is no Ceph, or it does not answer on that member.
     #[serde(default)]
     crush_node_flags: Option<BTreeMap<String, BTreeSet<String>>>,
-    /// Nodes that it lets be out at a time; helpers of before do not say it, and let one.
+    /// How many nodes the helper allows to be out at once. Older helpers omit it, and allow one.
     #[serde(default = "one")]
     nodes_max: u32,
     #[serde(default)]
@@ -64,14 +65,14 @@ fn one() -> u32 {
     1
 }
 
-impl Shown {
-    /// What this member printed.
-    fn by(member: &Member, stdout: &str) -> Result<Self, HelperError> {
-        let garbled = |why: String| HelperError::Garbled { member: member.node.clone(), why };
-        let shown: Self = serde_json::from_str(stdout.trim()).map_err(|e| garbled(e.to_string()))?;
-        match shown.node.as_deref() {
-            // Else we would go through the very node that is to be avoided, and never notice.
-            Some(name) if name == member.node.as_str() => Ok(shown),
+impl HelperShowResponse {
+    /// Parses a member's output, and checks that it reports the expected name.
+    fn from_output(member: &HelperMember, stdout: &str) -> Result<Self, HelperError> {
+        let garbled = |why: String| HelperError::BadResponse { member: member.node.clone(), why };
+        let snapshot: Self = serde_json::from_str(stdout.trim()).map_err(|e| garbled(e.to_string()))?;
+        match snapshot.node.as_deref() {
+            // With mixed-up addresses we might unknowingly go through the very node that is to be avoided.
+            Some(name) if name == member.node.as_str() => Ok(snapshot),
             Some(other) => Err(garbled(format!("it calls itself {other}; are the addresses mixed up?"))),
             None => Err(garbled("it does not know its own name".to_owned())),
         }
@@ -83,138 +84,137 @@ impl SshHelper {
         Self { config, clock }
     }
 
-    /// Asks the first member that can be reached. Gives its stdout, and says who it was.
-    async fn ask(
+    /// Runs the verb on the first reachable member, and returns that member and its stdout.
+    async fn run_on_any_member(
         &self,
-        verb: Verb<'_>,
+        verb: HelperVerb<'_>,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<(&Member, String), HelperError> {
-        let words = verb.words();
-        let until = Instant::now() + self.config.whole;
+    ) -> Result<(&HelperMember, String), HelperError> {
+        let words = verb.to_args();
+        let until = Instant::now() + self.config.total_timeout;
         let mut tried = Vec::new();
         for member in self.config.members.iter().filter(|m| !avoid.contains(&m.node)) {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;
             }
-            match self.ask_member(member, &words, left.min(self.config.call)).await {
+            match self.run_on_member(member, &words, left.min(self.config.call_timeout)).await {
                 Ok(stdout) => return Ok((member, stdout)),
-                Err(error) if error.unreached() => tried.push(error),
+                Err(error) if error.is_unreachable() => tried.push(error),
                 Err(error) => return Err(error),
             }
         }
         match (tried.len(), tried.pop()) {
             (1, Some(only)) => Err(only),
             (0, _) if self.config.members.is_empty() => Err(HelperError::NoMembers),
-            (0, _) => Err(HelperError::Nobody("every member with the helper is to be avoided".into())),
+            (0, _) => Err(HelperError::NoMemberLeft("every member with the helper is to be avoided".into())),
             (_, last) => {
                 let all: Vec<String> = tried.iter().chain(&last).map(HelperError::to_string).collect();
-                Err(HelperError::Nobody(all.join("; ")))
+                Err(HelperError::NoMemberLeft(all.join("; ")))
             }
         }
     }
 
-    async fn ask_member(
+    async fn run_on_member(
         &self,
-        member: &Member,
+        member: &HelperMember,
         words: &[&str],
         limit: std::time::Duration,
     ) -> Result<String, HelperError> {
-        let output = self.config.ask(member, words, limit).await?;
+        let output = self.config.run_over_ssh(member, words, limit).await?;
         match output.rc {
             0 => Ok(output.stdout),
-            _ => Err(HelperError::of(&member.node, &words.join(" "), &output)),
+            _ => Err(HelperError::from_output(&member.node, &words.join(" "), &output)),
         }
     }
 
-    async fn try_show(&self, avoid: &BTreeSet<NodeName>) -> Result<Shown, HelperError> {
-        let (member, stdout) = self.ask(Verb::Show, avoid).await?;
-        Shown::by(member, &stdout)
+    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HelperShowResponse, HelperError> {
+        let (member, stdout) = self.run_on_any_member(HelperVerb::Show, avoid).await?;
+        HelperShowResponse::from_output(member, &stdout)
     }
 
-    /// What is installed on each member, in the order of the configuration.
-    pub async fn versions(&self) -> Vec<(NodeName, Result<HelperVersion, Trouble>)> {
-        let version = async |member: &Member| {
-            let stdout = self.ask_member(member, &Verb::Show.words(), self.config.call).await?;
-            Ok(HelperVersion { installed: Shown::by(member, &stdout)?.hand, brought: VERSION })
+    /// Returns the installed helper version of each member, in the order of the configuration.
+    pub async fn installed_versions(&self) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
+        let version = async |member: &HelperMember| {
+            let stdout = self.run_on_member(member, &HelperVerb::Show.to_args(), self.config.call_timeout).await?;
+            Ok(HelperVersion { installed: HelperShowResponse::from_output(member, &stdout)?.hand, brought: VERSION })
         };
         let all = self.config.members.iter().map(|member| async {
             (member.node.clone(), version(member).await.map_err(|error: HelperError| error.into()))
         });
         let all: Vec<_> = all.collect();
-        stream::iter(all).buffered(AT_ONCE).collect().await
+        stream::iter(all).buffered(MAX_PARALLEL_CALLS).collect().await
     }
 
-    /// HA takes up to 20 s to show a request, so that is for the next look; noout can be read back at once.
-    async fn try_noout(&self, host: &HostName, to: Switch, avoid: &NodeName) -> Result<(), HelperError> {
+    /// Switches noout and reads it back at once. HA maintenance, by contrast, takes up to 20 s to show and is checked
+    /// by the next observation.
+    async fn switch_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), HelperError> {
         let avoid = BTreeSet::from([avoid.clone()]);
-        let name = plain(host.as_str())?;
-        let doubt = match self.ask(Verb::Noout(to, name), &avoid).await {
+        let name = validate_name(host.as_str())?;
+        let doubt = match self.run_on_any_member(HelperVerb::Noout(to, name), &avoid).await {
             Ok(_) => None,
-            Err(doubt) if doubt.leaves_doubt() => Some(doubt),
+            Err(doubt) if doubt.may_have_taken_effect() => Some(doubt),
             Err(error) => return Err(error),
         };
-        let shown = self.try_show(&avoid).await;
-        let flags = shown.as_ref().ok().and_then(|shown| shown.crush_node_flags.as_ref());
+        let snapshot = self.read_helper_status(&avoid).await;
+        let flags = snapshot.as_ref().ok().and_then(|snapshot| snapshot.crush_node_flags.as_ref());
         let has_noout = flags.map(|f| f.get(name).is_some_and(|of_host| of_host.contains("noout")));
-        match (has_noout == Some(to == Switch::On), doubt) {
+        match (has_noout == Some(to == OnOff::On), doubt) {
             (true, _) => Ok(()),
             (false, Some(doubt)) => Err(doubt),
             (false, None) => {
-                let member = shown?.node.as_deref().unwrap_or_default().into();
-                let what = format!("noout {} {host}", word(to));
+                let member = snapshot?.node.as_deref().unwrap_or_default().into();
+                let what = format!("noout {} {host}", switch_argument(to));
                 Err(match has_noout {
                     Some(_) => HelperError::NotDone { member, what },
-                    None => {
-                        HelperError::Garbled { member, why: "it shows no Ceph flags to read back".to_owned() }
-                    }
+                    None => HelperError::BadResponse { member, why: "it shows no Ceph flags to read back".to_owned() },
                 })
             }
         }
     }
 }
 
-fn plain(name: &str) -> Result<&str, HelperError> {
+fn validate_name(name: &str) -> Result<&str, HelperError> {
     if ssh::is_plain_name(name) { Ok(name) } else { Err(HelperError::NotAName(name.to_owned())) }
 }
 
 #[async_trait]
-impl Helper for SshHelper {
-    async fn show(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
+impl HelperPort for SshHelper {
+    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
         let at = self.clock.now();
-        match self.try_show(avoid).await {
-            Ok(shown) => {
-                let member = shown.node.unwrap_or_default().as_str().into();
-                // A member that cannot say whether it has quorum has none to offer.
-                let quorate = shown.quorate == Some(true);
-                let (nodes_max, votes_expected) = (shown.nodes_max, shown.votes_expected);
-                let version = shown.hand.to_string();
+        match self.read_helper_status(avoid).await {
+            Ok(snapshot) => {
+                let member = snapshot.node.unwrap_or_default().as_str().into();
+                // A member that cannot tell whether it has quorum counts as having none.
+                let quorate = snapshot.quorate == Some(true);
+                let (nodes_max, votes_expected) = (snapshot.nodes_max, snapshot.votes_expected);
+                let version = snapshot.hand.to_string();
                 Seen::known(HelperView { member, version, quorate, nodes_max, votes_expected }, at)
             }
-            Err(error) => Trouble::from(error).into(),
+            Err(error) => PortError::from(error).into(),
         }
     }
 
-    async fn software(&self, node: &NodeName) -> Result<Software, Trouble> {
-        work::look(&self.config, node).await
+    async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
+        work::read_software(&self.config, node).await
     }
 
-    async fn begin_job(&self, node: &NodeName, id: &str, job: &Job) -> Result<(), Trouble> {
-        work::begin(&self.config, node, id, job).await
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
+        work::start_job(&self.config, node, id, job).await
     }
 
-    async fn maintenance(&self, node: &NodeName, to: Switch) -> Result<(), Trouble> {
-        let verb = Verb::Maintenance(to, plain(node.as_str())?);
-        self.ask(verb, &BTreeSet::from([node.clone()])).await?;
+    async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
+        let verb = HelperVerb::Maintenance(to, validate_name(node.as_str())?);
+        self.run_on_any_member(verb, &BTreeSet::from([node.clone()])).await?;
         Ok(())
     }
 
-    async fn noout(&self, host: &HostName, to: Switch, avoid: &NodeName) -> Result<(), Trouble> {
-        Ok(self.try_noout(host, to, avoid).await?)
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
+        Ok(self.switch_noout(host, to, avoid).await?)
     }
 
-    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), Trouble> {
-        self.ask(Verb::FailMgr(plain(mgr)?), &BTreeSet::from([avoid.clone()])).await?;
+    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
+        self.run_on_any_member(HelperVerb::FailMgr(validate_name(mgr)?), &BTreeSet::from([avoid.clone()])).await?;
         Ok(())
     }
 }

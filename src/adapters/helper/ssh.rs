@@ -1,5 +1,5 @@
-//! One member, asked once, over ssh. No shell, no agent, no configuration of the machine that we run on: everything
-//! that counts is on the command line, and a member is believed only by the host key that we were given.
+//! Runs one command on one member over ssh. No shell, agent or ssh configuration of the local machine is used: every
+//! setting is on the command line, and a member is trusted only by the configured host key.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -8,9 +8,9 @@ use std::time::Duration;
 use pitlane_model::ids::NodeName;
 
 use super::error::HelperError;
-use crate::child::{ChildError, Output, Run, run};
+use crate::child::{ChildError, ChildInvocation, ChildOutput, run_child};
 
-/// `show` with a large manager_status is a few hundred KiB.
+/// The size limit for the output. `show` with a large `manager_status` is a few hundred KiB.
 const OUTPUT_MAX: usize = 8 << 20;
 
 /// How to reach the helper.
@@ -19,27 +19,28 @@ pub struct HelperConfig {
     /// The client, normally `/usr/bin/ssh`.
     pub ssh: PathBuf,
     pub key: PathBuf,
-    /// For `pitlane-work`; `None`: no rounds.
+    /// The key for `pitlane-work`; without it, rounds are not possible.
     pub work_key: Option<PathBuf>,
     pub known_hosts: PathBuf,
     pub user: String,
-    /// In the order in which they are asked.
-    pub members: Vec<Member>,
-    /// One call to one member: the helper gives each of its up to four tools 15 s, but a healthy one answers in two.
-    pub call: Duration,
-    /// One request, all members that it took together.
-    pub whole: Duration,
+    /// The members, in the order in which they are tried.
+    pub members: Vec<HelperMember>,
+    /// The deadline for one call to one member. The helper gives each of its up to four tools 15 s, but a healthy
+    /// member answers in two seconds.
+    pub call_timeout: Duration,
+    /// The deadline for one request, across all members that are tried.
+    pub total_timeout: Duration,
 }
 
-/// A member with the helper on it.
+/// A member on which the helper is installed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Member {
+pub struct HelperMember {
     pub node: NodeName,
     pub address: String,
     pub port: u16,
 }
 
-const OPTIONS: [&str; 15] = [
+const SSH_OPTIONS: [&str; 15] = [
     "BatchMode=yes",
     "StrictHostKeyChecking=yes",
     "GlobalKnownHostsFile=/dev/null",
@@ -49,7 +50,7 @@ const OPTIONS: [&str; 15] = [
     "PreferredAuthentications=publickey",
     "ConnectTimeout=5",
     "ConnectionAttempts=1",
-    // A member that dies while we wait is noticed after ten seconds.
+    // With these two options, a member that dies during a call is noticed after ten seconds.
     "ServerAliveInterval=5",
     "ServerAliveCountMax=2",
     "ControlPath=none",
@@ -59,27 +60,33 @@ const OPTIONS: [&str; 15] = [
 ];
 
 impl HelperConfig {
-    /// Asks one member. Any exit code is an answer here.
-    pub async fn ask(&self, member: &Member, words: &[&str], limit: Duration) -> Result<Output, HelperError> {
+    /// Runs a command on one member. Any exit code is returned as output.
+    pub async fn run_over_ssh(
+        &self,
+        member: &HelperMember,
+        command: &[&str],
+        limit: Duration,
+    ) -> Result<ChildOutput, HelperError> {
         let mut args: Vec<OsString> = ["-F", "/dev/null", "-T", "-n", "-i"].map(Into::into).into();
         args.push(self.key.clone().into_os_string());
-        for option in OPTIONS {
+        for option in SSH_OPTIONS {
             args.extend(["-o".into(), option.into()]);
         }
-        // Quoted, because ssh splits this value at blanks.
+        // Quoted, because ssh splits this value at spaces.
         args.extend(["-o".into(), format!("UserKnownHostsFile=\"{}\"", self.known_hosts.display()).into()]);
         args.extend(["-p".into(), member.port.to_string().into()]);
         args.extend(["-l".into(), self.user.clone().into(), "--".into(), member.address.clone().into()]);
-        args.extend(words.iter().map(Into::into));
-        let call = Run { program: &self.ssh, args, input: "", limit, output_max: OUTPUT_MAX };
-        run(call).await.map_err(|source| match source {
+        args.extend(command.iter().map(Into::into));
+        let call = ChildInvocation { program: &self.ssh, args, input: "", limit, output_max: OUTPUT_MAX };
+        run_child(call).await.map_err(|source| match source {
             ChildError::TooSlow { limit } => HelperError::TooSlow { member: member.node.clone(), limit },
             source => HelperError::Ssh { member: member.node.clone(), source },
         })
     }
 }
 
-/// The helper's own rule for names, asked here as well: a word with a blank would become two over there.
+/// Applies the helper's own rule for names before sending one, because a name with a space would become two arguments
+/// on the member.
 pub fn is_plain_name(name: &str) -> bool {
     (1..=63).contains(&name.len())
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())

@@ -1,19 +1,19 @@
-//! Everything that is ever asked of the helper: a closed list. Its own list of verbs is a second one, on the other side.
+//! The complete list of requests that pitlane sends to the helper. The helper enforces its own list as well.
 
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_model::step::Switch;
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::step::OnOff;
 
-/// One request. The caller checks the names.
+/// One request to the helper. The caller must validate the names in it.
 #[derive(Clone, Copy, Debug)]
-pub enum Verb<'a> {
+pub enum HelperVerb<'a> {
     Show,
-    /// HA maintenance of a node.
-    Maintenance(Switch, &'a str),
-    /// noout of one CRUSH host.
-    Noout(Switch, &'a str),
+    /// Switches HA maintenance mode for a node.
+    Maintenance(OnOff, &'a str),
+    /// Switches noout for one CRUSH host.
+    Noout(OnOff, &'a str),
     FailMgr(&'a str),
-    /// This and the following are verbs of `pitlane-work`.
-    WorkLook,
+    /// Reads the node's software state. This and the following verbs belong to `pitlane-work`.
+    ReadSoftware,
     Upgrade {
         id: &'a str,
         hash: &'a str,
@@ -28,57 +28,57 @@ pub enum Verb<'a> {
     },
 }
 
-impl<'a> Verb<'a> {
-    pub fn words(self) -> Vec<&'a str> {
+impl<'a> HelperVerb<'a> {
+    pub fn to_args(self) -> Vec<&'a str> {
         match self {
             Self::Show => vec!["show"],
-            Self::Maintenance(to, node) => vec!["maintenance", word(to), node],
-            Self::Noout(to, host) => vec!["noout", word(to), host],
+            Self::Maintenance(to, node) => vec!["maintenance", switch_argument(to), node],
+            Self::Noout(to, host) => vec!["noout", switch_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
-            Self::WorkLook => vec!["work-look"],
+            Self::ReadSoftware => vec!["work-look"],
             Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
             Self::Script { id, name, hash } => vec!["work-begin", id, "script", name, hash],
             Self::Reboot { id } => vec!["work-begin", id, "reboot"],
         }
     }
 
-    fn effect(self) -> Effect {
+    fn call_effect(self) -> CallEffect {
         match self {
-            Self::Show | Self::WorkLook => Effect::Read,
-            _ => Effect::Change,
+            Self::Show | Self::ReadSoftware => CallEffect::Read,
+            _ => CallEffect::Change,
         }
     }
 
-    /// What pitlane can say to the helper.
-    pub fn statement() -> Vec<Call> {
-        use Switch::{Off, On};
+    /// Returns every request that pitlane can send to the helper.
+    pub fn list_calls() -> Vec<ExternalCall> {
+        use OnOff::{Off, On};
         let all = [
-            Verb::Show,
-            Verb::Maintenance(On, "NODE"),
-            Verb::Maintenance(Off, "NODE"),
-            Verb::Noout(On, "HOST"),
-            Verb::Noout(Off, "HOST"),
-            Verb::FailMgr("MGR"),
-            Verb::WorkLook,
-            Verb::Upgrade { id: "ID", hash: "HASH" },
-            Verb::Script { id: "ID", name: "NAME", hash: "HASH" },
-            Verb::Reboot { id: "ID" },
+            HelperVerb::Show,
+            HelperVerb::Maintenance(On, "NODE"),
+            HelperVerb::Maintenance(Off, "NODE"),
+            HelperVerb::Noout(On, "HOST"),
+            HelperVerb::Noout(Off, "HOST"),
+            HelperVerb::FailMgr("MGR"),
+            HelperVerb::ReadSoftware,
+            HelperVerb::Upgrade { id: "ID", hash: "HASH" },
+            HelperVerb::Script { id: "ID", name: "NAME", hash: "HASH" },
+            HelperVerb::Reboot { id: "ID" },
         ];
-        let describe = |verb: Verb| {
-            let words = verb.words().join(" ");
-            let (script, right) = match words.starts_with("work-") {
+        let describe = |verb: HelperVerb| {
+            let command = verb.to_args().join(" ");
+            let (script, right) = match command.starts_with("work-") {
                 true => ("pitlane-work", "the forced command of a second key, hand.work_key"),
                 false => ("pitlane-hand", "the forced command in root's authorized_keys"),
             };
-            Call::new(System::Helper, "run", format!("{script} {words}"), verb.effect(), right)
+            ExternalCall::new(ExternalSystem::Helper, "run", format!("{script} {command}"), verb.call_effect(), right)
         };
         all.map(describe).into()
     }
 }
 
-pub fn word(to: Switch) -> &'static str {
+pub fn switch_argument(to: OnOff) -> &'static str {
     match to {
-        Switch::On => "on",
-        Switch::Off => "off",
+        OnOff::On => "on",
+        OnOff::Off => "off",
     }
 }

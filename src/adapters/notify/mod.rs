@@ -1,20 +1,21 @@
-//! Ways to people. An adapter sends one notice once when asked; whether and when to try again is decided in `reconcile/delivery.rs`.
+//! Channels for notices. An adapter makes one attempt to send a notice; `reconcile/delivery.rs` decides whether and
+//! when to retry.
 
 mod service;
 mod smtp;
 mod webhook;
 
-use pitlane_model::reach::{Call, Effect, System};
-pub use service::{Service, ServiceConfig};
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+pub use service::{ServiceChannel, ServiceChannelConfig};
 pub use smtp::MailChannel;
-pub use webhook::{Webhook, WebhookConfig, WebhookError};
+pub use webhook::{WebhookChannel, WebhookConfig, WebhookError};
 
-/// What pitlane can say to people.
-pub fn statement() -> Vec<Call> {
+/// Returns every call that pitlane can make to send a notice.
+pub fn list_calls() -> Vec<ExternalCall> {
     let url = "the channel's URL; redirects are not followed";
     vec![
-        Call::new(System::Notify, "POST", url, Effect::Tell, "the channel's token, if it has one"),
-        Call::new(System::Notify, "PUT", url, Effect::Tell, "as the template in use says"),
-        Call::new(System::Mail, "mail", "SMTP", Effect::Tell, "the right to hand in mail"),
+        ExternalCall::new(ExternalSystem::Notify, "POST", url, CallEffect::Tell, "the channel's token, if it has one"),
+        ExternalCall::new(ExternalSystem::Notify, "PUT", url, CallEffect::Tell, "as the template in use says"),
+        ExternalCall::new(ExternalSystem::Mail, "mail", "SMTP", CallEffect::Tell, "the right to hand in mail"),
     ]
 }

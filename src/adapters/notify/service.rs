@@ -1,203 +1,204 @@
-//! A notice for a chat or a paging service, as its template says. Only the answer that the service documents as its yes counts
-//! as sent: many of them refuse with a good status.
+//! Sends a notice to a chat or paging service, as its template specifies. It counts as sent only if the response is the
+//! service's documented success, because many services report errors with a 2xx status.
 //!
-//! Where notices open incidents, the notice that ends a matter closes them, and says nothing new.
+//! If notices open incidents at the service, a notice that ends an issue closes those incidents and opens no new one.
 
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use minijinja::Value as Given;
-use pitlane_model::customers::{Message, RouteOutcome};
-use pitlane_model::notice::{Notice, NoticeId, Urgency};
-use pitlane_model::notice_template::{NoticeMethod, NoticeTemplate, Taken};
-use pitlane_model::seen::Trouble;
-use pitlane_net::http::{Client, Failure};
+use pitlane_model::customers::{LetterMessage, RouteOutcome};
+use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency};
+use pitlane_model::notice_template::{AcceptanceCheck, NoticeMethod, NoticeTemplate};
+use pitlane_model::seen::PortError;
+use pitlane_net::http::{HttpCallError, HttpClient};
 use pitlane_ports::{CustomerChannel, Notifier};
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
-use super::webhook::{WebhookConfig, WebhookError, client, key};
-use crate::template::{Fill, FillError, at, text_of, words};
-use crate::text::{cut, one_line, plain};
+use super::webhook::{WebhookConfig, WebhookError, idempotency_key, webhook_client};
+use crate::template::{TemplateContext, TemplateRenderError, first_non_empty_text, scalar_to_string, value_at};
+use crate::text::{sanitize_line, sanitize_multiline, truncate_with_marker};
 
-/// Incidents that are closed beside each other, so that many of them end within one delivery.
-const CLOSED_AT_ONCE: usize = 8;
-/// What a service says of a no, in characters.
-const WHY_MAX: usize = 200;
-/// What a title may hold, in bytes.
+/// How many incidents are closed in parallel, so that many can be closed within one delivery.
+const MAX_PARALLEL_CLOSES: usize = 8;
+/// The most characters kept of a service's error message.
+const ERROR_TEXT_MAX: usize = 200;
+/// The maximum length of a title, in bytes.
 const TITLE_MAX: usize = 250;
 
-/// A service behind a webhook, and what its template may use.
-pub struct ServiceConfig {
-    /// Its token goes where the template puts it.
+/// A service behind a webhook, and the values that its template may use.
+pub struct ServiceChannelConfig {
+    /// The webhook. Its token is sent only where the template places it.
     pub webhook: WebhookConfig,
     pub template: NoticeTemplate,
     pub values: BTreeMap<String, String>,
     /// The cluster's name, if it has one.
     pub cluster: Option<String>,
-    /// Where people reach pitlane's pages of this cluster, if that was said.
+    /// The URL of pitlane's web pages for this cluster, if configured.
     pub pages: Option<String>,
 }
 
-/// One channel of a service.
-pub struct Service {
-    client: Client,
+/// A channel that sends notices to one service.
+pub struct ServiceChannel {
+    client: HttpClient,
     webhook: Url,
     template: NoticeTemplate,
-    /// What is the same in each notice.
-    given: BTreeMap<&'static str, Given>,
+    /// The template values that are the same for every notice.
+    fixed_values: BTreeMap<&'static str, Given>,
     cluster: Option<String>,
     pages: Option<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
-enum ServiceError {
+enum ServiceChannelError {
     #[error("the notice {0}")]
-    Fill(#[from] FillError),
+    Fill(#[from] TemplateRenderError),
     #[error("{0}")]
     Setup(String),
     #[error("{service}: {failure}")]
-    Call { service: String, failure: Failure },
+    Call { service: String, failure: HttpCallError },
     #[error("{service} did not take it ({status}){}", because(why))]
-    NotTaken { service: String, status: StatusCode, why: String },
+    Rejected { service: String, status: StatusCode, why: String },
 }
 
 fn because(why: &str) -> String {
     if why.is_empty() { String::new() } else { format!(": {why}") }
 }
 
-impl From<ServiceError> for Trouble {
-    fn from(error: ServiceError) -> Self {
+impl From<ServiceChannelError> for PortError {
+    fn from(error: ServiceChannelError) -> Self {
         let text = error.to_string();
         match error {
-            ServiceError::Fill(_) | ServiceError::Setup(_) => Self::NotConfigured(text),
-            ServiceError::Call { failure, .. } => failure.trouble_of_order(text),
-            ServiceError::NotTaken { status, .. } if not_now(status) => Self::Unreachable(text),
-            ServiceError::NotTaken { .. } => Self::Refused(text),
+            ServiceChannelError::Fill(_) | ServiceChannelError::Setup(_) => Self::NotConfigured(text),
+            ServiceChannelError::Call { failure, .. } => failure.to_write_error(text),
+            ServiceChannelError::Rejected { status, .. } if is_temporary_failure(status) => Self::Unreachable(text),
+            ServiceChannelError::Rejected { .. } => Self::Refused(text),
         }
     }
 }
 
-/// The same request may be taken later.
-pub fn not_now(status: StatusCode) -> bool {
+/// Whether the same request may succeed later.
+pub fn is_temporary_failure(status: StatusCode) -> bool {
     status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS
 }
 
-impl Service {
+impl ServiceChannel {
     /// # Errors
-    /// A matter of configuration: the certificates.
-    pub fn new(config: ServiceConfig) -> Result<Self, WebhookError> {
-        let ServiceConfig { mut webhook, template, values, cluster, pages } = config;
-        let mut given = BTreeMap::from([("values", Given::from(values))]);
+    /// The certificates are configured wrongly.
+    pub fn new(config: ServiceChannelConfig) -> Result<Self, WebhookError> {
+        let ServiceChannelConfig { mut webhook, template, values, cluster, pages } = config;
+        let mut fixed_values = BTreeMap::from([("values", Given::from(values))]);
         if let Some(token) = webhook.bearer.take() {
-            given.insert("token", Given::from(token));
+            fixed_values.insert("token", Given::from(token));
         }
         let sender = cluster.as_ref().map_or("pitlane".to_owned(), |cluster| format!("pitlane {cluster}"));
-        given.insert("sender", Given::from(sender));
-        Ok(Self { client: client(&webhook)?, webhook: webhook.url, template, given, cluster, pages })
+        fixed_values.insert("sender", Given::from(sender));
+        Ok(Self { client: webhook_client(&webhook)?, webhook: webhook.url, template, fixed_values, cluster, pages })
     }
 
-    /// Several clusters may share one account, and each of them counts its cases from 1. No slash: some servers refuse one in a
-    /// path, however it is written.
-    fn key(&self, id: &NoticeId) -> Given {
+    /// Includes the cluster's name, because several clusters may share one account and each numbers its cases from 1.
+    /// It contains no slash, because some servers refuse one in a path however it is encoded.
+    fn incident_key(&self, id: &NoticeId) -> Given {
         let cluster = self.cluster.as_deref().unwrap_or_default();
-        Given::from(key(format!("{cluster}/{id}").trim_start_matches('/')).replace('/', "."))
+        Given::from(idempotency_key(format!("{cluster}/{id}").trim_start_matches('/')).replace('/', "."))
     }
 
-    fn fill(&self, notice: &Notice) -> Fill {
+    fn template_values(&self, notice: &Notice) -> TemplateContext {
         let link = self.pages.as_ref().map(|pages| match notice.case {
             Some(case) => format!("{pages}/cases/{case}"),
             None => format!("{pages}/"),
         });
-        let title = cut(&one_line(&notice.title, usize::MAX), TITLE_MAX);
-        Fill::plain(self.given.clone())
-            .with("body", Given::from(plain(without_title(&notice.body, &notice.title)).trim()))
-            .with("title", Given::from(title))
-            .with("urgency", Given::from(notice.urgency.name()))
-            .with("at", Given::from(notice.at.to_string()))
-            .with("node", Given::from_serialize(&notice.node))
-            .with("case", Given::from_serialize(notice.case))
-            .with("link", Given::from_serialize(link))
-            .with("to", Given::from(()))
-            .with("key", self.key(&notice.id))
+        let title = truncate_with_marker(&sanitize_line(&notice.title, usize::MAX), TITLE_MAX);
+        TemplateContext::from_variables(self.fixed_values.clone())
+            .with_variable("body", Given::from(sanitize_multiline(without_title(&notice.body, &notice.title)).trim()))
+            .with_variable("title", Given::from(title))
+            .with_variable("urgency", Given::from(notice.urgency.name()))
+            .with_variable("at", Given::from(notice.at.to_string()))
+            .with_variable("node", Given::from_serialize(&notice.node))
+            .with_variable("case", Given::from_serialize(notice.case))
+            .with_variable("link", Given::from_serialize(link))
+            .with_variable("to", Given::from(()))
+            .with_variable("key", self.incident_key(&notice.id))
     }
 
-    async fn deliver(&self, notice: &Notice) -> Result<(), ServiceError> {
+    async fn deliver_notice(&self, notice: &Notice) -> Result<(), ServiceChannelError> {
         match &self.template.end {
-            Some(_) if !notice.ends.is_empty() => self.end(notice, &notice.ends).await,
+            Some(_) if !notice.ends.is_empty() => self.close_incidents(notice, &notice.ends).await,
             _ => {
                 let NoticeTemplate { method, path, body, .. } = &self.template;
-                self.request(*method, path, body, &self.fill(notice)).await
+                self.send_request(*method, path, body, &self.template_values(notice)).await
             }
         }
     }
 
-    /// Closes the incidents of these notices. One that was never opened is closed as well, as far as the service is concerned.
-    async fn end(&self, notice: &Notice, over: &[NoticeId]) -> Result<(), ServiceError> {
-        for some in over.chunks(CLOSED_AT_ONCE) {
+    /// Closes the incidents of these notices. Services also accept closing an incident that was never opened.
+    async fn close_incidents(&self, notice: &Notice, over: &[NoticeId]) -> Result<(), ServiceChannelError> {
+        for some in over.chunks(MAX_PARALLEL_CLOSES) {
             let mut closing = Vec::new();
             for id in some {
-                closing.push(self.close(notice, id));
+                closing.push(self.close_incident(notice, id));
             }
             try_join_all(closing).await?;
         }
         Ok(())
     }
 
-    async fn close(&self, notice: &Notice, id: &NoticeId) -> Result<(), ServiceError> {
+    async fn close_incident(&self, notice: &Notice, id: &NoticeId) -> Result<(), ServiceChannelError> {
         let Some(end) = &self.template.end else { return Ok(()) };
-        let fill = self.fill(notice).with("key", self.key(id));
-        self.request(end.method, &end.path, &end.body, &fill).await
+        let fill = self.template_values(notice).with_variable("key", self.incident_key(id));
+        self.send_request(end.method, &end.path, &end.body, &fill).await
     }
 
-    async fn request(
+    async fn send_request(
         &self,
         method: NoticeMethod,
         path: &str,
         body: &str,
-        fill: &Fill,
-    ) -> Result<(), ServiceError> {
+        fill: &TemplateContext,
+    ) -> Result<(), ServiceChannelError> {
         let method = match method {
             NoticeMethod::POST => Method::POST,
             NoticeMethod::PUT => Method::PUT,
         };
-        let mut headers =
-            HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
+        let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
         for (name, text) in &self.template.headers {
-            let wrong = |_| ServiceError::Setup(format!("the notice template's header {name} is none"));
+            let wrong = |_| ServiceChannelError::Setup(format!("the notice template's header {name} is none"));
             let (header, text) =
-                (name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?, fill.text(text)?);
+                (name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?, fill.render_text(text)?);
             if !text.is_empty() {
                 let mut value: HeaderValue = text.parse().map_err(|_| wrong(String::new()))?;
                 value.set_sensitive(true);
                 headers.insert(header, value);
             }
         }
-        let url = below(&self.webhook, &fill.url(path)?);
-        let request = self.client.request(method, url).headers(headers).body(fill.json(body)?);
+        let url = join_webhook_url(&self.webhook, &fill.render_url(path)?);
+        let request = self.client.build_request(method, url).headers(headers).body(fill.render_json(body)?);
         let answer = self
             .client
             .send(request)
             .await
-            .map_err(|failure| ServiceError::Call { service: self.template.service.clone(), failure })?;
+            .map_err(|failure| ServiceChannelError::Call { service: self.template.service.clone(), failure })?;
         let (status, text) = (answer.status(), String::from_utf8_lossy(answer.body()));
-        let said = serde_json::from_str(&text).unwrap_or_else(|_| Value::from(text.trim()));
-        if self.yes(status, &said) {
+        let response_body = serde_json::from_str(&text).unwrap_or_else(|_| Value::from(text.trim()));
+        if self.is_accepted(status, &response_body) {
             return Ok(());
         }
-        let why = words(&said, &self.template.why).or_else(|| text_of(&said)).unwrap_or_default();
+        let why = first_non_empty_text(&response_body, &self.template.why)
+            .or_else(|| scalar_to_string(&response_body))
+            .unwrap_or_default();
         let service = self.template.service.clone();
-        Err(ServiceError::NotTaken { service, status, why: one_line(&why, WHY_MAX) })
+        Err(ServiceChannelError::Rejected { service, status, why: sanitize_line(&why, ERROR_TEXT_MAX) })
     }
 
-    fn yes(&self, status: StatusCode, said: &Value) -> bool {
+    fn is_accepted(&self, status: StatusCode, response_body: &Value) -> bool {
         let NoticeTemplate { ok, taken, .. } = &self.template;
         let good = if ok.is_empty() { status.is_success() } else { ok.contains(&status.as_u16()) };
-        let holds = |sign: &Taken| match (at(said, &sign.at), &sign.is) {
+        let holds = |sign: &AcceptanceCheck| match (value_at(response_body, &sign.at), &sign.is) {
             (Some(Value::Bool(found)), Some(is)) => found.to_string() == *is,
-            (Some(found), Some(is)) => text_of(found).as_ref() == Some(is),
+            (Some(found), Some(is)) => scalar_to_string(found).as_ref() == Some(is),
             (found, None) => found.is_some(),
             (None, _) => false,
         };
@@ -205,13 +206,14 @@ impl Service {
     }
 }
 
-/// Services show the title by itself. In a fleet it has the cluster's name before it.
+/// Removes the title from the start of the body, because services show it separately. In a fleet, the title is prefixed
+/// with the cluster's name.
 fn without_title<'a>(body: &'a str, title: &str) -> &'a str {
     body.split_once("\n\n").filter(|(first, _)| title.ends_with(first)).map_or(body, |(_, rest)| rest)
 }
 
-/// The address of a path below the webhook; what both ask for after a `?` stays.
-fn below(webhook: &Url, path: &str) -> Url {
+/// Appends a path to the webhook's URL, keeping the query parameters of both.
+fn join_webhook_url(webhook: &Url, path: &str) -> Url {
     let mut url = webhook.clone();
     let (path, query) = path.split_once('?').map_or((path, None), |(path, query)| (path, Some(query)));
     if !path.is_empty() {
@@ -223,29 +225,28 @@ fn below(webhook: &Url, path: &str) -> Url {
 }
 
 #[async_trait]
-impl Notifier for Service {
-    async fn send(&self, notice: &Notice) -> Result<(), Trouble> {
-        Ok(self.deliver(notice).await?)
+impl Notifier for ServiceChannel {
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        Ok(self.deliver_notice(notice).await?)
     }
 
-    /// Leaves no incident behind.
-    async fn try_out(&self, notice: &Notice) -> Result<(), Trouble> {
-        self.deliver(notice).await?;
-        Ok(self.end(notice, std::slice::from_ref(&notice.id)).await?)
+    /// Sends a test notice, and closes the incident that it opens.
+    async fn send_test_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        self.deliver_notice(notice).await?;
+        Ok(self.close_incidents(notice, std::slice::from_ref(&notice.id)).await?)
     }
 }
 
 #[async_trait]
-impl CustomerChannel for Service {
-    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
-        let Message { id, at, subject: title, body, link, .. } = message.clone();
-        let (id, urgency) = (NoticeId(id), Urgency::Tell);
-        let notice =
-            Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
+impl CustomerChannel for ServiceChannel {
+    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+        let LetterMessage { id, at, subject: title, body, link, .. } = message.clone();
+        let (id, urgency) = (NoticeId(id), NoticeUrgency::Tell);
+        let notice = Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
         let to = Given::from_serialize(Some(address).filter(|address| !address.is_empty()));
-        let fill = self.fill(&notice).with("link", Given::from(link)).with("to", to);
+        let fill = self.template_values(&notice).with_variable("link", Given::from(link)).with_variable("to", to);
         let NoticeTemplate { method, path, body, .. } = &self.template;
-        self.request(*method, path, body, &fill).await.into()
+        self.send_request(*method, path, body, &fill).await.into()
     }
 }
 
@@ -261,12 +262,12 @@ mod tests {
             ("https://a.example/in?sig=1", "", "https://a.example/in?sig=1"),
             ("https://a.example/in?sig=1", "/x?y=2", "https://a.example/in/x?sig=1&y=2"),
         ] {
-            assert_eq!(below(&webhook.parse().expect("a URL"), path).as_str(), url);
+            assert_eq!(join_webhook_url(&webhook.parse().expect("a URL"), path).as_str(), url);
         }
     }
 
     #[test]
-    fn the_title_is_not_said_twice() {
+    fn the_title_is_not_repeated_in_the_body() {
         assert_eq!(without_title("pve2 died\n\nLook.", "berlin: pve2 died"), "Look.");
         assert_eq!(without_title("Nothing to do.\n", "a test"), "Nothing to do.\n");
     }

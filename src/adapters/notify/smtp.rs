@@ -1,73 +1,74 @@
-//! A notice as one letter. Its `Message-ID` is made from the notice's id and the time when it was written, so that a
-//! second sending is the same letter, and a case 1 after the state was lost is another than the case 1 before.
+//! Sends a notice as one email. Its `Message-ID` comes from the notice's ID and creation time, so a resent notice is
+//! the same email, while case 1 after a loss of state differs from the earlier case 1.
 
 use async_trait::async_trait;
-use pitlane_model::customers::{Message, RouteOutcome};
-use pitlane_model::notice::{Notice, Urgency};
-use pitlane_model::seen::Trouble;
+use pitlane_model::customers::{LetterMessage, RouteOutcome};
+use pitlane_model::notice::{Notice, NoticeUrgency};
+use pitlane_model::seen::PortError;
 use pitlane_ports::{CustomerChannel, Notifier};
 
-use crate::smtp::{Letter, Missed, Post, PostConfig, SmtpError};
+use crate::smtp::{OutgoingMail, RefusedRecipient, SmtpClient, SmtpConfig, SmtpError};
 
-/// One channel of mailboxes.
+/// A channel that sends notices to a list of mailboxes.
 pub struct MailChannel {
-    post: Post,
+    mailer: SmtpClient,
     cluster: String,
 }
 
 impl MailChannel {
-    /// `cluster`: its name, for the subject; may be empty.
+    /// `cluster` is the cluster's name for the subject, and may be empty.
     ///
     /// # Errors
-    /// A matter of configuration.
-    pub fn new(config: PostConfig, cluster: &str) -> Result<Self, SmtpError> {
-        Ok(Self { post: Post::new(config)?, cluster: cluster.to_owned() })
+    /// The mail settings are configured wrongly.
+    pub fn new(config: SmtpConfig, cluster: &str) -> Result<Self, SmtpError> {
+        Ok(Self { mailer: SmtpClient::new(config)?, cluster: cluster.to_owned() })
     }
 
-    async fn letter(&self, notice: &Notice) -> Result<Vec<Missed>, SmtpError> {
-        let Self { post, cluster } = self;
+    async fn send_notice_mail(&self, notice: &Notice) -> Result<Vec<RefusedRecipient>, SmtpError> {
+        let Self { mailer, cluster } = self;
         let key = format!("{cluster}\n{}\n{}", notice.at, notice.id);
         let thread = notice.case.map(|case| format!("{cluster}\ncase-{case}/notices"));
         let mark = format!("[pitlane {cluster}").trim_end().to_owned();
-        let letter = Letter {
+        let letter = OutgoingMail {
             key: &key,
             thread: thread.as_deref(),
             subject: &format!("{mark}] {}", notice.title),
             body: &notice.body,
             at: notice.at,
-            important: notice.urgency == Urgency::Page,
+            important: notice.urgency == NoticeUrgency::Page,
         };
-        post.send(&letter).await
+        mailer.send(&letter).await
     }
 }
 
 #[async_trait]
 impl Notifier for MailChannel {
-    async fn send(&self, notice: &Notice) -> Result<(), Trouble> {
-        for Missed { who, why } in self.letter(notice).await? {
-            // The others have it, so it is delivered; asking this mailbox for ever would only get us blocked.
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        for RefusedRecipient { who, why } in self.send_notice_mail(notice).await? {
+            // The other recipients have the notice, so it counts as delivered. Retrying this mailbox forever would only
+            // get us blocked.
             tracing::error!(notice.id = %notice.id, "{who} did not take notice {}, others did: {why}", notice.id);
         }
         Ok(())
     }
 
-    async fn try_out(&self, notice: &Notice) -> Result<(), Trouble> {
-        let missed = self.letter(notice).await?;
-        let all: Vec<String> = missed.iter().map(|Missed { who, why }| format!("{who}: {why}")).collect();
+    async fn send_test_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        let missed = self.send_notice_mail(notice).await?;
+        let all: Vec<String> = missed.iter().map(|RefusedRecipient { who, why }| format!("{who}: {why}")).collect();
         match all.is_empty() {
             true => Ok(()),
-            false => Err(Trouble::Refused(format!("some took it, these did not: {}", all.join("; ")))),
+            false => Err(PortError::Refused(format!("some took it, these did not: {}", all.join("; ")))),
         }
     }
 }
 
 #[async_trait]
 impl CustomerChannel for MailChannel {
-    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
-        let Message { id, thread, at, reply_to, subject, body, calendar, .. } = message;
-        let letter = Letter { key: id, thread: Some(thread), subject, body, at: *at, important: false };
-        match self.post.send_with_calendar(&letter, address, reply_to, calendar).await {
-            Err(SmtpError::Nobody(why)) if !refuses_us(&why.replace(address, "")) => {
+    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+        let LetterMessage { id, thread, at, reply_to, subject, body, calendar, .. } = message;
+        let letter = OutgoingMail { key: id, thread: Some(thread), subject, body, at: *at, important: false };
+        match self.mailer.send_with_calendar(&letter, address, reply_to, calendar).await {
+            Err(SmtpError::AllRefused(why)) if !is_sender_refused(&why.replace(address, "")) => {
                 RouteOutcome::Bounced(why)
             }
             sent => sent.into(),
@@ -75,17 +76,17 @@ impl CustomerChannel for MailChannel {
     }
 }
 
-/// A server that does not relay for us says so for each recipient. Then the address is good, and another server may take it.
-fn refuses_us(why: &str) -> bool {
+/// Whether the server refused us as a sender, not the recipient. A server that does not relay for us says so per
+/// recipient; the address is then valid, and another server may accept it.
+fn is_sender_refused(why: &str) -> bool {
     let why = why.to_lowercase();
-    !why.contains("5.1.1")
-        && ["5.7.", "5.1.8", "relay", "authenticat", "sender"].iter().any(|sign| why.contains(sign))
+    !why.contains("5.1.1") && ["5.7.", "5.1.8", "relay", "authenticat", "sender"].iter().any(|sign| why.contains(sign))
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_relay_that_refuses_us_does_not_make_an_address_dead() {
+    fn a_relay_refusal_does_not_count_as_a_bounce() {
         for (why, us) in [
             ("554 5.7.1 Relay access denied", true),
             ("550 relay not permitted", true),
@@ -93,7 +94,7 @@ mod tests {
             ("550 5.1.1 User unknown in relay recipient table", false),
             ("550 Unrouteable address", false),
         ] {
-            assert_eq!(super::refuses_us(why), us, "{why}");
+            assert_eq!(super::is_sender_refused(why), us, "{why}");
         }
     }
 }

@@ -1,103 +1,104 @@
-//! A notice as one POST of JSON, for whatever pages people: a gateway, a chat, a script.
+//! Sends a notice as one JSON POST, to a paging gateway, a chat or a script.
 //!
-//! The notice's id travels as `Idempotency-Key`, so that the receiver can tell a repeated notice. A redirect is not followed:
-//! a token does not go where an answer points to.
+//! The notice's ID is sent as `Idempotency-Key`, so that the receiver can recognise a repeat. Redirects are not
+//! followed, so the token never goes to another address.
 
 use std::time::Duration;
 
 use async_trait::async_trait;
-use pitlane_model::customers::{Message, RouteOutcome};
+use pitlane_model::customers::{LetterMessage, RouteOutcome};
 use pitlane_model::hex;
 use pitlane_model::notice::Notice;
-use pitlane_model::seen::Trouble;
-use pitlane_net::http::{Client, Failure, Login, Settings, Setup};
-use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_model::seen::PortError;
+use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings, HttpSetupError};
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use pitlane_ports::{CustomerChannel, Notifier};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use super::service::not_now;
+use super::service::is_temporary_failure;
 
-const LIMIT: Duration = Duration::from_secs(15);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Where to post.
+/// The address and credentials of a webhook.
 #[derive(Clone, Debug)]
 pub struct WebhookConfig {
     pub url: Url,
     pub bearer: Option<String>,
-    pub trust: Trust,
-    /// Shown to a server that asks for a certificate.
-    pub certificate: Option<OwnCertificate>,
-    /// For tests; `None`: 15 s.
+    pub trust: TlsTrust,
+    /// The client certificate, for a server that asks for one.
+    pub certificate: Option<ClientCertificate>,
+    /// The request deadline, for tests; `None` means 15 s.
     pub limit: Option<Duration>,
 }
 
-/// One address that takes notices.
-pub struct Webhook {
-    client: Client,
+/// A channel that posts notices to one URL.
+pub struct WebhookChannel {
+    client: HttpClient,
     url: Url,
 }
 
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
     #[error("the webhook: {0}")]
-    Setup(#[from] Setup),
+    Setup(#[from] HttpSetupError),
     #[error("the webhook: {0}")]
-    Call(#[from] Failure),
+    Call(#[from] HttpCallError),
     #[error("the webhook answered {0}")]
-    Answered(StatusCode),
+    ErrorStatus(StatusCode),
 }
 
-impl From<WebhookError> for Trouble {
+impl From<WebhookError> for PortError {
     fn from(error: WebhookError) -> Self {
         let text = error.to_string();
         match error {
             WebhookError::Setup(_) => Self::NotConfigured(text),
-            // The notice may have arrived; it is sent again under the same id.
-            WebhookError::Call(failure) => failure.trouble_of_order(text),
-            WebhookError::Answered(status) if not_now(status) => Self::Unreachable(text),
-            WebhookError::Answered(_) => Self::Refused(text),
+            // The notice may have arrived; it is sent again under the same ID.
+            WebhookError::Call(failure) => failure.to_write_error(text),
+            WebhookError::ErrorStatus(status) if is_temporary_failure(status) => Self::Unreachable(text),
+            WebhookError::ErrorStatus(_) => Self::Refused(text),
         }
     }
 }
 
-impl Webhook {
+impl WebhookChannel {
     /// # Errors
-    /// A matter of configuration: the token or the certificates.
+    /// The token or the certificates are configured wrongly.
     pub fn new(config: WebhookConfig) -> Result<Self, WebhookError> {
-        Ok(Self { client: client(&config)?, url: config.url })
+        Ok(Self { client: webhook_client(&config)?, url: config.url })
     }
 
-    async fn post(&self, id: &str, body: serde_json::Value) -> Result<(), WebhookError> {
-        let request = self.client.request(Method::POST, self.url.clone());
-        let request = request.header("Idempotency-Key", key(id)).json(&body);
-        // What it says beside the number is not read: it may be any page of any size.
-        let status = self.client.head(request).await?.status();
-        if status.is_success() { Ok(()) } else { Err(WebhookError::Answered(status)) }
+    async fn post_json(&self, id: &str, body: serde_json::Value) -> Result<(), WebhookError> {
+        let request = self.client.build_request(Method::POST, self.url.clone());
+        let request = request.header("Idempotency-Key", idempotency_key(id)).json(&body);
+        // Only the status is read, because the body may be any page of any size.
+        let status = self.client.send_streaming(request).await?.status();
+        if status.is_success() { Ok(()) } else { Err(WebhookError::ErrorStatus(status)) }
     }
 }
 
-/// Speaks to the server of one channel.
+/// Creates the HTTP client for one channel.
 ///
 /// # Errors
-/// A matter of configuration: the token or the certificates.
-pub fn client(config: &WebhookConfig) -> Result<Client, WebhookError> {
-    let deadline = config.limit.unwrap_or(LIMIT);
-    Ok(Client::new(Settings {
+/// The token or the certificates are configured wrongly.
+pub fn webhook_client(config: &WebhookConfig) -> Result<HttpClient, WebhookError> {
+    let deadline = config.limit.unwrap_or(DEFAULT_TIMEOUT);
+    Ok(HttpClient::new(HttpClientSettings {
         trust: config.trust.clone(),
         certificate: config.certificate.clone(),
-        login: Login::of(config.bearer.clone()),
+        login: HttpAuth::from_token(config.bearer.clone()),
         deadline,
-        connect: deadline / 2,
-        // Notices are rare: a kept connection is a dead one by the next night.
-        idle: Duration::ZERO,
-        ..Settings::default()
+        connect_timeout: deadline / 2,
+        // Keep no idle connections: notices are rare, so a kept one would be dead by the next use.
+        idle_timeout: Duration::ZERO,
+        ..HttpClientSettings::default()
     })?)
 }
 
-/// The id as a header's value: itself, or its hash where a label brought something that no header may hold.
-pub fn key(id: &str) -> String {
+/// Returns the ID as a header value: unchanged, or hashed if it is too long or has characters that a header may not
+/// contain.
+pub fn idempotency_key(id: &str) -> String {
     let plain = |c: char| c.is_ascii_graphic() && c != '"';
     if id.len() <= 200 && id.chars().all(plain) {
         return id.to_owned();
@@ -106,8 +107,8 @@ pub fn key(id: &str) -> String {
 }
 
 #[async_trait]
-impl Notifier for Webhook {
-    async fn send(&self, notice: &Notice) -> Result<(), Trouble> {
+impl Notifier for WebhookChannel {
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
         let body = json!({
             "id": notice.id,
             "at": notice.at,
@@ -117,16 +118,16 @@ impl Notifier for Webhook {
             "node": notice.node,
             "case": notice.case,
         });
-        self.post(&notice.id.0, body).await.map_err(Trouble::from)
+        self.post_json(&notice.id.0, body).await.map_err(PortError::from)
     }
 }
 
 #[async_trait]
-impl CustomerChannel for Webhook {
-    async fn send_to(&self, address: &str, message: &Message) -> RouteOutcome {
-        let Message { id, at, subject, body, link, calendar, .. } = message;
+impl CustomerChannel for WebhookChannel {
+    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+        let LetterMessage { id, at, subject, body, link, calendar, .. } = message;
         let body = json!({"id": id, "at": at, "to": address, "title": subject, "body": body, "link": link, "calendar": calendar});
-        self.post(id, body).await.into()
+        self.post_json(id, body).await.into()
     }
 }
 
@@ -136,10 +137,10 @@ mod tests {
 
     #[test]
     fn an_id_with_a_hostile_label_is_hashed() {
-        assert_eq!(key("case-7/died"), "case-7/died");
-        let hostile = key("fault/pve2/fan/FAN 3\r\nX-Evil: 1");
+        assert_eq!(idempotency_key("case-7/died"), "case-7/died");
+        let hostile = idempotency_key("fault/pve2/fan/FAN 3\r\nX-Evil: 1");
         assert_eq!(hostile.len(), 64);
         assert!(hostile.chars().all(|c| c.is_ascii_hexdigit()));
-        assert_eq!(key(&"x".repeat(5000)).len(), 64);
+        assert_eq!(idempotency_key(&"x".repeat(5000)).len(), 64);
     }
 }

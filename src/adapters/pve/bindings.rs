@@ -1,43 +1,48 @@
-//! What in a guest's configuration ties it to its machine. Pure.
+//! Finds what in a guest's configuration binds it to its node, without any I/O.
 //!
-//! Proxmox's own preconditions are not enough: 8.x has none for containers, a locked guest has none at all, and none of them
-//! look at bind mounts. A storage that our token cannot see counts as local: moving is then refused rather than tried.
+//! Proxmox's preconditions are not enough: 8.x has none for containers, a locked guest has none at all, and they never
+//! check bind mounts. A storage that our token cannot see counts as local, so that the migration is refused rather than
+//! tried.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::observed::{GuestKind, Storage};
+use pitlane_model::observed::{GuestKind, StorageStatus};
 
-use super::wire::GuestConfig;
+use super::wire::RawGuestConfig;
 
-/// The keys of a virtual machine's disks and discs, without their numbers.
-pub(super) const DRIVES: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
+/// The configuration keys of a VM's disks and CD drives, without their numbers.
+pub(super) const DRIVE_KEY_PREFIXES: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
 
-/// The ties of one guest.
+/// The devices, volumes and networks that one guest uses on its node.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Bindings {
+pub struct GuestBindings {
     pub devices: BTreeSet<String>,
-    /// Volume → bytes.
+    /// The size in bytes of each local volume.
     pub local_disks: BTreeMap<String, u64>,
     pub local_cdrom: Option<String>,
-    /// The drive that holds it.
+    /// The key of the drive that holds `local_cdrom`.
     pub cdrom_drive: Option<String>,
-    /// Storages under its disks, local and shared.
+    /// The storages of the guest's disks, both local and shared.
     pub storages: BTreeSet<String>,
     pub macs: BTreeSet<String>,
     pub bridges: BTreeSet<String>,
-    /// On storage that is not shared.
+    /// The hook script, if it is on a storage that is not shared.
     pub hookscript: Option<String>,
-    /// Local volumes that replication leaves out.
+    /// The local volumes that are excluded from replication.
     pub unreplicated: BTreeSet<String>,
 }
 
-pub fn of(kind: GuestKind, config: &GuestConfig, storages: &BTreeMap<String, Storage>) -> Bindings {
-    let mut bound = Bindings::default();
+pub fn find_bindings(
+    kind: GuestKind,
+    config: &RawGuestConfig,
+    storages: &BTreeMap<String, StorageStatus>,
+) -> GuestBindings {
+    let mut bound = GuestBindings::default();
     match kind {
-        GuestKind::Qemu => qemu(&mut bound, config, storages),
-        GuestKind::Lxc => lxc(&mut bound, config, storages),
+        GuestKind::Qemu => add_vm_bindings(&mut bound, config, storages),
+        GuestKind::Lxc => add_container_bindings(&mut bound, config, storages),
     }
-    for part in config.numbered("net").flat_map(|(_, value)| value.split(',')) {
+    for part in config.numbered_entries("net").flat_map(|(_, value)| value.split(',')) {
         match part.split_once('=') {
             Some(("bridge", bridge)) => drop(bound.bridges.insert(bridge.to_owned())),
             Some((_, text)) if is_mac(text) => drop(bound.macs.insert(text.to_ascii_lowercase())),
@@ -46,14 +51,14 @@ pub fn of(kind: GuestKind, config: &GuestConfig, storages: &BTreeMap<String, Sto
     }
     let script = config
         .get("hookscript")
-        .filter(|script| script.split_once(':').is_none_or(|(storage, _)| is_local(storage, storages)));
+        .filter(|script| script.split_once(':').is_none_or(|(storage, _)| is_local_storage(storage, storages)));
     bound.hookscript = script.map(str::to_owned);
     bound
 }
 
-/// The generated drive of a machine made from a cloud image, wherever it lies (`local:120/vm-120-cloudinit.qcow2`). It is copied
-/// along, and is no obstacle.
-pub fn is_cloudinit(volume: &str) -> bool {
+/// Whether a volume is a generated cloud-init drive, on any storage (`local:120/vm-120-cloudinit.qcow2`). It migrates
+/// with the guest and is no obstacle.
+pub fn is_cloudinit_drive(volume: &str) -> bool {
     let name = volume.rsplit([':', '/']).next().unwrap_or(volume);
     let generated = name.strip_prefix("vm-").and_then(|rest| rest.split_once('-'));
     generated.is_some_and(|(id, rest)| {
@@ -61,28 +66,28 @@ pub fn is_cloudinit(volume: &str) -> bool {
     })
 }
 
-fn qemu(bound: &mut Bindings, config: &GuestConfig, storages: &BTreeMap<String, Storage>) {
+fn add_vm_bindings(bound: &mut GuestBindings, config: &RawGuestConfig, storages: &BTreeMap<String, StorageStatus>) {
     for family in ["hostpci", "usb", "serial", "parallel", "virtiofs"] {
-        let tied = config.numbered(family).filter(|(_, value)| !harmless(family, value));
+        let tied = config.numbered_entries(family).filter(|(_, value)| !is_emulated_device(family, value));
         bound.devices.extend(tied.map(|(key, _)| key.to_owned()));
     }
     if config.get("ivshmem").is_some() {
         bound.devices.insert("ivshmem".to_owned());
     }
-    for family in DRIVES {
-        for (key, value) in config.numbered(family) {
-            let drive = Drive::read(value);
+    for family in DRIVE_KEY_PREFIXES {
+        for (key, value) in config.numbered_entries(family) {
+            let drive = DriveSetting::parse(value);
             if drive.is_cdrom() {
-                bound.cdrom(key, &drive, storages);
+                bound.add_cdrom(key, &drive, storages);
             } else {
-                bound.disk(key, &drive, storages);
+                bound.add_disk(key, &drive, storages);
             }
         }
     }
 }
 
-/// A serial port on a socket and a USB port of the remote console are QEMU's own.
-fn harmless(family: &str, value: &str) -> bool {
+/// A serial port on a socket and a SPICE USB port are emulated by QEMU, and use no hardware of the node.
+fn is_emulated_device(family: &str, value: &str) -> bool {
     match family {
         "serial" => value == "socket",
         "usb" => value.split(',').any(|part| part == "spice" || part == "host=spice"),
@@ -91,45 +96,49 @@ fn harmless(family: &str, value: &str) -> bool {
 }
 
 /// Devices that the kernel of every node has.
-const EVERYWHERE: [&str; 2] = ["/dev/net/tun", "/dev/fuse"];
+const UNIVERSAL_DEVICES: [&str; 2] = ["/dev/net/tun", "/dev/fuse"];
 
-/// `/dev/net/tun,mode=0666` or `path=/dev/net/tun`.
+/// Extracts the path from a value such as `/dev/net/tun,mode=0666` or `path=/dev/net/tun`.
 fn device_path(value: &str) -> &str {
     let parts = || value.split(',').map(str::trim);
     parts().find_map(|part| part.strip_prefix("path=")).or_else(|| parts().next()).unwrap_or_default()
 }
 
-fn lxc(bound: &mut Bindings, config: &GuestConfig, storages: &BTreeMap<String, Storage>) {
+fn add_container_bindings(
+    bound: &mut GuestBindings,
+    config: &RawGuestConfig,
+    storages: &BTreeMap<String, StorageStatus>,
+) {
     let rootfs = config.get("rootfs").map(|value| ("rootfs", value));
-    for (key, value) in rootfs.into_iter().chain(config.numbered("mp")) {
-        bound.disk(key, &Drive::read(value), storages);
+    for (key, value) in rootfs.into_iter().chain(config.numbered_entries("mp")) {
+        bound.add_disk(key, &DriveSetting::parse(value), storages);
     }
-    let bound_to = |(_, value): &(&str, &str)| !EVERYWHERE.contains(&device_path(value));
-    bound.devices.extend(config.numbered("dev").filter(bound_to).map(|(key, _)| key.to_owned()));
+    let bound_to = |(_, value): &(&str, &str)| !UNIVERSAL_DEVICES.contains(&device_path(value));
+    bound.devices.extend(config.numbered_entries("dev").filter(bound_to).map(|(key, _)| key.to_owned()));
 }
 
-impl Bindings {
-    fn disk(&mut self, key: &str, drive: &Drive<'_>, storages: &BTreeMap<String, Storage>) {
-        self.storages.extend(drive.storage().map(str::to_owned));
-        match drive.storage() {
-            Some(storage) if is_local(storage, storages) => {
-                self.local_disks.insert(drive.volume.to_owned(), drive.size());
-                if drive.flag("replicate") == Some(false) {
+impl GuestBindings {
+    fn add_disk(&mut self, key: &str, drive: &DriveSetting<'_>, storages: &BTreeMap<String, StorageStatus>) {
+        self.storages.extend(drive.storage_name().map(str::to_owned));
+        match drive.storage_name() {
+            Some(storage) if is_local_storage(storage, storages) => {
+                self.local_disks.insert(drive.volume.to_owned(), drive.size_bytes());
+                if drive.bool_option("replicate") == Some(false) {
                     self.unreplicated.insert(drive.volume.to_owned());
                 }
             }
             Some(_) => {}
-            // A path of the machine: a bind mount, or a device handed through.
-            None if drive.volume.starts_with('/') && !drive.option_is("shared", "1") => {
+            // A path on the node: a bind mount, or a passed-through device.
+            None if drive.volume.starts_with('/') && !drive.has_option_value("shared", "1") => {
                 self.devices.insert(key.to_owned());
             }
             None => {}
         }
     }
 
-    fn cdrom(&mut self, key: &str, drive: &Drive<'_>, storages: &BTreeMap<String, Storage>) {
-        let local = match drive.storage() {
-            Some(storage) => is_local(storage, storages) && !is_cloudinit(drive.volume),
+    fn add_cdrom(&mut self, key: &str, drive: &DriveSetting<'_>, storages: &BTreeMap<String, StorageStatus>) {
+        let local = match drive.storage_name() {
+            Some(storage) => is_local_storage(storage, storages) && !is_cloudinit_drive(drive.volume),
             None => drive.volume != "none",
         };
         if local {
@@ -139,50 +148,48 @@ impl Bindings {
     }
 }
 
-/// `virtio=BC:24:11:00:00:01` and `hwaddr=…` carry one; `bridge=vmbr0` does not.
+/// Whether the text is a MAC address, as in `virtio=BC:24:11:00:00:01` or `hwaddr=…`.
 fn is_mac(text: &str) -> bool {
-    text.len() == 17
-        && text.split(':').count() == 6
-        && text.split(':').all(|two| u8::from_str_radix(two, 16).is_ok())
+    text.len() == 17 && text.split(':').count() == 6 && text.split(':').all(|two| u8::from_str_radix(two, 16).is_ok())
 }
 
-fn is_local(storage: &str, storages: &BTreeMap<String, Storage>) -> bool {
+fn is_local_storage(storage: &str, storages: &BTreeMap<String, StorageStatus>) -> bool {
     !storages.get(storage).is_some_and(|storage| storage.shared)
 }
 
-/// `local-lvm:vm-103-disk-0,size=32G`
-pub(super) struct Drive<'a> {
+/// A parsed drive setting, such as `local-lvm:vm-103-disk-0,size=32G`.
+pub(super) struct DriveSetting<'a> {
     pub(super) volume: &'a str,
     options: Vec<(&'a str, &'a str)>,
 }
 
-impl<'a> Drive<'a> {
-    pub(super) fn read(value: &'a str) -> Drive<'a> {
+impl<'a> DriveSetting<'a> {
+    pub(super) fn parse(value: &'a str) -> DriveSetting<'a> {
         let mut parts = value.split(',');
         let first = parts.next().unwrap_or_default();
         let volume = first.strip_prefix("file=").or(first.strip_prefix("volume=")).unwrap_or(first);
-        Drive { volume, options: parts.filter_map(|part| part.split_once('=')).collect() }
+        DriveSetting { volume, options: parts.filter_map(|part| part.split_once('=')).collect() }
     }
 
-    pub(super) fn flag(&self, name: &str) -> Option<bool> {
+    pub(super) fn bool_option(&self, name: &str) -> Option<bool> {
         let (_, value) = self.options.iter().find(|(option, _)| *option == name)?;
         Some(["1", "on", "yes", "true"].iter().any(|yes| value.eq_ignore_ascii_case(yes)))
     }
 
-    fn option_is(&self, name: &str, value: &str) -> bool {
+    fn has_option_value(&self, name: &str, value: &str) -> bool {
         self.options.iter().any(|(n, v)| *n == name && *v == value)
     }
 
     pub(super) fn is_cdrom(&self) -> bool {
-        self.volume == "cdrom" || self.option_is("media", "cdrom")
+        self.volume == "cdrom" || self.has_option_value("media", "cdrom")
     }
 
-    pub(super) fn storage(&self) -> Option<&'a str> {
+    pub(super) fn storage_name(&self) -> Option<&'a str> {
         self.volume.split_once(':').filter(|_| !self.volume.starts_with('/')).map(|(storage, _)| storage)
     }
 
-    /// `size=32G` in bytes; 0 where the configuration does not say.
-    pub(super) fn size(&self) -> u64 {
+    /// Converts an option such as `size=32G` to bytes; 0 if the configuration has no size.
+    pub(super) fn size_bytes(&self) -> u64 {
         let Some((_, text)) = self.options.iter().find(|(name, _)| *name == "size") else { return 0 };
         let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
         let power = match text.as_bytes()[digits.len()..].first().map(u8::to_ascii_uppercase) {
@@ -210,27 +217,27 @@ mod tests {
             "tank:vm-7-cloudinit",
             "nas:images/9/vm-9-cloudinit.raw",
         ] {
-            assert!(is_cloudinit(volume), "{volume}");
+            assert!(is_cloudinit_drive(volume), "{volume}");
         }
         for volume in ["local:iso/cloudinit.iso", "local:iso/vm-cloudinit.iso", "local:vm-1-disk-0", "none"] {
-            assert!(!is_cloudinit(volume), "{volume}");
+            assert!(!is_cloudinit_drive(volume), "{volume}");
         }
     }
 
-    fn config(json: &str) -> GuestConfig {
+    fn config_from_json(json: &str) -> RawGuestConfig {
         serde_json::from_str(json).expect("a configuration")
     }
 
-    fn storages() -> BTreeMap<String, Storage> {
-        let storage = |shared| Storage { shared, free: None, inactive: false };
+    fn shared_and_local_storages() -> BTreeMap<String, StorageStatus> {
+        let storage = |shared| StorageStatus { shared, free: None, inactive: false };
         [("ceph".to_owned(), storage(true)), ("local".to_owned(), storage(false))].into()
     }
 
     #[test]
-    fn a_guest_on_shared_storage_without_devices_is_free() {
+    fn a_guest_on_shared_storage_without_devices_has_no_bindings() {
         let json = r#"{"scsi0":"ceph:vm-1-disk-0,size=32G","ide2":"none,media=cdrom","serial0":"socket","usb0":"spice",
             "net0":"virtio=BC:24:11:00:00:01,bridge=vmbr0","cpu":"host,flags=+aes","ide3":"local:vm-1-cloudinit,media=cdrom","memory":"64"}"#;
-        let bound = of(GuestKind::Qemu, &config(json), &storages());
+        let bound = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
         assert!(bound.devices.is_empty() && bound.local_disks.is_empty() && bound.local_cdrom.is_none());
         assert_eq!(bound.storages, ["ceph".to_owned()].into());
         assert_eq!(bound.macs, ["bc:24:11:00:00:01".to_owned()].into());
@@ -240,9 +247,8 @@ mod tests {
     fn disks_discs_and_devices_of_the_machine_are_found() {
         let json = r#"{"scsi0":"local:1/vm-1-disk-0.qcow2,size=1536M","efidisk0":"local:1/efi.raw,size=528K",
             "ide2":"local:iso/debian.iso,media=cdrom,size=1G","hostpci0":"0000:01:00","usb1":"host=1-2","virtio1":"/dev/sdb"}"#;
-        let bound = of(GuestKind::Qemu, &config(json), &storages());
-        let disks =
-            [("local:1/efi.raw".to_owned(), 528 << 10), ("local:1/vm-1-disk-0.qcow2".to_owned(), 1536 << 20)];
+        let bound = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
+        let disks = [("local:1/efi.raw".to_owned(), 528 << 10), ("local:1/vm-1-disk-0.qcow2".to_owned(), 1536 << 20)];
         assert_eq!(bound.local_disks, disks.into());
         assert_eq!(bound.local_cdrom.as_deref(), Some("local:iso/debian.iso"));
         assert_eq!(bound.devices.into_iter().collect::<Vec<_>>(), ["hostpci0", "usb1", "virtio1"]);
@@ -251,14 +257,18 @@ mod tests {
     #[test]
     fn a_container_is_tied_by_bind_mounts_but_not_by_shared_ones() {
         let json = r#"{"rootfs":"ceph:vm-2-disk-0,size=8G","mp0":"/srv/data,mp=/data","mp1":"/mnt/nfs,mp=/n,shared=1","dev0":"/dev/ttyUSB0"}"#;
-        let bound = of(GuestKind::Lxc, &config(json), &storages());
+        let bound = find_bindings(GuestKind::Lxc, &config_from_json(json), &shared_and_local_storages());
         assert_eq!(bound.devices.into_iter().collect::<Vec<_>>(), ["dev0", "mp0"]);
         assert!(bound.local_disks.is_empty());
     }
 
     #[test]
     fn a_storage_we_cannot_see_counts_as_local() {
-        let bound = of(GuestKind::Lxc, &config(r#"{"rootfs":"hidden:vm-2-disk-0,size=8G"}"#), &storages());
+        let bound = find_bindings(
+            GuestKind::Lxc,
+            &config_from_json(r#"{"rootfs":"hidden:vm-2-disk-0,size=8G"}"#),
+            &shared_and_local_storages(),
+        );
         assert_eq!(bound.local_disks, [("hidden:vm-2-disk-0".to_owned(), 8 << 30)].into());
     }
 }

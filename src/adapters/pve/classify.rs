@@ -1,8 +1,8 @@
-//! Reads what Proxmox means by an answer that is not a success.
+//! Classifies Proxmox's error responses.
 //!
-//! The text of an error stands in `message` since early 2025 and only in the reason phrase before; 401 and 59x have empty
-//! bodies in every version. The phrases below were all recorded or read in Proxmox's source; any other text is
-//! [`Refusal::Other`]. People are shown the text itself.
+//! Since early 2025 the error text is in `message`; before that it was only in the reason phrase. 401 and 59x have
+//! empty bodies in every version. All phrases below were recorded or read in Proxmox's source; any other text is
+//! [`PveRefusal::Other`]. Operators always see the original text.
 
 use std::collections::BTreeMap;
 
@@ -11,38 +11,38 @@ use http::Response;
 use hyper::ext::ReasonPhrase;
 use serde::Deserialize;
 
-use super::error::{Credentials, ProxyFailure, PveError, Refusal};
+use super::error::{CredentialsProblem, ProxyFailure, PveError, PveRefusal};
 
 #[derive(Default, Deserialize)]
-struct ErrorBody {
+struct RawErrorBody {
     message: Option<String>,
     errors: Option<BTreeMap<String, String>>,
 }
 
-/// The error that an answer outside 2xx stands for. `call` is the call as shown to people.
-pub fn error_of(call: &str, response: &Response<Bytes>) -> PveError {
+/// Converts a response outside 2xx to an error. `call` is the request as it appears in messages.
+pub fn error_from_response(call: &str, response: &Response<Bytes>) -> PveError {
     let call = call.to_owned();
-    let body: ErrorBody = serde_json::from_slice(response.body()).unwrap_or_default();
+    let body: RawErrorBody = serde_json::from_slice(response.body()).unwrap_or_default();
     let errors = body.errors.unwrap_or_default();
-    let text = text_of(response, body.message);
+    let text = error_text(response, body.message);
     match response.status().as_u16() {
         400 if errors.values().any(|e| e.contains("no such task")) => PveError::NoSuchTask { call },
         400 => PveError::BadParameters { call, text, errors },
         401 => {
             let credentials =
-                if text == "No ticket" { Credentials::Missing } else { Credentials::NotAccepted };
+                if text == "No ticket" { CredentialsProblem::Missing } else { CredentialsProblem::NotAccepted };
             PveError::NotAuthenticated { call, text, credentials }
         }
         403 => PveError::Forbidden { call, text },
         501 => PveError::NotImplemented { call, text },
         status @ 595..=599 => PveError::Proxy { call, failure: proxy_failure(status), text },
-        500 => PveError::Refused { why: refusal(&text), call, text },
-        status => PveError::Nonsense { call, what: format!("status {status} {text}") },
+        500 => PveError::Refused { why: classify_refusal(&text), call, text },
+        status => PveError::BadResponse { call, what: format!("status {status} {text}") },
     }
 }
 
-/// First line of what Proxmox has to say.
-fn text_of(response: &Response<Bytes>, message: Option<String>) -> String {
+/// Returns the first line of Proxmox's error message.
+fn error_text(response: &Response<Bytes>, message: Option<String>) -> String {
     let reason = || {
         let phrase = response.extensions().get::<ReasonPhrase>();
         phrase.map(|p| String::from_utf8_lossy(p.as_bytes()).into_owned())
@@ -61,48 +61,47 @@ fn proxy_failure(status: u16) -> ProxyFailure {
     }
 }
 
-/// What the text of a 500 means.
-fn refusal(text: &str) -> Refusal {
-    let says = |phrase| text.contains(phrase);
-    if says(" is locked (") {
-        Refusal::Locked
-    } else if says("ha groups have been migrated to rules") {
-        Refusal::GroupsAreRules
-    } else if says("pveceph configuration not initialized") || says("binary not installed: /usr/bin/ceph") {
-        Refusal::CephNotConfigured
+/// Classifies the text of a 500 response.
+fn classify_refusal(text: &str) -> PveRefusal {
+    let contains = |phrase| text.contains(phrase);
+    if contains(" is locked (") {
+        PveRefusal::Locked
+    } else if contains("ha groups have been migrated to rules") {
+        PveRefusal::GroupsAreRules
+    } else if contains("pveceph configuration not initialized") || contains("binary not installed: /usr/bin/ceph") {
+        PveRefusal::CephNotConfigured
     } else {
-        Refusal::Other
+        PveRefusal::Other
     }
 }
 
-/// The node that was asked does not have the guest's configuration file.
+/// Whether the error says that the node that was asked does not have the guest's configuration file.
 pub(super) fn is_guest_elsewhere(text: &str) -> bool {
-    text.split_once("Configuration file 'nodes/")
-        .is_some_and(|(_, rest)| rest.contains(".conf' does not exist"))
+    text.split_once("Configuration file 'nodes/").is_some_and(|(_, rest)| rest.contains(".conf' does not exist"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn answer(status: u16, reason: &'static [u8], body: &'static str) -> PveError {
+    fn error_for(status: u16, reason: &'static [u8], body: &'static str) -> PveError {
         let mut response = Response::new(Bytes::from_static(body.as_bytes()));
         *response.status_mut() = http::StatusCode::from_u16(status).expect("a status");
         response.extensions_mut().insert(ReasonPhrase::from_static(reason));
-        error_of("GET /x", &response)
+        error_from_response("GET /x", &response)
     }
 
     #[test]
     fn an_old_node_explains_an_error_only_in_the_reason_phrase() {
-        let error = answer(500, b"VM is locked (snapshot-delete)", r#"{"data":null}"#);
-        assert_eq!(error.refusal(), Some(Refusal::Locked));
+        let error = error_for(500, b"VM is locked (snapshot-delete)", r#"{"data":null}"#);
+        assert_eq!(error.refusal_reason(), Some(PveRefusal::Locked));
         assert!(error.to_string().contains("snapshot-delete"));
     }
 
     #[test]
     fn an_unknown_error_text_is_shown_unchanged() {
-        let error = answer(500, b"the moon is full", "");
-        assert_eq!(error.refusal(), Some(Refusal::Other));
+        let error = error_for(500, b"the moon is full", "");
+        assert_eq!(error.refusal_reason(), Some(PveRefusal::Other));
         assert!(error.to_string().contains("the moon is full"));
     }
 }

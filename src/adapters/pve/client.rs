@@ -1,9 +1,10 @@
-//! Puts a [`Call`] to the right member of the cluster, within the limits, and reads the answer.
+//! Sends a [`PveCall`] to a suitable member of the cluster, within the limits, and decodes the response.
 //!
-//! Flow: pick the endpoints that may be asked, in order → wait for one of the two places at the executing node → one
-//! attempt → the next endpoint only when the request was certainly not sent → decode. Guarantees: an order is sent at most once;
-//! every call ends within its deadline; the node being serviced is never the entry point. Caveat: an order that fails after it may
-//! have been sent ends as [`PveError::OutcomeUnknown`], and somebody has to look.
+//! It picks the allowed endpoints in order, waits for one of the two call slots of the executing node, and makes one
+//! attempt. It tries the next endpoint only if the request was certainly not sent. So a changing request is sent at
+//! most once, every call ends within its deadline, and the node under maintenance is never the entry point. A changing
+//! request that fails after it may have been sent returns [`PveError::OutcomeUnknown`], and the caller must check its
+//! effect.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,7 +13,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use pitlane_net::http::Failure;
+use pitlane_net::http::HttpCallError;
 use serde::de::DeserializeOwned;
 use tokio::{
     sync::Semaphore,
@@ -20,210 +21,204 @@ use tokio::{
 };
 
 use super::{
-    classify::error_of,
-    endpoint::Endpoint,
+    classify::error_from_response,
+    endpoint::PveEndpoint,
     error::PveError,
-    request::{ApiToken, Call},
+    request::{ApiToken, PveCall},
     transport::{HttpTransport, TransportError},
-    wire::Envelope,
+    wire::ResponseEnvelope,
 };
 
-/// Bounds of every call.
+/// The limits that apply to every call.
 #[derive(Debug, Clone, Copy)]
-pub struct Limits {
-    /// For one call, all attempts together. Above the 30 s after which the contacted member gives up on the executing one:
-    /// its 596 says more than our own impatience.
+pub struct PveCallLimits {
+    /// The deadline for all attempts of one call. It is above the 30 s after which the contacted member gives up on the
+    /// executing node, because its 596 is more informative than our own timeout.
     pub deadline: Duration,
-    /// Calls that one node executes for us at the same time. A node has three workers, handlers block, and
-    /// people want to use its web page meanwhile.
+    /// The most concurrent calls that one node executes for us. A node has three blocking workers, and operators use
+    /// its web interface at the same time.
     pub calls_per_node: usize,
-    /// An endpoint that refused a connection is asked last for this long.
+    /// An endpoint that refused a connection is tried last for this long.
     pub unreachable_for: Duration,
 }
 
-impl Default for Limits {
-    fn default() -> Limits {
-        Limits {
-            deadline: Duration::from_secs(35),
-            calls_per_node: 2,
-            unreachable_for: Duration::from_secs(30),
-        }
+impl Default for PveCallLimits {
+    fn default() -> PveCallLimits {
+        PveCallLimits { deadline: Duration::from_secs(35), calls_per_node: 2, unreachable_for: Duration::from_secs(30) }
     }
 }
 
-/// Which members may be asked.
+/// Restricts which members a call may be sent to.
 #[derive(Debug, Clone, Default)]
-pub struct Route {
-    /// Nodes being serviced: they must not speak for the cluster.
+pub struct MemberRoute {
+    /// The nodes under maintenance, which must not be asked about the cluster.
     pub avoid: BTreeSet<String>,
-    /// Ask this member and no other, for a second opinion or to pair readings of one round.
+    /// If set, only this member is asked: for a second snapshot, or so that the readings of one observation come from
+    /// one member.
     pub only: Option<String>,
 }
 
-impl Route {
-    /// Through any member but those being serviced.
-    pub fn avoiding<N: Into<String>>(nodes: impl IntoIterator<Item = N>) -> Route {
-        Route { avoid: nodes.into_iter().map(Into::into).collect(), only: None }
+impl MemberRoute {
+    /// Allows every member except these nodes.
+    pub fn avoiding<N: Into<String>>(nodes: impl IntoIterator<Item = N>) -> MemberRoute {
+        MemberRoute { avoid: nodes.into_iter().map(Into::into).collect(), only: None }
     }
 
-    /// The same, but through this member alone.
-    pub fn only_through(&self, node: &str) -> Route {
-        Route { avoid: self.avoid.clone(), only: Some(node.to_owned()) }
+    /// Returns a copy of the route that allows only this member.
+    pub fn only_through(&self, node: &str) -> MemberRoute {
+        MemberRoute { avoid: self.avoid.clone(), only: Some(node.to_owned()) }
     }
 
-    /// Whether this endpoint may be asked.
-    pub fn allows(&self, endpoint: &Endpoint) -> bool {
+    pub fn allows_endpoint(&self, endpoint: &PveEndpoint) -> bool {
         !self.avoid.contains(&endpoint.node) && self.only.as_ref().is_none_or(|only| *only == endpoint.node)
     }
 }
 
-/// A decoded answer and who gave it.
+/// A decoded response, and the member that gave it.
 #[derive(Debug, Clone)]
-pub struct Answer<T> {
+pub struct PveResponse<T> {
     pub value: T,
-    /// Rows there are in all, when the answer was cut to a limit.
+    /// The total number of rows, if the response was limited.
     pub total: Option<u64>,
-    /// The member that was asked. Its quorum decides whether the answer counts.
+    /// The member that was asked. Its quorum decides whether the response counts.
     pub via: String,
 }
 
-/// One cluster's API.
-pub struct Client {
-    configured: Vec<Endpoint>,
-    /// Configured ones first, then those that were found.
-    endpoints: Mutex<Arc<[Endpoint]>>,
+/// A client for one cluster's API.
+pub struct PveClient {
+    configured: Vec<PveEndpoint>,
+    /// The configured endpoints, followed by the discovered ones.
+    endpoints: Mutex<Arc<[PveEndpoint]>>,
     transport: Arc<dyn HttpTransport>,
     token: ApiToken,
-    limits: Limits,
-    places: Mutex<BTreeMap<String, Arc<Semaphore>>>,
+    limits: PveCallLimits,
+    call_slots: Mutex<BTreeMap<String, Arc<Semaphore>>>,
     unreachable: Mutex<BTreeMap<String, Instant>>,
 }
 
-impl Client {
-    /// `endpoints` in the order of preference.
+impl PveClient {
+    /// `endpoints` is in order of preference.
     pub fn new(
-        endpoints: Vec<Endpoint>,
+        endpoints: Vec<PveEndpoint>,
         transport: Arc<dyn HttpTransport>,
         token: ApiToken,
-        limits: Limits,
-    ) -> Client {
-        Client {
+        limits: PveCallLimits,
+    ) -> PveClient {
+        PveClient {
             endpoints: Mutex::new(endpoints.clone().into()),
             configured: endpoints,
             transport,
             token,
             limits,
-            places: Mutex::default(),
+            call_slots: Mutex::default(),
             unreachable: Mutex::default(),
         }
     }
 
-    /// The members that can be asked: in the configured order, then those that were found.
-    pub fn endpoints(&self) -> Arc<[Endpoint]> {
+    /// Returns the configured endpoints in their order, followed by the discovered ones.
+    pub fn endpoints(&self) -> Arc<[PveEndpoint]> {
         self.endpoints.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// From now on these can be asked beside the configured ones, and no others.
-    pub(super) fn also(&self, found: Vec<Endpoint>) {
-        let all: Vec<Endpoint> = self.configured.iter().cloned().chain(found).collect();
+    /// Replaces the discovered endpoints, which are used in addition to the configured ones.
+    pub(super) fn set_discovered_endpoints(&self, found: Vec<PveEndpoint>) {
+        let all: Vec<PveEndpoint> = self.configured.iter().cloned().chain(found).collect();
         *self.endpoints.lock().unwrap_or_else(PoisonError::into_inner) = all.into();
     }
 
-    /// Puts the call and decodes its answer.
+    /// Sends the call and decodes its response.
     ///
     /// # Errors
-    /// See [`PveError`]; for an order, [`PveError::OutcomeUnknown`] whenever it may have been taken although no
-    /// answer tells so.
-    pub async fn run<T: DeserializeOwned>(
+    /// See [`PveError`]. A changing request returns [`PveError::OutcomeUnknown`] whenever it may have been accepted
+    /// without a response that says so.
+    pub async fn send_call<T: DeserializeOwned>(
         &self,
-        call: &Call<T>,
-        route: &Route,
-    ) -> Result<Answer<T>, PveError> {
-        let (via, response) = self.fetch(call, route).await.map_err(|e| unknown_if_order(call, e))?;
+        call: &PveCall<T>,
+        route: &MemberRoute,
+    ) -> Result<PveResponse<T>, PveError> {
+        let (via, response) =
+            self.send_with_failover(call, route).await.map_err(|e| wrap_if_outcome_unknown(call, e))?;
         if !response.status().is_success() {
-            return Err(unknown_if_order(call, error_of(&call.to_string(), &response)));
+            return Err(wrap_if_outcome_unknown(call, error_from_response(&call.to_string(), &response)));
         }
-        let body = Envelope::<T>::read(response.body())
-            .map_err(|what| unknown_if_order(call, PveError::Nonsense { call: call.to_string(), what }))?;
-        Ok(Answer { value: body.data, total: body.total, via })
+        let body = ResponseEnvelope::<T>::from_body(response.body())
+            .map_err(|what| wrap_if_outcome_unknown(call, PveError::BadResponse { call: call.to_string(), what }))?;
+        Ok(PveResponse { value: body.data, total: body.total, via })
     }
 
-    async fn fetch<T>(
+    async fn send_with_failover<T>(
         &self,
-        call: &Call<T>,
-        route: &Route,
+        call: &PveCall<T>,
+        route: &MemberRoute,
     ) -> Result<(String, http::Response<Bytes>), PveError> {
         let until = Instant::now() + call.deadline.unwrap_or(self.limits.deadline);
         let request = call.to_http(&self.token)?;
         let mut attempts = Vec::new();
-        for endpoint in &self.in_order(route) {
-            match self.attempt(call, &request, endpoint, until).await? {
+        for endpoint in &self.ordered_endpoints(route) {
+            match self.try_endpoint(call, &request, endpoint, until).await? {
                 Ok(response) => {
-                    self.mark(endpoint, None);
+                    self.set_unreachable_until(endpoint, None);
                     return Ok((endpoint.node.clone(), response));
                 }
-                Err(e) if e.failure.certainly_not_sent() => {
-                    self.ask_last(endpoint);
+                Err(e) if e.failure.was_certainly_not_sent() => {
+                    self.demote_endpoint(endpoint);
                     attempts.push(e);
                 }
                 Err(e) => return Err(connection_error(call, e)),
             }
         }
         let call = call.to_string();
-        Err(if attempts.is_empty() {
-            self.nobody_to_ask(call)
-        } else {
-            PveError::Unreachable { call, attempts }
-        })
+        Err(if attempts.is_empty() { self.no_endpoint_error(call) } else { PveError::Unreachable { call, attempts } })
     }
 
-    /// One endpoint: the outer error is ours and final, the inner one is the connection's.
-    async fn attempt<T>(
+    /// Tries one endpoint. The outer error is final; the inner one is a transport error, after which another endpoint
+    /// may be tried.
+    async fn try_endpoint<T>(
         &self,
-        call: &Call<T>,
+        call: &PveCall<T>,
         request: &http::Request<Bytes>,
-        endpoint: &Endpoint,
+        endpoint: &PveEndpoint,
         until: Instant,
     ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
         let deadline = call.deadline.unwrap_or(self.limits.deadline);
         let too_slow = || PveError::TooSlow { call: call.to_string(), deadline };
-        let places = self.places_at(call.executes_on.as_ref().unwrap_or(&endpoint.node));
-        // The place is waited for before anything is sent, so a full node is no unknown outcome.
-        let Ok(place) = timeout_at(until, places.acquire()).await else {
-            let failure = Failure::NoConnection("its places stayed taken".into());
+        let slots = self.call_slots_of_node(call.executes_on.as_ref().unwrap_or(&endpoint.node));
+        // The slot is acquired before anything is sent, so a busy node never causes an unknown outcome.
+        let Ok(slot) = timeout_at(until, slots.acquire()).await else {
+            let failure = HttpCallError::NoConnection("its places stayed taken".into());
             let why = TransportError { node: endpoint.node.clone(), failure };
             return Err(PveError::Unreachable { call: call.to_string(), attempts: vec![why] });
         };
-        let _place = place.map_err(|_| too_slow())?; // the semaphore is never closed
-        let send = || timeout_at(until, self.transport.call(endpoint, request.clone()));
+        let _place = slot.map_err(|_| too_slow())?; // the semaphore is never closed
+        let send = || timeout_at(until, self.transport.send_request(endpoint, request.clone()));
         let first = send().await.map_err(|_| too_slow())?;
-        // The server closes idle connections without a word; a read may be put again.
-        if call.is_read() && matches!(first, Err(TransportError { failure: Failure::Closed(_), .. })) {
+        // The server closes idle connections without notice; a read is safe to repeat.
+        if call.is_read() && matches!(first, Err(TransportError { failure: HttpCallError::Closed(_), .. })) {
             return send().await.map_err(|_| too_slow());
         }
         Ok(first)
     }
 
-    /// The endpoints that may be asked; those that lately refused a connection come last, but come.
-    pub(super) fn in_order(&self, route: &Route) -> Vec<Endpoint> {
+    /// Returns the allowed endpoints. Those that recently refused a connection come last, but are not excluded.
+    pub(super) fn ordered_endpoints(&self, route: &MemberRoute) -> Vec<PveEndpoint> {
         let now = Instant::now();
-        let mut endpoints: Vec<Endpoint> =
-            self.endpoints().iter().filter(|e| route.allows(e)).cloned().collect();
+        let mut endpoints: Vec<PveEndpoint> =
+            self.endpoints().iter().filter(|e| route.allows_endpoint(e)).cloned().collect();
         let unreachable = self.unreachable.lock().unwrap_or_else(PoisonError::into_inner);
         endpoints.sort_by_key(|e| unreachable.get(&e.base).is_some_and(|until| *until > now));
         endpoints
     }
 
-    pub(super) fn nobody_to_ask(&self, call: String) -> PveError {
-        PveError::NobodyToAsk { call, members: self.endpoints().iter().map(|e| e.node.clone()).collect() }
+    pub(super) fn no_endpoint_error(&self, call: String) -> PveError {
+        PveError::NoEndpoint { call, members: self.endpoints().iter().map(|e| e.node.clone()).collect() }
     }
 
-    /// It gives no answers: the others are asked before it for a while.
-    pub(super) fn ask_last(&self, endpoint: &Endpoint) {
-        self.mark(endpoint, Some(Instant::now() + self.limits.unreachable_for));
+    /// Moves an unresponsive endpoint to the end of the order for a while.
+    pub(super) fn demote_endpoint(&self, endpoint: &PveEndpoint) {
+        self.set_unreachable_until(endpoint, Some(Instant::now() + self.limits.unreachable_for));
     }
 
-    fn mark(&self, endpoint: &Endpoint, unreachable_until: Option<Instant>) {
+    fn set_unreachable_until(&self, endpoint: &PveEndpoint, unreachable_until: Option<Instant>) {
         let mut unreachable = self.unreachable.lock().unwrap_or_else(PoisonError::into_inner);
         match unreachable_until {
             Some(until) => unreachable.insert(endpoint.base.clone(), until),
@@ -231,29 +226,29 @@ impl Client {
         };
     }
 
-    fn places_at(&self, node: &str) -> Arc<Semaphore> {
-        let mut places = self.places.lock().unwrap_or_else(PoisonError::into_inner);
+    fn call_slots_of_node(&self, node: &str) -> Arc<Semaphore> {
+        let mut slots = self.call_slots.lock().unwrap_or_else(PoisonError::into_inner);
         let new = || Arc::new(Semaphore::new(self.limits.calls_per_node));
-        places.entry(node.to_owned()).or_insert_with(new).clone()
+        slots.entry(node.to_owned()).or_insert_with(new).clone()
     }
 }
 
-fn connection_error<T>(call: &Call<T>, error: TransportError) -> PveError {
+fn connection_error<T>(call: &PveCall<T>, error: TransportError) -> PveError {
     let call = call.to_string();
     match error {
-        TransportError { failure: Failure::TooLarge(limit), .. } => PveError::TooLarge { call, limit },
+        TransportError { failure: HttpCallError::TooLarge(limit), .. } => PveError::TooLarge { call, limit },
         source => PveError::Connection { call, source },
     }
 }
 
-/// Turns an error after which an order may have been taken into the class that says so.
-fn unknown_if_order<T>(call: &Call<T>, error: PveError) -> PveError {
+/// Wraps an error in [`PveError::OutcomeUnknown`] if the call changes something and may have been accepted.
+fn wrap_if_outcome_unknown<T>(call: &PveCall<T>, error: PveError) -> PveError {
     let may_have_been_taken = matches!(
         error,
         PveError::TooSlow { .. }
             | PveError::Connection { .. }
             | PveError::TooLarge { .. }
-            | PveError::Nonsense { .. }
+            | PveError::BadResponse { .. }
             | PveError::Proxy { .. }
     );
     if call.is_read() || !may_have_been_taken {

@@ -1,4 +1,4 @@
-//! The members' clocks. Each member is asked for its own, so that one that hangs hides no other.
+//! Reads the members' clocks. Each member is asked directly, so that one that hangs hides no other.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -6,19 +6,19 @@ use std::time::Duration;
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
 
-use super::{calls, client::Route, proxmox::Proxmox};
+use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter};
 
-/// Enough for a majority that two wrong clocks do not change.
+/// The number of members asked. It is enough for a majority even with two wrong clocks.
 const MEMBERS_MAX: usize = 5;
 
-pub(super) async fn clocks_ahead(pve: &Proxmox, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
-    let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+pub(super) async fn read_clock_offsets(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
+    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
     let mut questions = Vec::new();
-    for endpoint in pve.client.in_order(&route).into_iter().take(MEMBERS_MAX) {
+    for endpoint in pve.client.ordered_endpoints(&route).into_iter().take(MEMBERS_MAX) {
         let route = route.only_through(&endpoint.node);
         questions.push(async move {
             let call = calls::node_time(&endpoint.node);
-            let answer = tokio::time::timeout(within, pve.client.run(&call, &route)).await.ok()?.ok()?;
+            let answer = tokio::time::timeout(within, pve.client.send_call(&call, &route)).await.ok()?.ok()?;
             Some(answer.value.time.0.saturating_sub(pve.clock.now().as_second()))
         });
     }

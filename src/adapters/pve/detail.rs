@@ -1,68 +1,69 @@
-//! From Proxmox's words to the model's: one node in full, one guest in full. Pure.
+//! Converts Proxmox's responses to the model's details of one node or one guest, without any I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::{
-    GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, Power, Storage, Task, TaskEnd,
+    GuestDetail, GuestKind, GuestLiveState, NodeDetail, PowerState, PveTask, ShutdownState, StorageStatus, TaskEnd,
 };
 use pitlane_model::time::Time;
 
 use super::{
     bindings,
-    views::{guest_id, is, power, time},
+    views::{guest_id, is_flag_set, parse_power, time_from_secs},
     wire,
 };
 
-/// The answers of one node about itself.
-pub struct NodeAnswers {
+/// The responses of one node about itself.
+pub struct NodeResponses {
     pub qemu: Vec<wire::GuestRow>,
     pub lxc: Vec<wire::GuestRow>,
     pub tasks: Vec<wire::TaskRow>,
     pub services: Vec<wire::ServiceRow>,
-    pub time: wire::NodeTime,
-    pub version: wire::Version,
+    pub time: wire::NodeTimeResponse,
+    pub version: wire::VersionResponse,
 }
 
-/// `now` is our clock when the node was asked for its own.
-pub fn node(name: &NodeName, answers: &NodeAnswers, now: Time) -> NodeDetail {
+/// `now` is our clock at the time when the node's clock was read.
+pub fn node_detail(name: &NodeName, answers: &NodeResponses, now: Time) -> NodeDetail {
     let rows = answers.qemu.iter().chain(&answers.lxc);
-    let live = rows.filter_map(|row| Some((guest_id(row.vmid)?, power(Some(&row.status))))).collect();
+    let live = rows.filter_map(|row| Some((guest_id(row.vmid)?, parse_power(Some(&row.status))))).collect();
     let clock_ahead = answers.time.time.0 - now.as_second();
-    let tasks: Vec<Task> = answers
+    let tasks: Vec<PveTask> = answers
         .tasks
         .iter()
-        .filter_map(|row| task(name, row))
-        .map(|task| by_our_clock(task, clock_ahead))
+        .filter_map(|row| task_from_row(name, row))
+        .map(|task| adjust_task_times(task, clock_ahead))
         .collect();
-    // `stopall` runs at the start of every shutdown of a node, and at no other time but a person's wish.
-    let going_down = tasks.iter().any(|task| task.runs() && task.kind == "stopall");
+    // `stopall` runs at the start of every node shutdown, and otherwise only on an operator's request.
+    let going_down = tasks.iter().any(|task| task.is_running() && task.kind == "stopall");
     NodeDetail {
         live,
         tasks,
-        services: answers.services.iter().filter_map(service).collect(),
+        services: answers.services.iter().filter_map(service_state).collect(),
         clock_ahead,
         version: answers.version.version.0.clone(),
-        maintained: if going_down { Maintained::ShuttingDown } else { Maintained::No },
+        maintained: if going_down { ShutdownState::ShuttingDown } else { ShutdownState::No },
     }
 }
 
-/// Tasks are dated by their node's clock. A second or two is the time of the question itself.
-fn by_our_clock(mut task: Task, ahead: i64) -> Task {
+/// Converts a task's times from its node's clock to ours. An offset of a second or two is only the request's latency,
+/// and is ignored.
+fn adjust_task_times(mut task: PveTask, ahead: i64) -> PveTask {
     const SAME_CLOCK_SECS: i64 = 3;
     if ahead.abs() > SAME_CLOCK_SECS {
         let shift = jiff::SignedDuration::from_secs(ahead);
-        let local_time = |at: Time| at.saturating_sub(shift).unwrap_or(at);
-        task.started = local_time(task.started);
+        let our_time = |at: Time| at.saturating_sub(shift).unwrap_or(at);
+        task.started = our_time(task.started);
         if let Some(end) = &mut task.ended {
-            end.at = local_time(end.at);
+            end.at = our_time(end.at);
         }
     }
     task
 }
 
-/// `None` for services that are not installed.
-fn service(row: &wire::ServiceRow) -> Option<(String, bool)> {
+/// Returns the service's name and whether it runs, or `None` if it is not installed.
+fn service_state(row: &wire::ServiceRow) -> Option<(String, bool)> {
     if matches!(row.unit_state.as_deref(), Some("not-found" | "masked")) {
         return None;
     }
@@ -70,24 +71,24 @@ fn service(row: &wire::ServiceRow) -> Option<(String, bool)> {
     Some((row.service.0.clone(), active || row.state.as_deref() == Some("running")))
 }
 
-/// `None` for a row whose name or start cannot be read.
-pub fn task(member: &NodeName, row: &wire::TaskRow) -> Option<Task> {
-    let name: super::Upid = row.upid.parse().ok()?;
+/// Returns `None` for a row whose task ID or start time cannot be parsed.
+pub fn task_from_row(member: &NodeName, row: &wire::TaskRow) -> Option<PveTask> {
+    let name: super::ParsedUpid = row.upid.parse().ok()?;
     let started = Time::from_second(name.start_secs).ok()?;
     let ended = row
-        .end()
-        .map(|status| TaskEnd { at: time(row.endtime).unwrap_or(started), status: status.to_owned() });
+        .exit_status()
+        .map(|status| TaskEnd { at: time_from_secs(row.endtime).unwrap_or(started), status: status.to_owned() });
     let node = row.node.as_ref().map_or_else(|| member.clone(), |node| NodeName(node.0.clone()));
     let guest = name.id.parse().ok().map(GuestId);
-    Some(Task { upid: Upid(row.upid.0.clone()), node, kind: name.kind, guest, started, ended })
+    Some(PveTask { upid: Upid(row.upid.0.clone()), node, kind: name.kind, guest, started, ended })
 }
 
-/// A guest's state, from its own answer or from its row in the node's list, which saves a question per guest.
-pub fn live(kind: GuestKind, row: &wire::GuestRow) -> LiveState {
-    let owned = |text: &Option<wire::Text>| text.as_ref().map(|text| text.0.clone());
-    LiveState {
-        power: match power(Some(&row.status)) {
-            Power::Unknown => power(row.qmpstatus.as_deref()),
+/// Returns a guest's state from its own status or, to save a call per guest, from its row in the node's list.
+pub fn live_state(kind: GuestKind, row: &wire::GuestRow) -> GuestLiveState {
+    let owned = |text: &Option<wire::PerlString>| text.as_ref().map(|text| text.0.clone());
+    GuestLiveState {
+        power: match parse_power(Some(&row.status)) {
+            PowerState::Unknown => parse_power(row.qmpstatus.as_deref()),
             known => known,
         },
         qemu: (kind == GuestKind::Qemu).then(|| owned(&row.qmpstatus)).flatten(),
@@ -96,17 +97,17 @@ pub fn live(kind: GuestKind, row: &wire::GuestRow) -> LiveState {
     }
 }
 
-/// What decides whether the guest can move. `preconditions` is `None` where the version or a lock gave none; then
-/// only the configuration speaks.
-pub fn guest(
+/// Collects the facts that decide whether a guest can migrate. `preconditions` is `None` if the Proxmox version or a
+/// lock prevented reading them; then only the configuration is used.
+pub fn guest_detail(
     kind: GuestKind,
-    live: Option<LiveState>,
-    config: &wire::GuestConfig,
-    preconditions: Option<&wire::Preconditions>,
-    storages: &BTreeMap<String, Storage>,
+    live: Option<GuestLiveState>,
+    config: &wire::RawGuestConfig,
+    preconditions: Option<&wire::PreconditionsResponse>,
+    storages: &BTreeMap<String, StorageStatus>,
 ) -> GuestDetail {
-    let bound = bindings::of(kind, config, storages);
-    let setup = super::setup::guest(kind, config);
+    let bound = bindings::find_bindings(kind, config, storages);
+    let setup = super::setup::parse_guest_setup(kind, config);
     let running = live.as_ref().and_then(|live| live.machine.clone());
     let mut detail = GuestDetail {
         live,
@@ -115,7 +116,7 @@ pub fn guest(
         local_cdrom: bound.local_cdrom,
         storages: bound.storages,
         macs: bound.macs,
-        addresses: setup.addresses().map(str::to_owned).collect(),
+        addresses: setup.ip_addresses().map(str::to_owned).collect(),
         cdrom_drive: bound.cdrom_drive,
         unreplicated: bound.unreplicated,
         hookscript: bound.hookscript,
@@ -132,7 +133,7 @@ pub fn guest(
     if let Some(preconditions) = preconditions {
         add_preconditions(&mut detail, &mut devices, preconditions);
     }
-    // The preconditions of containers do not speak of disks; a snapshot holds all of them.
+    // A container's preconditions do not mention disks, so assume that a snapshot includes all of them.
     if let (GuestKind::Lxc, Some(parent)) = (kind, config.get("parent")) {
         let mounts = detail.local_disks.keys().map(|volume| (volume.clone(), [parent.to_owned()].into()));
         detail.snapshots = mounts.collect();
@@ -144,48 +145,45 @@ pub fn guest(
 fn add_preconditions(
     detail: &mut GuestDetail,
     devices: &mut BTreeSet<String>,
-    preconditions: &wire::Preconditions,
+    preconditions: &wire::PreconditionsResponse,
 ) {
     super::requirements::add_nodes_of_mappings(&mut detail.requirements, preconditions);
     devices.extend(preconditions.local_resources.iter().map(|device| device.0.clone()));
-    // A mapped device that can move live is no binding; whether a target has it is told per node.
+    // A mapped device that supports live migration does not bind the guest; whether a target has it is reported per
+    // node.
     for (key, mapped) in preconditions.mapped_resource_info.iter() {
-        if mapped.live_migration == Some(wire::Flag(true)) {
+        if mapped.live_migration == Some(wire::PerlBool(true)) {
             devices.remove(key);
         }
     }
     for disk in &preconditions.local_disks {
         let volume = &disk.volid.0;
-        if is(disk.is_cloudinit) || is(disk.cdrom) && bindings::is_cloudinit(volume) {
+        if is_flag_set(disk.is_cloudinit) || is_flag_set(disk.cdrom) && bindings::is_cloudinit_drive(volume) {
             continue;
         }
         let snapshots: BTreeSet<String> = disk.referenced_in_snapshot.keys().cloned().collect();
-        // Saved memory is copied whatever refers to it.
-        if !snapshots.is_empty() && !is(disk.is_vmstate) {
+        // A saved memory state is copied even if a snapshot refers to it.
+        if !snapshots.is_empty() && !is_flag_set(disk.is_vmstate) {
             detail.snapshots.insert(volume.clone(), snapshots);
         }
-        if is(disk.cdrom) {
+        if is_flag_set(disk.cdrom) {
             detail.local_cdrom.get_or_insert_with(|| volume.clone());
             continue;
         }
-        if disk.replicate == Some(wire::Flag(false)) {
+        if disk.replicate == Some(wire::PerlBool(false)) {
             detail.unreplicated.insert(volume.clone());
         }
         let size = disk.size.map_or(0, |size| u64::try_from(size.0).unwrap_or(0));
         detail.local_disks.insert(volume.clone(), size);
     }
-    for (node, obstacles) in preconditions.not_allowed_nodes.iter().filter(|(_, obstacles)| !obstacles.none())
-    {
-        detail.refused.insert(NodeName(node.clone()), words(obstacles));
+    for (node, obstacles) in preconditions.not_allowed_nodes.iter().filter(|(_, obstacles)| !obstacles.is_empty()) {
+        detail.refused.insert(NodeName(node.clone()), describe_obstacles(obstacles));
     }
 }
 
-/// An obstacle, for people.
-pub fn words(obstacles: &wire::Obstacles) -> String {
-    let storages =
-        obstacles.unavailable_storages.0.iter().map(|name| format!("storage {name} is not available there"));
-    let devices =
-        obstacles.unavailable_resources.0.iter().map(|name| format!("device {name} is not mapped there"));
+pub fn describe_obstacles(obstacles: &wire::RawTargetObstacles) -> String {
+    let storages = obstacles.unavailable_storages.0.iter().map(|name| format!("storage {name} is not available there"));
+    let devices = obstacles.unavailable_resources.0.iter().map(|name| format!("device {name} is not mapped there"));
     let guests = obstacles.blocking_ha_resources.iter().map(|resource| {
         let cause = resource.cause.as_deref().unwrap_or("HA");
         format!("{} forbids it ({cause})", &*resource.sid)
@@ -193,11 +191,11 @@ pub fn words(obstacles: &wire::Obstacles) -> String {
     storages.chain(devices).chain(guests).collect::<Vec<_>>().join(", ")
 }
 
-impl NodeAnswers {
-    /// The state of every guest the node lists.
-    pub fn live(&self) -> BTreeMap<GuestId, LiveState> {
-        let of = |kind, rows: &[wire::GuestRow]| -> Vec<(GuestId, LiveState)> {
-            rows.iter().filter_map(|row| Some((guest_id(row.vmid)?, live(kind, row)))).collect()
+impl NodeResponses {
+    /// Returns the state of every guest that the node lists.
+    pub fn live_states(&self) -> BTreeMap<GuestId, GuestLiveState> {
+        let of = |kind, rows: &[wire::GuestRow]| -> Vec<(GuestId, GuestLiveState)> {
+            rows.iter().filter_map(|row| Some((guest_id(row.vmid)?, live_state(kind, row)))).collect()
         };
         of(GuestKind::Qemu, &self.qemu).into_iter().chain(of(GuestKind::Lxc, &self.lxc)).collect()
     }

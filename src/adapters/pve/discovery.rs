@@ -1,9 +1,9 @@
-//! Members that nobody configured: read from the cluster's own list, and asked as far as they can be trusted.
+//! Discovers members that are not configured from the cluster's own list, and uses those that can be trusted.
 //!
-//! Only a member with quorum is believed about who belongs to the cluster, and it has shown a trusted certificate
-//! before it is asked at all. The API token never travels to an address that cannot be checked the same way: a member
-//! without trust is not asked, and that is told. The system's authorities are not enough here: they prove a name, and
-//! not that the machine belongs to this cluster.
+//! The list is accepted only from a member with quorum, which has presented a trusted certificate before it is asked
+//! anything. The API token is never sent to an address that cannot be verified in the same way: an untrusted member is
+//! not used, and that is reported. The system's certificate authorities are not enough here, because they prove a name
+//! and not that the machine belongs to this cluster.
 
 use std::{
     collections::BTreeMap,
@@ -13,158 +13,159 @@ use std::{
 };
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::Privileges;
-use pitlane_net::tls::{Fingerprint, Trust};
+use pitlane_model::observed::TokenPrivileges;
+use pitlane_net::tls::{CertificateFingerprint, TlsTrust};
 
 use super::{
     calls,
-    client::{Client, Limits, Route},
-    endpoint::Endpoint,
-    error::{PveError, Refusal},
-    https::{ConnectionLimits, Https},
-    proxmox::Proxmox,
+    client::{MemberRoute, PveCallLimits, PveClient},
+    endpoint::PveEndpoint,
+    error::{PveError, PveRefusal},
+    https::{HttpsTransport, PveConnectionLimits},
+    proxmox::ProxmoxAdapter,
     request::ApiToken,
     views,
-    wire::ClusterStatus,
+    wire::ClusterStatusResponse,
 };
 
-/// Members found in one cluster; Proxmox allows fewer.
+/// The most members that are discovered in one cluster; Proxmox itself allows fewer.
 const MEMBERS_MAX: usize = 256;
 
-/// Whom to believe among members that were not configured.
+/// Which discovered members are trusted.
 #[derive(Debug, Clone, Default)]
-pub enum TrustOthers {
-    /// Nobody: only configured members are asked.
+pub enum DiscoveryTrust {
+    /// None: only configured members are used.
     #[default]
     Nobody,
-    /// A server with a certificate of this authority for the node's name. Every member's own certificate carries it.
+    /// Those with a certificate of this authority for their node name, which every member's own certificate carries.
     CaFile(PathBuf),
     /// Those whose certificate is pinned.
-    Pinned(BTreeMap<NodeName, Vec<Fingerprint>>),
+    Pinned(BTreeMap<NodeName, Vec<CertificateFingerprint>>),
 }
 
-/// The members that were found.
-pub(super) struct Others {
-    https: Arc<Https>,
-    trust: TrustOthers,
-    /// Where the configured members listen: a cluster uses one port.
+/// Turns the cluster's member list into additional endpoints.
+pub(super) struct MemberDiscovery {
+    https: Arc<HttpsTransport>,
+    trust: DiscoveryTrust,
+    /// The port of the configured members; a cluster uses the same one everywhere.
     port: u16,
     configured: Vec<String>,
-    not_asked: Mutex<BTreeMap<NodeName, String>>,
+    excluded: Mutex<BTreeMap<NodeName, String>>,
 }
 
-impl Others {
-    pub(super) fn new(https: Arc<Https>, trust: TrustOthers, configured: &[Endpoint]) -> Others {
+impl MemberDiscovery {
+    pub(super) fn new(
+        https: Arc<HttpsTransport>,
+        trust: DiscoveryTrust,
+        configured: &[PveEndpoint],
+    ) -> MemberDiscovery {
         let port = configured.first().and_then(|endpoint| endpoint.base.parse::<http::Uri>().ok());
-        Others {
+        MemberDiscovery {
             https,
             trust,
             port: port.map_or(8006, |uri| uri.port_u16().unwrap_or(443)),
             configured: configured.iter().map(|endpoint| endpoint.node.clone()).collect(),
-            not_asked: Mutex::default(),
+            excluded: Mutex::default(),
         }
     }
 
-    /// Takes the cluster's list: members that joined are asked from the next look on, those that left no more.
-    pub(super) fn meet(&self, client: &Client, status: &ClusterStatus) {
-        if status.quorate() != Some(true) {
+    /// Updates the endpoints from the cluster's list: new members are used from the next observation on, and those that
+    /// left are dropped.
+    pub(super) fn update_members(&self, client: &PveClient, status: &ClusterStatusResponse) {
+        if status.reported_quorum() != Some(true) {
             return;
         }
         let mut found = Vec::new();
         let mut not_asked = BTreeMap::new();
-        let rows = status.members().filter_map(|row| Some((row.name.as_deref()?, row.ip.as_deref())));
-        for (name, ip) in
-            rows.filter(|(name, _)| !self.configured.iter().any(|c| c == name)).take(MEMBERS_MAX)
-        {
-            match self.endpoint(name, ip) {
+        let rows = status.member_rows().filter_map(|row| Some((row.name.as_deref()?, row.ip.as_deref())));
+        for (name, ip) in rows.filter(|(name, _)| !self.configured.iter().any(|c| c == name)).take(MEMBERS_MAX) {
+            match self.register_endpoint(name, ip) {
                 Ok(endpoint) => found.push(endpoint),
                 Err(why) => {
                     not_asked.insert(NodeName::from(name), why);
                 }
             }
         }
-        client.also(found);
-        *self.not_asked.lock().unwrap_or_else(PoisonError::into_inner) = not_asked;
+        client.set_discovered_endpoints(found);
+        *self.excluded.lock().unwrap_or_else(PoisonError::into_inner) = not_asked;
     }
 
-    /// A way to ask this member, or why there is none.
-    fn endpoint(&self, name: &str, ip: Option<&str>) -> Result<Endpoint, String> {
+    /// Registers an endpoint for this member, or returns why it cannot be used.
+    fn register_endpoint(&self, name: &str, ip: Option<&str>) -> Result<PveEndpoint, String> {
         let trust = match &self.trust {
-            TrustOthers::Nobody => {
-                return Err(
-                    "nothing says whom to believe; write proxmox.ca_file, or name it as an endpoint".into()
-                );
+            DiscoveryTrust::Nobody => {
+                return Err("nothing says whom to believe; write proxmox.ca_file, or name it as an endpoint".into());
             }
-            TrustOthers::CaFile(file) => Trust::File(file.clone()),
-            TrustOthers::Pinned(pins) => match pins.get(&NodeName::from(name)) {
-                Some(pins) => Trust::Pinned(pins.clone()),
+            DiscoveryTrust::CaFile(file) => TlsTrust::File(file.clone()),
+            DiscoveryTrust::Pinned(pins) => match pins.get(&NodeName::from(name)) {
+                Some(pins) => TlsTrust::Pinned(pins.clone()),
                 None => return Err("proxmox.fingerprints has no entry for it".into()),
             },
         };
         let address: IpAddr = ip
             .and_then(|ip| ip.parse().ok())
             .ok_or_else(|| "the cluster does not tell its address; name it as an endpoint".to_owned())?;
-        // Named by its node, so that the certificate is checked for the name that every member's own certificate carries.
-        let endpoint = Endpoint::new(name, format!("https://{name}:{}", self.port));
+        // Use the node name as the host, so that the certificate is verified against the name that every member's own
+        // certificate carries.
+        let endpoint = PveEndpoint::new(name, format!("https://{name}:{}", self.port));
         let at = SocketAddr::new(address, self.port);
-        self.https.add(&endpoint, at, &trust).map_err(|why| why.to_string())?;
+        self.https.add_endpoint(&endpoint, at, &trust).map_err(|why| why.to_string())?;
         Ok(endpoint)
     }
 
-    pub(super) fn not_asked(&self) -> BTreeMap<NodeName, String> {
-        self.not_asked.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    pub(super) fn excluded_members(&self) -> BTreeMap<NodeName, String> {
+        self.excluded.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-/// What Ceph there seems to be, for a configuration that is written for the first time.
+/// The kind of Ceph that a cluster appears to have, for writing its first configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum CephFound {
+pub enum DetectedCeph {
     None,
-    /// Storages of Ceph, and no cluster of its own behind the members.
+    /// There are Ceph storages, but the members run no Ceph cluster of their own.
     External {
         storages: Vec<String>,
     },
     Hyperconverged {
         osds: u64,
     },
-    /// It could not be told.
+    /// The detection failed.
     Unclear {
         why: String,
     },
 }
 
-/// The name of the member behind an address that nobody has named yet.
+/// Returns the node name of the member at `url`.
 ///
 /// # Errors
-/// Nobody answers there, or it does not say who it is.
-pub async fn name_behind(url: &str, trust: &Trust, token: ApiToken) -> Result<NodeName, PveError> {
-    let endpoint = Endpoint::new("the member", url);
-    let https = Https::new([(&endpoint, trust)], ConnectionLimits::default())?;
-    let client = Client::new(vec![endpoint], Arc::new(https), token, Limits::default());
+/// Nothing answers there, or the response names no local node.
+pub async fn fetch_node_name(url: &str, trust: &TlsTrust, token: ApiToken) -> Result<NodeName, PveError> {
+    let endpoint = PveEndpoint::new("the member", url);
+    let https = HttpsTransport::new([(&endpoint, trust)], PveConnectionLimits::default())?;
+    let client = PveClient::new(vec![endpoint], Arc::new(https), token, PveCallLimits::default());
     let call = calls::cluster_status();
     let path = call.to_string();
-    let status = client.run(&call, &Route::default()).await?.value;
-    let local = status.members().find(|row| row.local.is_some_and(|flag| flag.0));
+    let status = client.send_call(&call, &MemberRoute::default()).await?.value;
+    let local = status.member_rows().find(|row| row.local.is_some_and(|flag| flag.0));
     let name = local.and_then(|row| row.name.as_deref());
-    name.map(NodeName::from)
-        .ok_or(PveError::Nonsense { call: path, what: "no member calls itself local".into() })
+    name.map(NodeName::from).ok_or(PveError::BadResponse { call: path, what: "no member calls itself local".into() })
 }
 
-impl Proxmox {
-    /// Which Ceph is here? Asked once, by a person; never by the loop.
-    pub async fn ceph_found(&self) -> CephFound {
-        let route = Route::default();
-        let unclear = |e: PveError| CephFound::Unclear { why: e.to_string() };
-        match self.client.run(&calls::ceph_status(), &route).await {
+impl ProxmoxAdapter {
+    /// Detects the cluster's kind of Ceph. It runs on an operator's request, never in the loop.
+    pub async fn detect_ceph(&self) -> DetectedCeph {
+        let route = MemberRoute::default();
+        let unclear = |e: PveError| DetectedCeph::Unclear { why: e.to_string() };
+        match self.client.send_call(&calls::ceph_status(), &route).await {
             Ok(answer) => {
                 let osds = answer.value.osdmap.and_then(|map| map.num_osds).map_or(0, |n| n.0);
-                CephFound::Hyperconverged { osds: u64::try_from(osds).unwrap_or(0) }
+                DetectedCeph::Hyperconverged { osds: u64::try_from(osds).unwrap_or(0) }
             }
-            Err(e) if e.refusal() == Some(Refusal::CephNotConfigured) => {
-                match self.client.run(&calls::storages(), &route).await {
+            Err(e) if e.refusal_reason() == Some(PveRefusal::CephNotConfigured) => {
+                match self.client.send_call(&calls::storages(), &route).await {
                     Ok(answer) => {
                         let of_ceph = answer.value.iter().filter(|s| matches!(&*s.kind, "rbd" | "cephfs"));
-                        external(of_ceph.map(|storage| storage.storage.to_string()))
+                        external_or_no_ceph(of_ceph.map(|storage| storage.storage.to_string()))
                     }
                     Err(e) => unclear(e),
                 }
@@ -173,85 +174,85 @@ impl Proxmox {
         }
     }
 
-    /// What our token may do. Anybody may ask that of himself, so this answers where everything else is refused.
+    /// Returns our token's privileges. Every token may read its own, so this works even if everything else is refused.
     ///
     /// # Errors
     /// No member answers, or none knows the token.
-    pub async fn privileges_found(&self) -> Result<Privileges, PveError> {
-        let answer = self.client.run(&calls::permissions(), &Route::default()).await?;
-        Ok(views::privileges(&answer.value))
+    pub async fn fetch_privileges(&self) -> Result<TokenPrivileges, PveError> {
+        let answer = self.client.send_call(&calls::permissions(), &MemberRoute::default()).await?;
+        Ok(views::build_privileges(&answer.value))
     }
 
-    /// The release of the member that answers.
-    pub async fn version_found(&self) -> Option<String> {
-        let answer = self.client.run(&calls::version(), &Route::default()).await.ok()?;
+    /// Returns the Proxmox release of the member that answers.
+    pub async fn fetch_version(&self) -> Option<String> {
+        let answer = self.client.send_call(&calls::version(), &MemberRoute::default()).await.ok()?;
         Some(answer.value.version.to_string())
     }
 }
 
-fn external(storages: impl Iterator<Item = String>) -> CephFound {
+fn external_or_no_ceph(storages: impl Iterator<Item = String>) -> DetectedCeph {
     let storages: Vec<String> = storages.collect();
-    if storages.is_empty() { CephFound::None } else { CephFound::External { storages } }
+    if storages.is_empty() { DetectedCeph::None } else { DetectedCeph::External { storages } }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const THREE: &str = r#"[{"type":"cluster","name":"c","quorate":1,"nodes":3},
+    const THREE_MEMBERS: &str = r#"[{"type":"cluster","name":"c","quorate":1,"nodes":3},
         {"type":"node","name":"pve1","online":1,"local":1,"ip":"192.0.2.11"},
         {"type":"node","name":"pve2","online":1,"ip":"192.0.2.12"},
         {"type":"node","name":"pve3","online":0}]"#;
 
-    fn client() -> (Client, Arc<Https>, Vec<Endpoint>) {
-        let endpoint = Endpoint::new("pve1", "https://192.0.2.11:8006");
-        let trust = Trust::Pinned(vec!["AA".repeat(32).parse().expect("64 digits")]);
-        let https = Arc::new(Https::new([(&endpoint, &trust)], ConnectionLimits::default()).expect("good"));
+    fn client_for_pve1() -> (PveClient, Arc<HttpsTransport>, Vec<PveEndpoint>) {
+        let endpoint = PveEndpoint::new("pve1", "https://192.0.2.11:8006");
+        let trust = TlsTrust::Pinned(vec!["AA".repeat(32).parse().expect("64 digits")]);
+        let https = Arc::new(HttpsTransport::new([(&endpoint, &trust)], PveConnectionLimits::default()).expect("good"));
         let token = ApiToken::new("pitlane@pve!ctl", "secret");
-        let client = Client::new(vec![endpoint.clone()], https.clone(), token, Limits::default());
+        let client = PveClient::new(vec![endpoint.clone()], https.clone(), token, PveCallLimits::default());
         (client, https, vec![endpoint])
     }
 
-    fn endpoints(client: &Client) -> Vec<String> {
+    fn endpoint_names(client: &PveClient) -> Vec<String> {
         client.endpoints().iter().map(|e| format!("{} {}", e.node, e.base)).collect()
     }
 
-    fn pins(of: &str) -> TrustOthers {
-        TrustOthers::Pinned([(NodeName::from(of), vec!["BB".repeat(32).parse().expect("64 digits")])].into())
+    fn trust_with_pin_for(of: &str) -> DiscoveryTrust {
+        DiscoveryTrust::Pinned([(NodeName::from(of), vec!["BB".repeat(32).parse().expect("64 digits")])].into())
     }
 
     #[test]
     fn trusted_members_are_used_and_the_others_are_reported() {
-        let (client, https, configured) = client();
-        let others = Others::new(https, pins("pve2"), &configured);
-        let status: ClusterStatus = serde_json::from_str(THREE).expect("a status");
-        others.meet(&client, &status);
-        assert_eq!(endpoints(&client), ["pve1 https://192.0.2.11:8006", "pve2 https://pve2:8006"]);
-        let excluded = others.not_asked();
+        let (client, https, configured) = client_for_pve1();
+        let others = MemberDiscovery::new(https, trust_with_pin_for("pve2"), &configured);
+        let status: ClusterStatusResponse = serde_json::from_str(THREE_MEMBERS).expect("a status");
+        others.update_members(&client, &status);
+        assert_eq!(endpoint_names(&client), ["pve1 https://192.0.2.11:8006", "pve2 https://pve2:8006"]);
+        let excluded = others.excluded_members();
         assert_eq!(excluded.keys().map(NodeName::as_str).collect::<Vec<_>>(), ["pve3"], "{excluded:?}");
         assert!(excluded[&NodeName::from("pve3")].contains("fingerprints"), "{excluded:?}");
     }
 
     #[test]
     fn without_trust_no_new_member_is_used() {
-        let (client, https, configured) = client();
-        let others = Others::new(https, TrustOthers::Nobody, &configured);
-        others.meet(&client, &serde_json::from_str(THREE).expect("a status"));
-        assert_eq!(endpoints(&client).len(), 1);
-        assert_eq!(others.not_asked().len(), 2);
+        let (client, https, configured) = client_for_pve1();
+        let others = MemberDiscovery::new(https, DiscoveryTrust::Nobody, &configured);
+        others.update_members(&client, &serde_json::from_str(THREE_MEMBERS).expect("a status"));
+        assert_eq!(endpoint_names(&client).len(), 1);
+        assert_eq!(others.excluded_members().len(), 2);
     }
 
     #[test]
-    fn a_member_without_quorum_is_not_believed_and_one_that_left_is_forgotten() {
-        let (client, https, configured) = client();
-        let others = Others::new(https, pins("pve2"), &configured);
-        let alone = THREE.replace("\"quorate\":1", "\"quorate\":0");
-        others.meet(&client, &serde_json::from_str(&alone).expect("a status"));
-        assert_eq!(endpoints(&client).len(), 1, "the list of a member that is cut off may be old");
-        others.meet(&client, &serde_json::from_str(THREE).expect("a status"));
-        assert_eq!(endpoints(&client).len(), 2);
-        let left = THREE.replace("pve2", "pve4");
-        others.meet(&client, &serde_json::from_str(&left).expect("a status"));
-        assert_eq!(endpoints(&client).len(), 1);
+    fn a_list_without_quorum_is_ignored_and_a_member_that_left_is_dropped() {
+        let (client, https, configured) = client_for_pve1();
+        let others = MemberDiscovery::new(https, trust_with_pin_for("pve2"), &configured);
+        let alone = THREE_MEMBERS.replace("\"quorate\":1", "\"quorate\":0");
+        others.update_members(&client, &serde_json::from_str(&alone).expect("a status"));
+        assert_eq!(endpoint_names(&client).len(), 1, "the list of a member that is cut off may be old");
+        others.update_members(&client, &serde_json::from_str(THREE_MEMBERS).expect("a status"));
+        assert_eq!(endpoint_names(&client).len(), 2);
+        let left = THREE_MEMBERS.replace("pve2", "pve4");
+        others.update_members(&client, &serde_json::from_str(&left).expect("a status"));
+        assert_eq!(endpoint_names(&client).len(), 1);
     }
 }

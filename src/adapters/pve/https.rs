@@ -1,4 +1,5 @@
-//! The production transport. One client per endpoint, because each endpoint has its own list of pins.
+//! The production transport. It has one HTTP client per endpoint, because each endpoint has its own pinned
+//! certificates.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -7,71 +8,78 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use pitlane_net::http::{self, Client, Failure};
-use pitlane_net::tls::Trust;
+use pitlane_net::http::{self, HttpCallError, HttpClient};
+use pitlane_net::tls::TlsTrust;
 
-use super::endpoint::Endpoint;
+use super::endpoint::PveEndpoint;
 use super::error::PveError;
-use super::pins::PinWatch;
+use super::pins::PinMonitor;
 use super::transport::{HttpTransport, TransportError};
 
-/// Above the longest deadline of [`super::client`], which drops the call.
+/// Longer than the longest deadline in [`super::client_for_url`], which is what normally ends a slow call.
 const DEADLINE: Duration = Duration::from_secs(130);
-/// The server closes an idle connection silently after 5 s; ours must be gone before.
+/// The server silently closes an idle connection after 5 s, so we drop ours earlier.
 const IDLE_CONNECTION_MAX: Duration = Duration::from_secs(4);
 
 /// Limits of a connection.
 #[derive(Debug, Clone, Copy)]
-pub struct ConnectionLimits {
-    /// A dead member refuses or is silent; the next one in the order is only asked after this.
+pub struct PveConnectionLimits {
+    /// The connect timeout. If a dead member stays silent, the next one is tried only after this.
     pub connect: Duration,
-    /// Largest body that is read. `/cluster/resources` has about 450 bytes for each guest, so 32 MiB are 70,000 guests.
+    /// The largest body that is read. `/cluster/resources` takes about 450 bytes per guest, so 32 MiB allow 70,000
+    /// guests.
     pub body_bytes_max: usize,
 }
 
-impl Default for ConnectionLimits {
-    fn default() -> ConnectionLimits {
-        ConnectionLimits { connect: Duration::from_secs(3), body_bytes_max: 32 * 1024 * 1024 }
+impl Default for PveConnectionLimits {
+    fn default() -> PveConnectionLimits {
+        PveConnectionLimits { connect: Duration::from_secs(3), body_bytes_max: 32 * 1024 * 1024 }
     }
 }
 
-/// A client, and where it goes when that was found rather than configured.
-struct Found {
-    client: Arc<Client>,
-    at: Option<(SocketAddr, Trust)>,
+/// An endpoint's HTTP client and, for a discovered endpoint, its address and trust.
+struct EndpointClient {
+    client: Arc<HttpClient>,
+    discovered: Option<(SocketAddr, TlsTrust)>,
 }
 
-/// HTTPS to the endpoints it was built for.
-pub struct Https {
-    clients: RwLock<BTreeMap<String, Found>>,
-    limits: ConnectionLimits,
-    pub(super) pins: PinWatch,
+/// The HTTPS transport to the configured and discovered endpoints.
+pub struct HttpsTransport {
+    clients: RwLock<BTreeMap<String, EndpointClient>>,
+    limits: PveConnectionLimits,
+    pub(super) pins: PinMonitor,
 }
 
-impl Https {
+impl HttpsTransport {
     /// # Errors
     /// [`PveError::Setup`] when the trust of an endpoint cannot be loaded.
     pub fn new<'a>(
-        endpoints: impl IntoIterator<Item = (&'a Endpoint, &'a Trust)>,
-        limits: ConnectionLimits,
-    ) -> Result<Https, PveError> {
+        endpoints: impl IntoIterator<Item = (&'a PveEndpoint, &'a TlsTrust)>,
+        limits: PveConnectionLimits,
+    ) -> Result<HttpsTransport, PveError> {
         let mut clients = BTreeMap::new();
-        let pins = PinWatch::default();
+        let pins = PinMonitor::default();
         for (endpoint, trust) in endpoints {
-            pins.add(endpoint, None, trust);
-            let client = built(endpoint, None, trust, limits)?;
-            clients.insert(endpoint.base.clone(), Found { client, at: None });
+            pins.add_member(endpoint, None, trust);
+            let client = build_client(endpoint, None, trust, limits)?;
+            clients.insert(endpoint.base.clone(), EndpointClient { client, discovered: None });
         }
-        Ok(Https { clients: RwLock::new(clients), limits, pins })
+        Ok(HttpsTransport { clients: RwLock::new(clients), limits, pins })
     }
 
-    /// One more endpoint, whose name is not looked up: it listens at `at`. The same one again changes nothing.
+    /// Adds an endpoint that listens at `at`, so that its name is not resolved. Adding the same one again changes
+    /// nothing.
     ///
     /// # Errors
     /// [`PveError::Setup`] when its trust cannot be loaded.
-    pub(super) fn add(&self, endpoint: &Endpoint, at: SocketAddr, trust: &Trust) -> Result<(), PveError> {
-        let known = |clients: &BTreeMap<String, Found>| {
-            clients.get(&endpoint.base).is_some_and(|found| match &found.at {
+    pub(super) fn add_endpoint(
+        &self,
+        endpoint: &PveEndpoint,
+        at: SocketAddr,
+        trust: &TlsTrust,
+    ) -> Result<(), PveError> {
+        let known = |clients: &BTreeMap<String, EndpointClient>| {
+            clients.get(&endpoint.base).is_some_and(|found| match &found.discovered {
                 Some((there, trusted)) => *there == at && trusted == trust,
                 None => true,
             })
@@ -79,52 +87,50 @@ impl Https {
         if known(&self.clients.read().unwrap_or_else(PoisonError::into_inner)) {
             return Ok(());
         }
-        let client = built(endpoint, Some(at), trust, self.limits)?;
-        self.pins.add(endpoint, Some(at), trust);
+        let client = build_client(endpoint, Some(at), trust, self.limits)?;
+        self.pins.add_member(endpoint, Some(at), trust);
         let mut clients = self.clients.write().unwrap_or_else(PoisonError::into_inner);
-        clients.insert(endpoint.base.clone(), Found { client, at: Some((at, trust.clone())) });
+        clients.insert(endpoint.base.clone(), EndpointClient { client, discovered: Some((at, trust.clone())) });
         Ok(())
     }
 
-    fn client(&self, base: &str) -> Option<Arc<Client>> {
+    fn client_for_url(&self, base: &str) -> Option<Arc<HttpClient>> {
         let clients = self.clients.read().unwrap_or_else(PoisonError::into_inner);
         clients.get(base).map(|found| found.client.clone())
     }
 }
 
-fn built(
-    endpoint: &Endpoint,
+fn build_client(
+    endpoint: &PveEndpoint,
     at: Option<SocketAddr>,
-    trust: &Trust,
-    limits: ConnectionLimits,
-) -> Result<Arc<Client>, PveError> {
-    let client = Client::new(http::Settings {
+    trust: &TlsTrust,
+    limits: PveConnectionLimits,
+) -> Result<Arc<HttpClient>, PveError> {
+    let client = HttpClient::new(http::HttpClientSettings {
         trust: trust.clone(),
         deadline: DEADLINE,
-        connect: limits.connect,
+        connect_timeout: limits.connect,
         body_max: limits.body_bytes_max,
-        idle: IDLE_CONNECTION_MAX,
-        at: at.map(|at| (endpoint.node.clone(), at)),
-        ..http::Settings::default()
+        idle_timeout: IDLE_CONNECTION_MAX,
+        dns_override: at.map(|at| (endpoint.node.clone(), at)),
+        ..http::HttpClientSettings::default()
     });
-    client
-        .map(Arc::new)
-        .map_err(|e| PveError::Setup { what: format!("the client for {endpoint}"), source: e.into() })
+    client.map(Arc::new).map_err(|e| PveError::Setup { what: format!("the client for {endpoint}"), source: e.into() })
 }
 
 #[async_trait]
-impl HttpTransport for Https {
-    async fn call(
+impl HttpTransport for HttpsTransport {
+    async fn send_request(
         &self,
-        endpoint: &Endpoint,
+        endpoint: &PveEndpoint,
         request: ::http::Request<Bytes>,
     ) -> Result<::http::Response<Bytes>, TransportError> {
         let failed = |failure| TransportError { node: endpoint.node.clone(), failure };
-        let client = self.client(&endpoint.base);
-        let client = client.ok_or_else(|| failed(Failure::Broken("no client was built for it".into())))?;
+        let client = self.client_for_url(&endpoint.base);
+        let client = client.ok_or_else(|| failed(HttpCallError::Broken("no client was built for it".into())))?;
         let (head, body) = request.into_parts();
         let url = format!("{}{}", endpoint.base, head.uri);
-        let request = client.request(head.method, url).headers(head.headers).body(body);
+        let request = client.build_request(head.method, url).headers(head.headers).body(body);
         client.send(request).await.map_err(failed)
     }
 }

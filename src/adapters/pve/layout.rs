@@ -3,44 +3,48 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{Addresses, CephStorage, ClusterLayout};
-use pitlane_model::seen::Trouble;
+use pitlane_model::observed::{AddressSet, CephStorage, ClusterLayout};
+use pitlane_model::seen::PortError;
 
-use super::{calls, client::Route, proxmox::Proxmox, survey, views, wire};
+use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, survey, views, wire};
 
-pub(super) async fn layout(pve: &Proxmox, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble> {
-    let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-    // One after the other, so that the look beside it keeps a connection to the member.
-    let storages = pve.client.run(&calls::storages(), &route).await?.value;
-    let members = pve.client.run(&calls::cluster_members(), &route).await?.value;
-    let qdevice = pve.client.run(&calls::qdevice(), &route).await?.value;
-    let enabled = storages.iter().filter(|row| !views::is(row.disable));
+pub(super) async fn read_cluster_layout(
+    pve: &ProxmoxAdapter,
+    avoid: &BTreeSet<NodeName>,
+) -> Result<ClusterLayout, PortError> {
+    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    // The calls run in sequence, so that a concurrent observation still gets a connection to the member.
+    let storages = pve.client.send_call(&calls::storages(), &route).await?.value;
+    let members = pve.client.send_call(&calls::cluster_members(), &route).await?.value;
+    let qdevice = pve.client.send_call(&calls::qdevice(), &route).await?.value;
+    let enabled = storages.iter().filter(|row| !views::is_flag_set(row.disable));
     let links = members.iter().map(|member| {
-        (NodeName(member.node.0.clone()), addresses([&member.ring0_addr, &member.ring1_addr]).collect())
+        (NodeName(member.node.0.clone()), present_addresses([&member.ring0_addr, &member.ring1_addr]).collect())
     });
     Ok(ClusterLayout {
-        stores: enabled.map(|row| (row.storage.0.clone(), survey::store(row))).collect(),
-        votes: views::votes(&members, &qdevice),
+        stores: enabled.map(|row| (row.storage.0.clone(), survey::store_from_row(row))).collect(),
+        votes: views::build_votes(&members, &qdevice),
         links: links.collect(),
     })
 }
 
-pub(super) async fn interface_addresses(
-    pve: &Proxmox,
+pub(super) async fn read_interface_addresses(
+    pve: &ProxmoxAdapter,
     node: &NodeName,
     avoid: &BTreeSet<NodeName>,
-) -> Result<Addresses, Trouble> {
-    let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-    let rows = pve.client.run(&calls::node_network(node.as_str()), &route).await?.value;
-    Ok(rows.iter().flat_map(|row| addresses([&row.address, &row.address6])).collect())
+) -> Result<AddressSet, PortError> {
+    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let rows = pve.client.send_call(&calls::node_network(node.as_str()), &route).await?.value;
+    Ok(rows.iter().flat_map(|row| present_addresses([&row.address, &row.address6])).collect())
 }
 
-fn addresses(fields: [&Option<wire::Text>; 2]) -> impl Iterator<Item = String> {
+fn present_addresses(fields: [&Option<wire::PerlString>; 2]) -> impl Iterator<Item = String> {
     fields.into_iter().flatten().map(|address| address.0.clone())
 }
 
-/// The pools of a filesystem are not in the storage's configuration; these are the names that `pveceph fs create` gives them.
-pub(super) fn ceph_storage(row: &wire::StorageConfig) -> Option<CephStorage> {
+/// A CephFS storage's configuration does not name its pools, so this assumes the names that `pveceph fs create` gives
+/// them.
+pub(super) fn ceph_storage(row: &wire::StorageConfigRow) -> Option<CephStorage> {
     let pools = match row.kind.0.as_str() {
         "rbd" => {
             let pools = [row.pool.as_deref().or(Some("rbd")), row.data_pool.as_deref()];

@@ -1,69 +1,70 @@
-//! What HA's manager notes down of nodes and guests, in the model's words. Pure.
+//! Converts the HA manager's status of nodes and guests to the model's types, without any I/O.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{HaNode, HaNodeState, HaService, HaView, LrmMode};
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use super::views::{is, sid_guest, time};
-use super::wire::{Flag, ManagerStatus, ServiceStatus, Text};
+use super::views::{guest_id_from_sid, is_flag_set, time_from_secs};
+use super::wire::{ManagerStatusResponse, PerlBool, PerlString, RawServiceStatus};
 
-/// A node of which nothing is said yet.
-const UNSEEN: HaNode =
+/// The initial entry for a node, before any list has described it.
+const UNKNOWN_NODE: HaNode =
     HaNode { state: HaNodeState::Unknown, maintenance_requested: false, lrm: None, lrm_at: None };
 
 /// # Errors
-/// The member that was asked has lost quorum: what it shows then is a file that nobody updates.
-pub fn ha(status: ManagerStatus) -> Result<HaView, Trouble> {
-    if status.quorum.and_then(|quorum| quorum.quorate) == Some(Flag(false)) {
+/// The member that was asked has lost quorum, so it shows a status file that is not being updated.
+pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, PortError> {
+    if status.quorum.and_then(|quorum| quorum.quorate) == Some(PerlBool(false)) {
         let why = "the member that was asked for HA's state has no quorum";
-        return Err(Trouble::Refused(why.to_owned()));
+        return Err(PortError::Refused(why.to_owned()));
     }
-    let notes = status.manager_status;
+    let manager_state = status.manager_status;
     let mut view = HaView {
-        armed: !notes.disarm,
-        master: notes.master_node.map(node),
-        crm_at: time(notes.timestamp),
+        armed: !manager_state.disarm,
+        master: manager_state.master_node.map(node_name),
+        crm_at: time_from_secs(manager_state.timestamp),
         ..HaView::default()
     };
-    for (name, word) in notes.node_status.0 {
-        row(&mut view, name).state = node_state(&word);
+    for (name, word) in manager_state.node_status.0 {
+        node_entry(&mut view, name).state = parse_node_state(&word);
     }
-    for (name, request) in notes.node_request.0 {
-        row(&mut view, name).maintenance_requested = is(request.maintenance);
+    for (name, request) in manager_state.node_request.0 {
+        node_entry(&mut view, name).maintenance_requested = is_flag_set(request.maintenance);
     }
     for (name, lrm) in status.lrm_status.0 {
         if lrm.state.as_deref() == Some("active") {
             view.watchdogs.insert(NodeName(name.clone()));
         }
-        let row = row(&mut view, name);
-        row.lrm = lrm.mode.as_deref().map(lrm_mode);
-        row.lrm_at = time(lrm.timestamp);
+        let row = node_entry(&mut view, name);
+        row.lrm = lrm.mode.as_deref().map(parse_lrm_mode);
+        row.lrm_at = time_from_secs(lrm.timestamp);
     }
-    let services = notes.service_status.0.into_iter();
-    view.services = services.filter_map(|(sid, status)| Some((sid_guest(&sid)?, service(status)?))).collect();
+    let services = manager_state.service_status.0.into_iter();
+    view.services =
+        services.filter_map(|(sid, status)| Some((guest_id_from_sid(&sid)?, service_from_status(status)?))).collect();
     Ok(view)
 }
 
-fn row(view: &mut HaView, node: String) -> &mut HaNode {
-    view.nodes.entry(NodeName(node)).or_insert(UNSEEN)
+fn node_entry(view: &mut HaView, node: String) -> &mut HaNode {
+    view.nodes.entry(NodeName(node)).or_insert(UNKNOWN_NODE)
 }
 
-fn node(name: Text) -> NodeName {
+fn node_name(name: PerlString) -> NodeName {
     NodeName(name.0)
 }
 
-/// `None`: nobody says where it is.
-fn service(status: ServiceStatus) -> Option<HaService> {
+/// Returns `None` if the status names no node.
+fn service_from_status(status: RawServiceStatus) -> Option<HaService> {
     Some(HaService {
-        node: node(status.node?),
+        node: node_name(status.node?),
         state: status.state.map_or_else(|| "unknown".to_owned(), |state| state.0),
-        target: status.target.map(node),
+        target: status.target.map(node_name),
         command: status.cmd,
-        maintenance_node: status.maintenance_node.map(node),
+        maintenance_node: status.maintenance_node.map(node_name),
     })
 }
 
-fn node_state(word: &str) -> HaNodeState {
+fn parse_node_state(word: &str) -> HaNodeState {
     match word {
         "online" => HaNodeState::Online,
         "maintenance" => HaNodeState::Maintenance,
@@ -73,7 +74,7 @@ fn node_state(word: &str) -> HaNodeState {
     }
 }
 
-fn lrm_mode(word: &str) -> LrmMode {
+fn parse_lrm_mode(word: &str) -> LrmMode {
     match word {
         "active" => LrmMode::Active,
         "maintenance" => LrmMode::Maintenance,

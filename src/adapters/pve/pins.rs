@@ -1,4 +1,4 @@
-//! Watches the pinned certificates of the members, also of those that no turn asks.
+//! Monitors the members' pinned certificates, including those of members that no turn contacts.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -8,18 +8,18 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::NodeName;
-use pitlane_net::tls::{Trust, pin_state};
+use pitlane_net::tls::{TlsTrust, fetch_pin_state};
 
-use super::endpoint::Endpoint;
+use super::endpoint::PveEndpoint;
 
-/// Certificates change every few weeks, and each reading costs a member one TLS handshake.
-const READ_EVERY: Duration = Duration::from_secs(3600);
+/// Certificates change every few weeks at most, and each check costs a member one TLS handshake.
+const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 #[derive(Clone, Default)]
-pub(super) struct PinWatch(Arc<Mutex<Watched>>);
+pub(super) struct PinMonitor(Arc<Mutex<PinMonitorState>>);
 
 #[derive(Default)]
-struct Watched {
+struct PinMonitorState {
     members: BTreeMap<NodeName, PinnedMember>,
     states: BTreeMap<NodeName, PinState>,
     read_at: Option<Instant>,
@@ -29,44 +29,44 @@ struct Watched {
 struct PinnedMember {
     url: String,
     at: Option<SocketAddr>,
-    trust: Trust,
+    trust: TlsTrust,
 }
 
-impl PinWatch {
-    /// Members that are trusted in another way are ignored.
-    pub fn add(&self, endpoint: &Endpoint, at: Option<SocketAddr>, trust: &Trust) {
-        if matches!(trust, Trust::Pinned(_)) {
+impl PinMonitor {
+    /// Members that are not trusted by a pin are ignored.
+    pub fn add_member(&self, endpoint: &PveEndpoint, at: Option<SocketAddr>, trust: &TlsTrust) {
+        if matches!(trust, TlsTrust::Pinned(_)) {
             let member = PinnedMember { url: endpoint.base.clone(), at, trust: trust.clone() };
-            let mut watched = self.lock();
+            let mut watched = self.lock_state();
             watched.members.insert(endpoint.node.as_str().into(), member);
             watched.read_at = None;
         }
     }
 
-    /// The last readings, without waiting. If they are old, new ones are made in the background.
-    pub fn latest(&self) -> BTreeMap<NodeName, PinState> {
-        let mut watched = self.lock();
-        if !watched.members.is_empty() && watched.read_at.is_none_or(|at| at.elapsed() >= READ_EVERY) {
+    /// Returns the last results without waiting. If they are old, a new check starts in the background.
+    pub fn latest_states(&self) -> BTreeMap<NodeName, PinState> {
+        let mut watched = self.lock_state();
+        if !watched.members.is_empty() && watched.read_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL) {
             watched.read_at = Some(Instant::now());
             let watch = self.clone();
-            tokio::spawn(async move { watch.read().await });
+            tokio::spawn(async move { watch.check_all_pins().await });
         }
         watched.states.clone()
     }
 
-    /// Reads all members now. One that does not answer keeps its last reading.
-    pub async fn read(&self) -> BTreeMap<NodeName, PinState> {
-        let members = self.lock().members.clone();
+    /// Checks all members immediately. One that does not answer keeps its last result.
+    pub async fn check_all_pins(&self) -> BTreeMap<NodeName, PinState> {
+        let members = self.lock_state().members.clone();
         let readings = members.into_iter().map(|(node, member)| async move {
-            Some((node, pin_state(&member.url, member.at, &member.trust).await?))
+            Some((node, fetch_pin_state(&member.url, member.at, &member.trust).await?))
         });
         let readings = join_all(readings).await;
-        let mut watched = self.lock();
+        let mut watched = self.lock_state();
         watched.states.extend(readings.into_iter().flatten());
         watched.states.clone()
     }
 
-    fn lock(&self) -> MutexGuard<'_, Watched> {
+    fn lock_state(&self) -> MutexGuard<'_, PinMonitorState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,4 @@
-//! The port for Proxmox: one cluster, looked at and acted on.
+//! The implementation of the Proxmox port, which observes one cluster and acts on it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -9,283 +9,287 @@ use std::{
 use async_trait::async_trait;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
-use pitlane_model::observed::layout::{Addresses, ClusterLayout};
+use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::{
-    BackupJob, Guest, GuestKind, GuestSetup, Inventory, PveView, Replica, Survey, Task, TaskLog,
+    BackupJob, Guest, GuestKind, GuestSetup, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_net::tls::Trust;
-use pitlane_ports::{Clock, Migration, Pve};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_net::tls::TlsTrust;
+use pitlane_ports::{Clock, MigrationRequest, PvePort};
 
 use super::{
     calls::{self, TaskFilter},
-    client::{Client, Limits, Route},
-    discovery::{Others, TrustOthers},
-    endpoint::Endpoint,
+    client::{MemberRoute, PveCallLimits, PveClient},
+    discovery::{DiscoveryTrust, MemberDiscovery},
+    endpoint::PveEndpoint,
     error::PveError,
-    https::{ConnectionLimits, Https},
-    pins::PinWatch,
+    https::{HttpsTransport, PveConnectionLimits},
+    pins::PinMonitor,
     request::ApiToken,
     transport::HttpTransport,
     views,
-    wire::ClusterStatus,
+    wire::ClusterStatusResponse,
 };
 
-/// A member of the cluster that may be asked.
+/// A configured member of the cluster.
 #[derive(Debug, Clone)]
-pub struct Member {
+pub struct ProxmoxMember {
     pub node: NodeName,
-    /// `https://10.0.0.11:8006`
+    /// The base URL, such as `https://10.0.0.11:8006`.
     pub url: String,
-    pub trust: Trust,
+    pub trust: TlsTrust,
 }
 
 /// How one cluster is reached.
 #[derive(Debug, Clone)]
-pub struct Settings {
-    /// In the order in which they are asked. One alone leaves no second opinion, and no way in while it is serviced.
-    pub members: Vec<Member>,
-    /// Whom to believe among members that are found.
-    pub others: TrustOthers,
+pub struct ProxmoxOptions {
+    /// The members, in the order in which they are tried. With only one there is no second snapshot, and no access
+    /// while it is under maintenance.
+    pub members: Vec<ProxmoxMember>,
+    /// Which discovered members are trusted.
+    pub discovery_trust: DiscoveryTrust,
     pub token: ApiToken,
-    pub limits: Limits,
-    pub connection: ConnectionLimits,
-    /// For one look, everything together: what has not come by then is unknown.
-    pub look_within: Duration,
+    pub limits: PveCallLimits,
+    pub connection: PveConnectionLimits,
+    /// The deadline for a whole observation; what has not arrived by then is unknown.
+    pub observation_timeout: Duration,
 }
 
-impl Settings {
-    /// With the usual limits. The look ends before the loop's own 11 s, so that one slow answer, or a node with more than a
-    /// hundred guests, does not cost everything that was read beside it.
-    pub fn new(members: Vec<Member>, token: ApiToken) -> Settings {
-        Settings {
+impl ProxmoxOptions {
+    /// Uses the default limits. An observation ends before the loop's own 11 s deadline, so that one slow response, or
+    /// a node with more than a hundred guests, does not discard everything else that was read.
+    pub fn new(members: Vec<ProxmoxMember>, token: ApiToken) -> ProxmoxOptions {
+        ProxmoxOptions {
             members,
-            others: TrustOthers::Nobody,
+            discovery_trust: DiscoveryTrust::Nobody,
             token,
-            limits: Limits::default(),
-            connection: ConnectionLimits::default(),
-            look_within: Duration::from_secs(10),
+            limits: PveCallLimits::default(),
+            connection: PveConnectionLimits::default(),
+            observation_timeout: Duration::from_secs(10),
         }
     }
 }
 
-/// One Proxmox cluster.
-pub struct Proxmox {
-    pub(super) client: Client,
+/// The adapter for one Proxmox cluster.
+pub struct ProxmoxAdapter {
+    pub(super) client: PveClient,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) token_id: String,
-    pub(super) look_within: Duration,
-    /// Node → its clock minus ours in seconds, as last seen: tasks are dated by the node's clock.
-    pub(super) clocks_ahead: Mutex<BTreeMap<NodeName, i64>>,
-    others: Option<Others>,
-    pins: PinWatch,
+    pub(super) observation_timeout: Duration,
+    /// Each node's clock minus ours in seconds, as last read. It is needed because tasks are dated by the node's clock.
+    pub(super) clock_offsets: Mutex<BTreeMap<NodeName, i64>>,
+    discovery: Option<MemberDiscovery>,
+    pins: PinMonitor,
 }
 
-impl Proxmox {
-    /// Over HTTPS. Nothing is sent yet.
+impl ProxmoxAdapter {
+    /// Creates an adapter that uses HTTPS. Nothing is sent yet.
     ///
     /// # Errors
     /// [`PveError::Setup`] when a trust cannot be loaded.
-    pub fn connect(settings: Settings, clock: Arc<dyn Clock>) -> Result<Proxmox, PveError> {
-        let with_trust = settings.members.iter().map(|member| (endpoint(member), &member.trust));
-        let with_trust: Vec<(Endpoint, &Trust)> = with_trust.collect();
+    pub fn with_https(settings: ProxmoxOptions, clock: Arc<dyn Clock>) -> Result<ProxmoxAdapter, PveError> {
+        let with_trust = settings.members.iter().map(|member| (member_endpoint(member), &member.trust));
+        let with_trust: Vec<(PveEndpoint, &TlsTrust)> = with_trust.collect();
         let https =
-            Arc::new(Https::new(with_trust.iter().map(|(e, trust)| (e, *trust)), settings.connection)?);
-        let configured: Vec<Endpoint> = settings.members.iter().map(endpoint).collect();
-        let others = Others::new(https.clone(), settings.others.clone(), &configured);
+            Arc::new(HttpsTransport::new(with_trust.iter().map(|(e, trust)| (e, *trust)), settings.connection)?);
+        let configured: Vec<PveEndpoint> = settings.members.iter().map(member_endpoint).collect();
+        let others = MemberDiscovery::new(https.clone(), settings.discovery_trust.clone(), &configured);
         let pins = https.pins.clone();
-        Ok(Proxmox { others: Some(others), pins, ..Proxmox::through(https, settings, clock) })
+        Ok(ProxmoxAdapter { discovery: Some(others), pins, ..ProxmoxAdapter::with_transport(https, settings, clock) })
     }
 
-    /// Over any transport.
-    pub fn through(transport: Arc<dyn HttpTransport>, settings: Settings, clock: Arc<dyn Clock>) -> Proxmox {
-        let endpoints = settings.members.iter().map(endpoint).collect();
-        Proxmox {
+    /// Creates an adapter on any transport, without member discovery.
+    pub fn with_transport(
+        transport: Arc<dyn HttpTransport>,
+        settings: ProxmoxOptions,
+        clock: Arc<dyn Clock>,
+    ) -> ProxmoxAdapter {
+        let endpoints = settings.members.iter().map(member_endpoint).collect();
+        ProxmoxAdapter {
             token_id: settings.token.id().to_owned(),
-            client: Client::new(endpoints, transport, settings.token, settings.limits),
+            client: PveClient::new(endpoints, transport, settings.token, settings.limits),
             clock,
-            look_within: settings.look_within,
-            clocks_ahead: Mutex::default(),
-            others: None,
-            pins: PinWatch::default(),
+            observation_timeout: settings.observation_timeout,
+            clock_offsets: Mutex::default(),
+            discovery: None,
+            pins: PinMonitor::default(),
         }
     }
 
-    /// What each member with a pinned certificate shows now, including the members that are found through the cluster's list.
+    /// Checks the current certificate of each pinned member, including the discovered ones.
     pub async fn read_certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
-        if let Ok(status) = self.client.run(&calls::cluster_status(), &Route::default()).await {
-            self.meet(&status.value);
+        if let Ok(status) = self.client.send_call(&calls::cluster_status(), &MemberRoute::default()).await {
+            self.discover_members(&status.value);
         }
-        self.pins.read().await
+        self.pins.check_all_pins().await
     }
 
-    /// Hears who the members are.
-    pub(super) fn meet(&self, status: &ClusterStatus) {
-        if let Some(others) = &self.others {
-            others.meet(&self.client, status);
+    /// Updates the discovered members from the cluster's status.
+    pub(super) fn discover_members(&self, status: &ClusterStatusResponse) {
+        if let Some(others) = &self.discovery {
+            others.update_members(&self.client, status);
         }
     }
 }
 
-fn endpoint(member: &Member) -> Endpoint {
-    Endpoint::new(member.node.as_str(), member.url.as_str())
+fn member_endpoint(member: &ProxmoxMember) -> PveEndpoint {
+    PveEndpoint::new(member.node.as_str(), member.url.as_str())
 }
 
 #[async_trait]
-impl Pve for Proxmox {
-    async fn look(
+impl PvePort for ProxmoxAdapter {
+    async fn observe_cluster(
         &self,
         nodes: &BTreeSet<NodeName>,
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> PveView {
-        super::look::look(self, nodes, guests, avoid).await
+        super::observe::observe_cluster(self, nodes, guests, avoid).await
     }
 
-    fn not_asked(&self) -> BTreeMap<NodeName, String> {
-        self.others.as_ref().map(Others::not_asked).unwrap_or_default()
+    fn skipped_members(&self) -> BTreeMap<NodeName, String> {
+        self.discovery.as_ref().map(MemberDiscovery::excluded_members).unwrap_or_default()
     }
 
-    async fn clocks_ahead(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
-        super::clocks::clocks_ahead(self, avoid, within).await
+    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
+        super::clocks::read_clock_offsets(self, avoid, within).await
     }
 
     fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
-        self.pins.latest()
+        self.pins.latest_states()
     }
 
-    async fn inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<Inventory> {
-        super::inventory::inventory(self, node, avoid).await
+    async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory> {
+        super::inventory::read_inventory(self, node, avoid).await
     }
 
-    async fn survey(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
-        super::survey::survey(self, node, avoid, None).await
+    async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        super::survey::read_node_survey(self, node, avoid, None).await
     }
 
-    async fn survey_patiently(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Survey {
-        super::survey::survey(self, node, avoid, Some(super::survey::LIST_MAX)).await
+    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        super::survey::read_node_survey(self, node, avoid, Some(super::survey::BACKUP_LIST_TIMEOUT)).await
     }
 
-    async fn guest_setup(
+    async fn read_guest_setup(
         &self,
         id: GuestId,
         guest: &Guest,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<GuestSetup, Trouble> {
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-        let at = calls::GuestAt { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
-        let mut setup =
-            super::setup::guest(guest.kind, &self.client.run(&calls::guest_config(at), &route).await?.value);
-        // A locked guest has no preconditions. Its card then says that the nodes of its mappings are not known.
+    ) -> Result<GuestSetup, PortError> {
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let at = calls::GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
+        let mut setup = super::setup::parse_guest_setup(
+            guest.kind,
+            &self.client.send_call(&calls::guest_config(at), &route).await?.value,
+        );
+        // A locked guest has no preconditions. Its card then says that the nodes of its device mappings are unknown.
         if !setup.requirements.mappings.is_empty()
-            && let Ok(preconditions) = self.client.run(&calls::preconditions(at), &route).await
+            && let Ok(preconditions) = self.client.send_call(&calls::preconditions(at), &route).await
         {
             super::requirements::add_nodes_of_mappings(&mut setup.requirements, &preconditions.value);
         }
         Ok(setup)
     }
 
-    async fn replication(
+    async fn read_replication_jobs(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<Vec<Replica>, Trouble> {
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-        let rows = self.client.run(&calls::replication_jobs(node.as_str()), &route).await?.value;
-        Ok(rows.iter().filter_map(super::survey::replica).collect())
+    ) -> Result<Vec<ReplicationJob>, PortError> {
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.send_call(&calls::replication_jobs(node.as_str()), &route).await?.value;
+        Ok(rows.iter().filter_map(super::survey::replica_from_row).collect())
     }
 
-    async fn storages_down(
+    async fn read_inactive_storages(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<String>, Trouble> {
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-        let rows = self.client.run(&calls::node_storages(node.as_str()), &route).await?.value;
-        Ok(super::wire::StorageStatus::names_of_inactive(rows.into_iter()))
+    ) -> Result<BTreeSet<String>, PortError> {
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.send_call(&calls::node_storages(node.as_str()), &route).await?.value;
+        Ok(super::wire::StorageStatusRow::inactive_storage_names(rows.into_iter()))
     }
 
-    async fn ha_rules(
-        &self,
-        avoid: &BTreeSet<NodeName>,
-    ) -> Result<pitlane_model::observed::HaRules, Trouble> {
-        super::look::read_ha_rules(self, avoid).await
+    async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<pitlane_model::observed::HaRules, PortError> {
+        super::observe::read_ha_rules(self, avoid).await
     }
 
-    async fn backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, Trouble> {
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+    async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
         Ok(self
             .client
-            .run(&calls::backup_jobs(), &route)
+            .send_call(&calls::backup_jobs(), &route)
             .await?
             .value
             .iter()
-            .map(super::setup::backup_job)
+            .map(super::setup::backup_job_from_row)
             .collect())
     }
 
-    async fn layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, Trouble> {
-        super::layout::layout(self, avoid).await
+    async fn read_cluster_layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, PortError> {
+        super::layout::read_cluster_layout(self, avoid).await
     }
 
-    async fn interface_addresses(
+    async fn read_interface_addresses(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<Addresses, Trouble> {
-        super::layout::interface_addresses(self, node, avoid).await
+    ) -> Result<AddressSet, PortError> {
+        super::layout::read_interface_addresses(self, node, avoid).await
     }
 
-    async fn moves_running(
+    async fn read_migrating_guests(
         &self,
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
-    ) -> Result<BTreeSet<GuestId>, Trouble> {
+    ) -> Result<BTreeSet<GuestId>, PortError> {
         let filter = TaskFilter { active_only: true, ..TaskFilter::default() };
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-        let rows = self.client.run(&calls::tasks(node.as_str(), &filter), &route).await?.value;
-        Ok(views::moving(&rows))
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.send_call(&calls::tasks(node.as_str(), &filter), &route).await?.value;
+        Ok(views::migrating_guests(&rows))
     }
 
-    async fn running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<Task>, Trouble> {
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-        let rows = self.client.run(&calls::cluster_tasks(), &route).await?.value;
+    async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let rows = self.client.send_call(&calls::cluster_tasks(), &route).await?.value;
         Ok(rows
             .iter()
-            .filter_map(|row| super::detail::task(&"a member".into(), row))
-            .filter(Task::runs)
+            .filter_map(|row| super::detail::task_from_row(&"a member".into(), row))
+            .filter(PveTask::is_running)
             .collect())
     }
 
-    async fn migrate(&self, order: &Migration) -> Result<Upid, Trouble> {
-        self.order_migration(order).await
+    async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError> {
+        self.request_migration(order).await
     }
 
-    async fn cancel(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), Trouble> {
-        self.order_cancel(on, task, avoid).await
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+        self.request_cancel(on, task, avoid).await
     }
 
-    async fn task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, Trouble> {
-        self.read_log(task, avoid).await
+    async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
+        self.read_task_log(task, avoid).await
     }
 
-    async fn start(
+    async fn start_guest(
         &self,
         guest: GuestId,
         kind: GuestKind,
         on: &NodeName,
         avoid: &NodeName,
-    ) -> Result<(), Trouble> {
-        self.order_start(guest, kind, on, avoid).await
+    ) -> Result<(), PortError> {
+        self.request_start(guest, kind, on, avoid).await
     }
 
-    async fn shutdown(
+    async fn shut_down_guest(
         &self,
         guest: GuestId,
         kind: GuestKind,
         on: &NodeName,
         avoid: &NodeName,
-    ) -> Result<(), Trouble> {
-        self.order_shutdown(guest, kind, on, avoid).await
+    ) -> Result<(), PortError> {
+        self.request_shutdown(guest, kind, on, avoid).await
     }
 }

@@ -1,85 +1,82 @@
-//! One question or order for the API, as data.
+//! One API request, as data.
 //!
-//! A [`Call`] knows its path, its parameters and the type of its answer, and nothing about who is asked. So the contract test
-//! can hold every call of pitlane against Proxmox's published schema without a cluster.
+//! A [`PveCall`] holds its path, its parameters and its response type, but not the member that it is sent to. The
+//! contract test can therefore check every call against Proxmox's published schema without a cluster.
 
 use std::{fmt, marker::PhantomData, time::Duration};
 
 use bytes::Bytes;
 use http::{HeaderValue, Method, header};
-use pitlane_net::http::encoded;
+use pitlane_net::http::percent_encode;
 
 use super::error::PveError;
 
 /// The name of a parameter and its value, not yet encoded.
-pub type Parameter = (&'static str, String);
+pub type CallParameter = (&'static str, String);
 
-/// A call and the type its answer decodes to.
-pub struct Call<T> {
+/// An API request whose response decodes to `T`.
+pub struct PveCall<T> {
     pub method: Method,
-    /// Below `/api2/json`, each segment already percent-encoded.
+    /// The path below `/api2/json`, with each segment already percent-encoded.
     pub path: String,
-    /// Goes into the query for GET and DELETE, which must not carry a body, and into a form otherwise.
-    pub parameters: Vec<Parameter>,
-    /// The node that executes the call, when the member that is asked passes it on; `None` when it answers itself.
+    /// Sent in the query for GET and DELETE, which must not have a body, and as a form otherwise.
+    pub parameters: Vec<CallParameter>,
+    /// The node to which the contacted member forwards the call; `None` if that member answers it itself.
     pub executes_on: Option<String>,
-    /// In place of the client's usual one.
+    /// Overrides the client's default deadline.
     pub deadline: Option<Duration>,
-    answer: PhantomData<fn() -> T>,
+    response_type: PhantomData<fn() -> T>,
 }
 
-impl<T> Call<T> {
+impl<T> PveCall<T> {
     /// A call that the contacted member answers itself.
-    pub fn new(method: Method, segments: &[&str]) -> Call<T> {
-        let path = segments.iter().fold(String::new(), |path, segment| path + "/" + &encoded(segment));
-        Call { method, path, parameters: Vec::new(), executes_on: None, deadline: None, answer: PhantomData }
+    pub fn new(method: Method, segments: &[&str]) -> PveCall<T> {
+        let path = segments.iter().fold(String::new(), |path, segment| path + "/" + &percent_encode(segment));
+        PveCall { method, path, parameters: Vec::new(), executes_on: None, deadline: None, response_type: PhantomData }
     }
 
-    pub fn get(segments: &[&str]) -> Call<T> {
-        Call::new(Method::GET, segments)
+    pub fn get(segments: &[&str]) -> PveCall<T> {
+        PveCall::new(Method::GET, segments)
     }
 
-    /// A call below `/nodes/NODE`, which is executed there, whichever member receives it.
-    pub fn on(method: Method, node: &str, segments: &[&str]) -> Call<T> {
+    /// Creates a call below `/nodes/NODE`, which that node executes whichever member receives it.
+    pub fn on_node(method: Method, node: &str, segments: &[&str]) -> PveCall<T> {
         let path = [&["nodes", node], segments].concat();
-        Call { executes_on: Some(node.to_owned()), ..Call::new(method, &path) }
+        PveCall { executes_on: Some(node.to_owned()), ..PveCall::new(method, &path) }
     }
 
-    pub fn with(mut self, name: &'static str, value: impl fmt::Display) -> Call<T> {
+    pub fn with_param(mut self, name: &'static str, value: impl fmt::Display) -> PveCall<T> {
         self.parameters.push((name, value.to_string()));
         self
     }
 
-    /// Adds the parameter when there is a value for it.
-    pub fn with_some(self, name: &'static str, value: Option<impl fmt::Display>) -> Call<T> {
+    /// Adds the parameter only if it has a value.
+    pub fn with_optional_param(self, name: &'static str, value: Option<impl fmt::Display>) -> PveCall<T> {
         match value {
-            Some(value) => self.with(name, value),
+            Some(value) => self.with_param(name, value),
             None => self,
         }
     }
 
-    /// Whether asking twice is harmless.
+    /// Whether the call only reads, so that repeating it is harmless.
     pub fn is_read(&self) -> bool {
         self.method == Method::GET
     }
 
-    /// The request for an HTTP connection; the URI has no host.
+    /// Builds the HTTP request; its URI has no host.
     ///
     /// # Errors
-    /// [`PveError::Setup`] when the token cannot be a header.
+    /// [`PveError::Setup`] when the token is not a valid header value.
     pub fn to_http(&self, token: &ApiToken) -> Result<http::Request<Bytes>, PveError> {
-        let setup = |e: http::Error| PveError::Setup {
-            what: format!("writing the request {self}"),
-            source: e.into(),
-        };
-        let parameters = form(&self.parameters);
+        let setup = |e: http::Error| PveError::Setup { what: format!("writing the request {self}"), source: e.into() };
+        let parameters = encode_form(&self.parameters);
         let in_query = matches!(self.method, Method::GET | Method::DELETE);
         let question_mark = if in_query && !parameters.is_empty() { "?" } else { "" };
         let query = if in_query { parameters.as_str() } else { "" };
         let mut request = http::Request::builder()
             .method(self.method.clone())
             .uri(format!("/api2/json{}{question_mark}{query}", self.path))
-            .header(header::AUTHORIZATION, token.header()?)
+            .header(header::AUTHORIZATION, token.authorization_header()?)
             .header(header::ACCEPT, "application/json");
         if !in_query {
             request = request.header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
@@ -89,14 +86,14 @@ impl<T> Call<T> {
     }
 }
 
-impl<T> fmt::Display for Call<T> {
-    /// `POST /nodes/pve1/qemu/100/migrate`: enough to find the call, without its parameters.
+impl<T> fmt::Display for PveCall<T> {
+    /// Prints the method and path, such as `POST /nodes/pve1/qemu/100/migrate`, without the parameters.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.method, self.path)
     }
 }
 
-/// `USER@REALM!TOKENID` and its secret. Neither `Debug` nor `Display` shows the secret.
+/// A Proxmox API token: `USER@REALM!TOKENID` and its secret. Neither `Debug` nor `Display` shows the secret.
 #[derive(Clone)]
 pub struct ApiToken {
     id: String,
@@ -108,18 +105,16 @@ impl ApiToken {
         ApiToken { id: id.into(), secret: secret.into() }
     }
 
-    /// `pitlane@pve!ctl`, as it appears in task lists and permission texts.
+    /// Returns the ID, such as `pitlane@pve!ctl`, as it appears in task lists and permission errors.
     pub fn id(&self) -> &str {
         &self.id
     }
 
-    fn header(&self) -> Result<HeaderValue, PveError> {
+    fn authorization_header(&self) -> Result<HeaderValue, PveError> {
         // The server percent-decodes the value, so a literal percent sign must be encoded, and nothing else need be.
         let text = format!("PVEAPIToken={}={}", self.id, self.secret).replace('%', "%25");
-        let mut value = HeaderValue::from_str(&text).map_err(|e| PveError::Setup {
-            what: "writing the API token as a header".to_owned(),
-            source: e.into(),
-        })?;
+        let mut value = HeaderValue::from_str(&text)
+            .map_err(|e| PveError::Setup { what: "writing the API token as a header".to_owned(), source: e.into() })?;
         value.set_sensitive(true);
         Ok(value)
     }
@@ -131,9 +126,9 @@ impl fmt::Debug for ApiToken {
     }
 }
 
-fn form(parameters: &[Parameter]) -> String {
+fn encode_form(parameters: &[CallParameter]) -> String {
     let pairs: Vec<String> =
-        parameters.iter().map(|(name, value)| format!("{}={}", encoded(name), encoded(value))).collect();
+        parameters.iter().map(|(name, value)| format!("{}={}", percent_encode(name), percent_encode(value))).collect();
     pairs.join("&")
 }
 
@@ -141,42 +136,42 @@ fn form(parameters: &[Parameter]) -> String {
 mod tests {
     use super::*;
 
-    fn token() -> ApiToken {
+    fn test_token() -> ApiToken {
         ApiToken::new("pitlane@pve!ctl", "se%cret")
     }
 
     #[test]
     fn a_read_carries_its_parameters_in_the_query_and_no_body() {
-        let call: Call<()> =
-            Call::on(Method::GET, "pve1", &["tasks"]).with("source", "all").with("vmid", 100);
-        let request = call.to_http(&token()).expect("a request");
+        let call: PveCall<()> =
+            PveCall::on_node(Method::GET, "pve1", &["tasks"]).with_param("source", "all").with_param("vmid", 100);
+        let request = call.to_http(&test_token()).expect("a request");
         assert_eq!(request.uri(), "/api2/json/nodes/pve1/tasks?source=all&vmid=100");
         assert!(request.body().is_empty());
         assert_eq!(request.headers().get(header::CONTENT_TYPE), None);
     }
 
     #[test]
-    fn an_order_carries_its_parameters_as_a_form() {
-        let call: Call<()> =
-            Call::on(Method::POST, "pve1", &["qemu", "100", "migrate"]).with("target", "a&b c");
-        let request = call.to_http(&token()).expect("a request");
+    fn a_post_carries_its_parameters_as_a_form() {
+        let call: PveCall<()> =
+            PveCall::on_node(Method::POST, "pve1", &["qemu", "100", "migrate"]).with_param("target", "a&b c");
+        let request = call.to_http(&test_token()).expect("a request");
         assert_eq!(request.uri(), "/api2/json/nodes/pve1/qemu/100/migrate");
         assert_eq!(request.body().as_ref(), b"target=a%26b%20c");
     }
 
     #[test]
     fn a_task_id_is_one_encoded_segment() {
-        let call: Call<()> = Call::get(&["nodes", "pve1", "tasks", "UPID:pve1:0:a@pve!ctl:", "status"]);
+        let call: PveCall<()> = PveCall::get(&["nodes", "pve1", "tasks", "UPID:pve1:0:a@pve!ctl:", "status"]);
         assert_eq!(call.path, "/nodes/pve1/tasks/UPID%3Apve1%3A0%3Aa%40pve%21ctl%3A/status");
     }
 
     #[test]
     fn the_token_is_encoded_for_the_server_and_never_shown() {
-        let call: Call<()> = Call::get(&["version"]);
-        let request = call.to_http(&token()).expect("a request");
+        let call: PveCall<()> = PveCall::get(&["version"]);
+        let request = call.to_http(&test_token()).expect("a request");
         let header = &request.headers()[header::AUTHORIZATION];
         assert_eq!(header.as_bytes(), b"PVEAPIToken=pitlane@pve!ctl=se%25cret");
         assert!(header.is_sensitive());
-        assert!(!format!("{:?} {request:?}", token()).contains("cret"));
+        assert!(!format!("{:?} {request:?}", test_token()).contains("cret"));
     }
 }

@@ -1,35 +1,36 @@
-//! Reads what a guest's configuration asks of its node. Pure.
+//! Extracts what a guest's configuration requires of its node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{FileRole, GuestKind, Requirements, ResourceMapping};
+use pitlane_model::observed::{FileRole, GuestKind, GuestRequirements, ResourceMapping};
 
-use super::bindings::{DRIVES, Drive, is_cloudinit};
-use super::wire::{GuestConfig, Preconditions};
+use super::bindings::{DRIVE_KEY_PREFIXES, DriveSetting, is_cloudinit_drive};
+use super::wire::{PreconditionsResponse, RawGuestConfig};
 
-pub fn read(kind: GuestKind, config: &GuestConfig) -> Requirements {
-    let files = files(config);
+pub fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> GuestRequirements {
+    let files = required_files(config);
     if kind == GuestKind::Lxc {
-        return Requirements { files, ..Requirements::default() };
+        return GuestRequirements { files, ..GuestRequirements::default() };
     }
     let cpu = config.get("cpu").unwrap_or_default();
     let count = |key| config.get(key).and_then(|text| text.parse::<u32>().ok()).unwrap_or(1);
-    // Plain `q35` is whatever the node has.
+    // A machine type without a version, such as `q35`, means whichever version the node has.
     let machine = config.get("machine").and_then(|value| default_property(value, "type"));
-    Requirements {
+    GuestRequirements {
         cpu: default_property(cpu, "cputype").map(str::to_owned),
-        cpu_flags: added_flags(cpu),
+        cpu_flags: added_cpu_flags(cpu),
         vcpus: Some(count("sockets").saturating_mul(count("cores"))),
         machine: machine.filter(|machine| machine.contains('.')).map(str::to_owned),
         files,
-        mappings: mappings(config),
+        mappings: resource_mappings(config),
     }
 }
 
-/// The preconditions of a migration are the only place where a token without `Mapping.Audit` learns which nodes have a mapping.
-pub fn add_nodes_of_mappings(requirements: &mut Requirements, preconditions: &Preconditions) {
-    // Early releases of 8 name no nodes for a running guest.
+/// Records on which nodes each resource mapping is missing. For a token without `Mapping.Audit`, the migration
+/// preconditions are the only source of that.
+pub fn add_nodes_of_mappings(requirements: &mut GuestRequirements, preconditions: &PreconditionsResponse) {
+    // Early 8.x releases list no nodes for a running guest.
     if preconditions.allowed_nodes.is_none() && preconditions.not_allowed_nodes.is_empty() {
         return;
     }
@@ -40,20 +41,21 @@ pub fn add_nodes_of_mappings(requirements: &mut Requirements, preconditions: &Pr
     }
 }
 
-/// `aes` and `md_clear` of `flags=+aes;-pcid;+md-clear`.
-fn added_flags(cpu: &str) -> BTreeSet<String> {
-    let flags = property(cpu, "flags").into_iter().flat_map(|flags| flags.split(';'));
+/// Returns the enabled CPU flags: `aes` and `md_clear` for `flags=+aes;-pcid;+md-clear`.
+fn added_cpu_flags(cpu: &str) -> BTreeSet<String> {
+    let flags = property_value(cpu, "flags").into_iter().flat_map(|flags| flags.split(';'));
     flags.filter_map(|flag| flag.strip_prefix('+')).map(|flag| flag.replace(['-', '.'], "_")).collect()
 }
 
-fn files(config: &GuestConfig) -> BTreeMap<String, FileRole> {
-    let drives =
-        DRIVES.iter().flat_map(|family| config.numbered(family)).map(|(_, value)| Drive::read(value));
-    let discs = drives.filter(|drive| drive.is_cdrom() && drive.storage().is_some());
-    let role = |volume| if is_cloudinit(volume) { FileRole::CloudInitDrive } else { FileRole::CdImage };
-    let mut files: BTreeMap<_, _> =
-        discs.map(|drive| (drive.volume.to_owned(), role(drive.volume))).collect();
-    // Without a cloud-init drive nothing reads the snippets.
+fn required_files(config: &RawGuestConfig) -> BTreeMap<String, FileRole> {
+    let drives = DRIVE_KEY_PREFIXES
+        .iter()
+        .flat_map(|family| config.numbered_entries(family))
+        .map(|(_, value)| DriveSetting::parse(value));
+    let discs = drives.filter(|drive| drive.is_cdrom() && drive.storage_name().is_some());
+    let role = |volume| if is_cloudinit_drive(volume) { FileRole::CloudInitDrive } else { FileRole::CdImage };
+    let mut files: BTreeMap<_, _> = discs.map(|drive| (drive.volume.to_owned(), role(drive.volume))).collect();
+    // The snippets are used only if the guest has a cloud-init drive.
     if files.values().any(|role| *role == FileRole::CloudInitDrive) {
         let snippets = config.get("cicustom").into_iter().flat_map(|value| value.split(','));
         let volumes = snippets.filter_map(|part| Some(part.split_once('=')?.1));
@@ -63,53 +65,57 @@ fn files(config: &GuestConfig) -> BTreeMap<String, FileRole> {
     files
 }
 
-fn mappings(config: &GuestConfig) -> BTreeMap<String, ResourceMapping> {
+fn resource_mappings(config: &RawGuestConfig) -> BTreeMap<String, ResourceMapping> {
     let mapping = |key: &str, name: &str, shareable| {
         (key.to_owned(), ResourceMapping { name: name.to_owned(), shareable, missing_on: None })
     };
-    let devices = config.numbered("hostpci").chain(config.numbered("usb")).filter_map(|(key, value)| {
-        Some(mapping(key, property(value, "mapping")?, property(value, "mdev").is_some()))
-    });
+    let devices =
+        config.numbered_entries("hostpci").chain(config.numbered_entries("usb")).filter_map(|(key, value)| {
+            Some(mapping(key, property_value(value, "mapping")?, property_value(value, "mdev").is_some()))
+        });
     let directories = config
-        .numbered("virtiofs")
+        .numbered_entries("virtiofs")
         .filter_map(|(key, value)| Some(mapping(key, default_property(value, "dirid")?, true)));
     devices.chain(directories).collect()
 }
 
-/// One value of a property string: `mapping=gpu,pcie=1`.
-fn property<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+/// Returns one value of a property string such as `mapping=gpu,pcie=1`.
+fn property_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.split(',').find_map(|part| part.strip_prefix(name)?.strip_prefix('='))
 }
 
-/// The property whose name may be left out: `host,flags=+aes` or `cputype=host`.
+/// Returns the value of the property whose name may be omitted, as in `host,flags=+aes` or `cputype=host`.
 fn default_property<'a>(text: &'a str, name: &str) -> Option<&'a str> {
-    property(text, name).or_else(|| text.split(',').find(|part| !part.is_empty() && !part.contains('=')))
+    property_value(text, name).or_else(|| text.split(',').find(|part| !part.is_empty() && !part.contains('=')))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn vm(json: &str) -> Requirements {
-        read(GuestKind::Qemu, &serde_json::from_str(json).expect("a configuration"))
+    fn vm_requirements(json: &str) -> GuestRequirements {
+        parse_requirements(GuestKind::Qemu, &serde_json::from_str(json).expect("a configuration"))
     }
 
     #[test]
     fn the_processor_is_read_with_all_its_sockets_and_added_features() {
         let read =
-            vm(r#"{"cpu":"flags=+aes;-pcid;+md-clear,cputype=host","sockets":2,"cores":24,"vcpus":4}"#);
+            vm_requirements(r#"{"cpu":"flags=+aes;-pcid;+md-clear,cputype=host","sockets":2,"cores":24,"vcpus":4}"#);
         assert_eq!((read.cpu.as_deref(), read.vcpus), (Some("host"), Some(48)));
         assert_eq!(Vec::from_iter(read.cpu_flags), ["aes", "md_clear"]);
-        let plain = vm(r#"{"machine":"q35,viommu=virtio"}"#);
+        let plain = vm_requirements(r#"{"machine":"q35,viommu=virtio"}"#);
         assert_eq!((plain.cpu, plain.vcpus, plain.machine), (None, Some(1), None));
-        assert_eq!(vm(r#"{"machine":"type=pc-q35-9.2+pve1"}"#).machine.as_deref(), Some("pc-q35-9.2+pve1"));
+        assert_eq!(
+            vm_requirements(r#"{"machine":"type=pc-q35-9.2+pve1"}"#).machine.as_deref(),
+            Some("pc-q35-9.2+pve1")
+        );
     }
 
     #[test]
     fn snippets_count_only_with_a_cloud_init_drive() {
         let custom = r#""cicustom":"user=local:snippets/u.yaml,network=nas:snippets/n.yaml""#;
-        assert!(vm(&format!("{{{custom}}}")).files.is_empty());
-        let read = vm(&format!(
+        assert!(vm_requirements(&format!("{{{custom}}}")).files.is_empty());
+        let read = vm_requirements(&format!(
             r#"{{{custom},"ide0":"nas:iso/a.iso,media=cdrom","ide1":"none,media=cdrom","ide2":"tank:vm-1-cloudinit,media=cdrom"}}"#
         ));
         let files: Vec<_> = read.files.iter().map(|(volume, role)| (volume.as_str(), *role)).collect();
@@ -124,17 +130,16 @@ mod tests {
 
     #[test]
     fn mappings_get_their_nodes_from_the_preconditions() {
-        let mut read = vm(
+        let mut read = vm_requirements(
             r#"{"hostpci0":"mapping=gpu,mdev=nvidia-660","hostpci1":"0000:01:00","usb0":"mapping=dongle","virtiofs0":"share,cache=auto"}"#,
         );
-        let answer = |json| serde_json::from_str::<Preconditions>(json).expect("preconditions");
+        let answer = |json| serde_json::from_str::<PreconditionsResponse>(json).expect("preconditions");
         add_nodes_of_mappings(&mut read, &answer(r#"{"running":1}"#));
         assert!(read.mappings.values().all(|mapping| mapping.missing_on.is_none()), "it names no node");
         let named = answer(r#"{"not_allowed_nodes":{"pve2":{},"pve3":{"unavailable-resources":["usb0"]}}}"#);
         add_nodes_of_mappings(&mut read, &named);
         let found = read.mappings.values();
-        let found =
-            found.map(|one| (one.name.as_str(), one.shareable, one.missing_on.as_ref().map(BTreeSet::len)));
+        let found = found.map(|one| (one.name.as_str(), one.shareable, one.missing_on.as_ref().map(BTreeSet::len)));
         let expected = [("gpu", true, Some(0)), ("dongle", false, Some(1)), ("share", true, Some(0))];
         assert_eq!(found.collect::<Vec<_>>(), expected);
     }

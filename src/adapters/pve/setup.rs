@@ -1,85 +1,81 @@
-//! From Proxmox's words to what a will keeps: a guest's configuration, and backup jobs. Pure.
+//! Converts a guest's configuration and the backup jobs to the types that the recovery catalog stores.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::customers::customer_in_notes;
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{BackupJob, Disk, GuestKind, GuestSetup, JobGuests};
+use pitlane_model::observed::{BackupJob, GuestDisk, GuestKind, GuestSetup, JobGuests};
 
-use super::bindings::{self, DRIVES, Drive};
-use super::views::is;
-use super::wire::{BackupJobRow, Flag, GuestConfig, Text};
+use super::bindings::{self, DRIVE_KEY_PREFIXES, DriveSetting};
+use super::views::is_flag_set;
+use super::wire::{BackupJobRow, PerlBool, PerlString, RawGuestConfig};
 
-pub fn guest(kind: GuestKind, config: &GuestConfig) -> GuestSetup {
+pub fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> GuestSetup {
     let order = |part: &str| part.trim_start_matches("order=").parse().ok();
-    let network = config.numbered("net").chain(config.numbered("ipconfig"));
+    let network = config.numbered_entries("net").chain(config.numbered_entries("ipconfig"));
     let mut setup = GuestSetup {
-        identity: super::identity::of(kind, config),
-        devices: bindings::of(kind, config, &BTreeMap::new()).devices,
+        identity: super::identity::identity_from_config(kind, config),
+        devices: bindings::find_bindings(kind, config, &BTreeMap::new()).devices,
         hookscript: config.get("hookscript").map(str::to_owned),
-        requirements: super::requirements::read(kind, config),
+        requirements: super::requirements::parse_requirements(kind, config),
         onboot: config.is_set("onboot"),
         protected: config.is_set("protection"),
         has_snapshots: config.get("parent").is_some(),
-        unused: config.numbered("unused").map(|(_, value)| Drive::read(value).volume.to_owned()).collect(),
+        unused: config
+            .numbered_entries("unused")
+            .map(|(_, value)| DriveSetting::parse(value).volume.to_owned())
+            .collect(),
         start_order: config.get("startup").and_then(|startup| startup.split(',').find_map(order)),
         network: network.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
-        tags: config
-            .get("tags")
-            .iter()
-            .flat_map(|tags| tags.split([';', ',', ' ']))
-            .map(str::to_lowercase)
-            .collect(),
+        tags: config.get("tags").iter().flat_map(|tags| tags.split([';', ',', ' '])).map(str::to_lowercase).collect(),
         customer: config.get("description").and_then(customer_in_notes),
         ..GuestSetup::default()
     };
-    let numbered = DRIVES.iter().chain(&["mp"]).flat_map(|family| config.numbered(family));
+    let numbered = DRIVE_KEY_PREFIXES.iter().chain(&["mp"]).flat_map(|family| config.numbered_entries(family));
     for (key, value) in config.get("rootfs").map(|value| ("rootfs", value)).into_iter().chain(numbered) {
-        let drive = Drive::read(value);
+        let drive = DriveSetting::parse(value);
         let (key, volume) = (key.to_owned(), drive.volume.to_owned());
-        if bindings::is_cloudinit(&volume) {
+        if bindings::is_cloudinit_drive(&volume) {
             setup.cloudinit = Some((key, volume));
         } else if drive.is_cdrom() {
             setup.discs.extend((volume != "none").then_some((key, volume)));
-        } else if drive.storage().is_some() {
-            // A container's further mount points are left out of backups unless they ask for it.
-            let backed_up = drive.flag("backup").unwrap_or(!key.starts_with("mp"));
+        } else if drive.storage_name().is_some() {
+            // A container's additional mount points are excluded from backups unless they set `backup=1`.
+            let backed_up = drive.bool_option("backup").unwrap_or(!key.starts_with("mp"));
             setup.drive_options.extend(drive_options(value).map(|options| (key.clone(), options)));
-            setup.disks.push(Disk {
+            setup.disks.push(GuestDisk {
                 key,
                 volume,
-                bytes: drive.size(),
+                bytes: drive.size_bytes(),
                 backed_up,
-                replicated: drive.flag("replicate").unwrap_or(true),
+                replicated: drive.bool_option("replicate").unwrap_or(true),
             });
         }
     }
     setup
 }
 
-/// Without the options that describe the volume itself: Proxmox sets those when a volume is attached.
+/// Returns a drive's options, except those that describe the volume itself, which Proxmox sets when the volume is
+/// attached.
 fn drive_options(value: &str) -> Option<String> {
     let of_volume = |part: &str| ["size=", "format=", "ms-cert="].iter().any(|name| part.starts_with(name));
     let options: Vec<_> = value.split(',').skip(1).filter(|part| !of_volume(part)).collect();
     (!options.is_empty()).then(|| options.join(","))
 }
 
-/// As vzdump chooses: a pool, else a list, else all.
-pub fn backup_job(row: &BackupJobRow) -> BackupJob {
-    let ids = |list: &Option<Text>| {
-        list.iter()
-            .flat_map(|list| list.split([',', ';', ' ']))
-            .filter_map(|id| id.parse().ok().map(GuestId))
-            .collect()
+/// Selects guests as vzdump does: by pool, else by list, else all.
+pub fn backup_job_from_row(row: &BackupJobRow) -> BackupJob {
+    let ids = |list: &Option<PerlString>| {
+        list.iter().flat_map(|list| list.split([',', ';', ' '])).filter_map(|id| id.parse().ok().map(GuestId)).collect()
     };
     BackupJob {
         id: row.id.0.clone(),
-        enabled: row.enabled != Some(Flag(false)),
+        enabled: row.enabled != Some(PerlBool(false)),
         storage: row.storage.as_ref().map(|name| name.0.clone()),
         node: row.node.as_deref().map(Into::into),
         guests: match &row.pool {
             Some(pool) => JobGuests::Pool(pool.0.clone()),
-            None if row.vmid.is_none() && (is(row.all) || row.exclude.is_some()) => {
+            None if row.vmid.is_none() && (is_flag_set(row.all) || row.exclude.is_some()) => {
                 JobGuests::AllBut(ids(&row.exclude))
             }
             None => JobGuests::Listed(ids(&row.vmid)),
@@ -91,24 +87,20 @@ pub fn backup_job(row: &BackupJobRow) -> BackupJob {
 mod tests {
     use super::*;
 
-    fn disks(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
-        setup
-            .disks
-            .iter()
-            .map(|disk| (disk.key.as_str(), disk.bytes >> 30, disk.backed_up, disk.replicated))
-            .collect()
+    fn disk_summaries(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
+        setup.disks.iter().map(|disk| (disk.key.as_str(), disk.bytes >> 30, disk.backed_up, disk.replicated)).collect()
     }
 
     #[test]
     fn disks_say_whether_backups_and_replicas_have_them() {
-        let read = |kind, json| guest(kind, &serde_json::from_str(json).expect("a configuration"));
+        let read = |kind, json| parse_guest_setup(kind, &serde_json::from_str(json).expect("a configuration"));
         let vm = read(
             GuestKind::Qemu,
             r#"{"scsi0":"tank:vm-1-disk-0,size=32G","scsi1":"tank:vm-1-disk-1,backup=no,replicate=0,size=1T","unused0":"tank:vm-1-disk-2",
             "ide2":"local:iso/a.iso,media=cdrom","ide3":"tank:vm-1-cloudinit,media=cdrom","startup":"up=30,order=2",
             "protection":1,"parent":"before-upgrade"}"#,
         );
-        assert_eq!(disks(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
+        assert_eq!(disk_summaries(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
         assert_eq!((vm.backup_bytes(), vm.start_order, vm.discs.len()), (32 << 30, Some(2), 1));
         assert_eq!(vm.cloudinit, Some(("ide3".to_owned(), "tank:vm-1-cloudinit".to_owned())));
         assert_eq!(vm.unused, ["tank:vm-1-disk-2".to_owned()].into());
@@ -119,7 +111,7 @@ mod tests {
             r#"{"rootfs":"tank:subvol-2-disk-0,size=8G","mp0":"tank:subvol-2-disk-1,mp=/a,size=9G","mp1":"tank:subvol-2-disk-2,mp=/b,backup=1,size=1G",
             "mp2":"/srv,mp=/c","net0":"name=eth0,bridge=vmbr0,ip=192.0.2.7/24,ip6=auto"}"#,
         );
-        assert_eq!(disks(&ct), [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]);
+        assert_eq!(disk_summaries(&ct), [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]);
         assert_eq!((ct.network_values("ip").collect(), ct.devices.len()), (vec!["192.0.2.7/24"], 1));
     }
 
@@ -135,7 +127,7 @@ mod tests {
             (r#"{"id":"a","all":1}"#, true, JobGuests::AllBut([].into())),
             (r#"{"id":"a","pool":"acme","all":0}"#, true, JobGuests::Pool("acme".into())),
         ] {
-            let job = backup_job(&serde_json::from_str(json).expect(json));
+            let job = backup_job_from_row(&serde_json::from_str(json).expect(json));
             assert_eq!((job.enabled, job.guests), (enabled, guests), "{json}");
         }
     }

@@ -1,114 +1,119 @@
-//! Backups, replication and processors, for judging one node.
+//! Reads the backups, replication jobs and processors for the verdict on one node.
 //!
-//! Storages that all nodes share are asked at a member that stays; what only the node itself has is asked there. Each part is
-//! known or unknown by itself: a backup server that hangs must not hide the processors. Never asked by a quiet turn.
+//! Shared storages are read through a member that stays in service, and a node's own storages on that node. Each part
+//! is known or unknown independently, so that a hanging backup server does not hide the processors. An idle turn never
+//! reads a survey.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::{StreamExt, future::join_all, stream};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Backup, Machine, Replica, Store, Survey, storage_of};
-use pitlane_model::plain::plain;
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::observed::{
+    GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, storage_of,
+};
+use pitlane_model::sanitize::sanitize_name;
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout_at};
 
-use super::{calls, client::Route, proxmox::Proxmox, request::Call, views::is, wire};
+use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, request::PveCall, views::is_flag_set, wire};
 
-/// Members asked about their processors side by side.
+/// How many members are asked about their processors concurrently.
 const MACHINES_AT_ONCE: usize = 16;
 
-/// Proxmox waits 120 s for a backup server's list, and its own error says more than ours.
-pub(super) const LIST_MAX: Duration = Duration::from_secs(125);
+/// The deadline for a slow backup list. Proxmox waits 120 s for a backup server, and its own error is more informative
+/// than our timeout.
+pub(super) const BACKUP_LIST_TIMEOUT: Duration = Duration::from_secs(125);
 
-/// Types whose storages all nodes see, whatever the configuration says.
-const SHARED: [&str; 9] = ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "glusterfs"];
+/// The storage types that are always shared, whatever the configuration says.
+const SHARED_STORAGE_TYPES: [&str; 9] =
+    ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "glusterfs"];
 
-/// `each_list`: the time for each list of backups; without it they share the time of a look.
-pub(super) async fn survey(
-    pve: &Proxmox,
+/// `each_list` is the deadline for each backup list; without it, all lists share the deadline of an observation.
+pub(super) async fn read_node_survey(
+    pve: &ProxmoxAdapter,
     node: &NodeName,
     avoid: &BTreeSet<NodeName>,
     each_list: Option<Duration>,
-) -> Survey {
+) -> NodeSurvey {
     let at = pve.clock.now();
-    let until = Instant::now() + pve.look_within;
-    let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
-    // One second before the end of ten: what hangs is unknown by itself, and the rest is still put together.
-    let listed_until = until - pve.look_within / 10;
-    let surveyor = Surveyor { pve, route, node, until, listed_until, each_list, online: OnceCell::new() };
+    let until = Instant::now() + pve.observation_timeout;
+    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    // Stop the lists a tenth before the deadline, so that one that hangs becomes unknown and the rest can still be
+    // assembled.
+    let listed_until = until - pve.observation_timeout / 10;
+    let surveyor = SurveyReader { pve, route, node, until, listed_until, each_list, online: OnceCell::new() };
     let (replicas, stores, machines) =
-        tokio::join!(surveyor.replicas(), surveyor.stores(), surveyor.machines());
-    Survey { asked_at: at, replicas: seen(replicas, at), stores: seen(stores, at), machines }
+        tokio::join!(surveyor.read_replicas(), surveyor.read_storages(), surveyor.read_machines());
+    NodeSurvey { asked_at: at, replicas: into_seen(replicas, at), stores: into_seen(stores, at), machines }
 }
 
-fn seen<T>(found: Result<T, Trouble>, at: Time) -> Seen<T> {
+fn into_seen<T>(found: Result<T, PortError>, at: Time) -> Seen<T> {
     match found {
         Ok(value) => Seen::known(value, at),
         Err(why) => why.into(),
     }
 }
 
-struct Surveyor<'a> {
-    pve: &'a Proxmox,
-    route: Route,
+struct SurveyReader<'a> {
+    pve: &'a ProxmoxAdapter,
+    route: MemberRoute,
     node: &'a NodeName,
-    /// The end of everything.
+    /// The deadline for the whole survey.
     until: Instant,
-    /// The end of what others wait for: who is online, and the lists of backups.
+    /// The earlier deadline for reads that others depend on: the online members and the backup lists.
     listed_until: Instant,
     each_list: Option<Duration>,
-    online: OnceCell<Result<BTreeSet<NodeName>, Trouble>>,
+    online: OnceCell<Result<BTreeSet<NodeName>, PortError>>,
 }
 
-impl Surveyor<'_> {
-    async fn run<T: DeserializeOwned>(&self, call: &Call<T>, until: Instant) -> Result<T, Trouble> {
+impl SurveyReader<'_> {
+    async fn call_until<T: DeserializeOwned>(&self, call: &PveCall<T>, until: Instant) -> Result<T, PortError> {
         let limit = until.saturating_duration_since(Instant::now());
-        match timeout_at(until, self.pve.client.run(call, &self.route)).await {
+        match timeout_at(until, self.pve.client.send_call(call, &self.route)).await {
             Ok(answer) => Ok(answer?.value),
-            Err(_) => Err(Trouble::TooSlow(format!(
-                "{call}: too slow, no answer within {:.0} s",
-                limit.as_secs_f64()
-            ))),
+            Err(_) => {
+                Err(PortError::TooSlow(format!("{call}: too slow, no answer within {:.0} s", limit.as_secs_f64())))
+            }
         }
     }
 
-    /// Asked once, for those parts that need it.
-    async fn online(&self) -> &Result<BTreeSet<NodeName>, Trouble> {
-        self.online.get_or_init(|| self.ask_online()).await
+    /// Returns the online members, which are read only once per survey.
+    async fn online_members(&self) -> &Result<BTreeSet<NodeName>, PortError> {
+        self.online.get_or_init(|| self.read_online_members()).await
     }
 
-    async fn ask_online(&self) -> Result<BTreeSet<NodeName>, Trouble> {
-        let status = self.run(&calls::cluster_status(), self.listed_until).await?;
-        let up = status.members().filter(|row| is(row.online));
+    async fn read_online_members(&self) -> Result<BTreeSet<NodeName>, PortError> {
+        let status = self.call_until(&calls::cluster_status(), self.listed_until).await?;
+        let up = status.member_rows().filter(|row| is_flag_set(row.online));
         Ok(up.filter_map(|row| row.name.as_ref().map(|name| NodeName(name.0.clone()))).collect())
     }
 
-    async fn replicas(&self) -> Result<Vec<Replica>, Trouble> {
-        let rows = self.run(&calls::replication_jobs(self.node.as_str()), self.until).await?;
-        Ok(rows.iter().filter_map(replica).collect())
+    async fn read_replicas(&self) -> Result<Vec<ReplicationJob>, PortError> {
+        let rows = self.call_until(&calls::replication_jobs(self.node.as_str()), self.until).await?;
+        Ok(rows.iter().filter_map(replica_from_row).collect())
     }
 
-    async fn stores(&self) -> Result<BTreeMap<String, Store>, Trouble> {
-        let rows = self.run(&calls::storages(), self.until).await?;
-        let enabled = rows.iter().filter(|row| row.disable != Some(wire::Flag(true)));
-        let mut stores: BTreeMap<String, Store> =
-            enabled.clone().map(|row| (row.storage.0.clone(), store(row))).collect();
-        let keeps = |row: &&wire::StorageConfig| row.content.0.iter().any(|kind| &**kind == "backup");
+    async fn read_storages(&self) -> Result<BTreeMap<String, StorageDefinition>, PortError> {
+        let rows = self.call_until(&calls::storages(), self.until).await?;
+        let enabled = rows.iter().filter(|row| row.disable != Some(wire::PerlBool(true)));
+        let mut stores: BTreeMap<String, StorageDefinition> =
+            enabled.clone().map(|row| (row.storage.0.clone(), store_from_row(row))).collect();
+        let keeps = |row: &&wire::StorageConfigRow| row.content.0.iter().any(|kind| &**kind == "backup");
         let mut names: Vec<String> = enabled.filter(keeps).map(|row| row.storage.0.clone()).collect();
-        let lists = match self.online().await {
+        let lists = match self.online_members().await {
             Err(why) => names.into_iter().map(|name| (name, why.clone().into())).collect(),
             Ok(online) => {
-                let others = owned_by_others(self.node, &names, &stores, online);
-                names.retain(|name| stores.get(name).is_some_and(|store| has_place(self.node, store)));
+                let others = local_storages_of_other_nodes(self.node, &names, &stores, online);
+                names.retain(|name| stores.get(name).is_some_and(|store| is_identified_by_name(self.node, store)));
                 names.extend(others.iter().map(|(name, _)| name.clone()));
                 stores.extend(others);
-                // A backup server is the slowest, so it comes last and gets the time that the others leave.
+                // A backup server is the slowest, so it comes last and gets the remaining time.
                 names.sort_by_key(|name| stores.get(name).map(|store| (store.kind == "pbs", store.shared)));
-                self.backups(names, &stores, online).await
+                self.read_backup_lists(names, &stores, online).await
             }
         };
         for (name, backups) in lists {
@@ -120,156 +125,163 @@ impl Surveyor<'_> {
         Ok(stores)
     }
 
-    /// Without them, notes that name no guest look like another guest's name: a warning too many, never one too few.
-    async fn add_notes_templates(&self, stores: &mut BTreeMap<String, Store>) {
+    /// Adds the backup jobs' notes templates. If they cannot be read, notes that name no guest look like another
+    /// guest's name, which can only add a warning.
+    async fn add_notes_templates(&self, stores: &mut BTreeMap<String, StorageDefinition>) {
         let has_notes =
-            |store: &Store| store.backups.any_age().into_iter().flatten().any(|one| one.notes.is_some());
+            |store: &StorageDefinition| store.backups.last_value().into_iter().flatten().any(|one| one.notes.is_some());
         if !stores.values().any(has_notes) {
             return;
         }
-        let until = self.each_list.map_or(self.until, |_| Instant::now() + self.pve.look_within);
-        let jobs = self.run(&calls::backup_jobs(), until).await.unwrap_or_default();
+        let until = self.each_list.map_or(self.until, |_| Instant::now() + self.pve.observation_timeout);
+        let jobs = self.call_until(&calls::backup_jobs(), until).await.unwrap_or_default();
         for (name, store) in stores.iter_mut().filter(|(_, store)| has_notes(store)) {
-            let writing =
-                jobs.iter().filter(|job| job.storage.as_deref().is_none_or(|to| to == storage_of(name)));
-            store.notes_templates =
-                writing.filter_map(|job| Some(job.notes_template.as_ref()?.0.clone())).collect();
+            let writing = jobs.iter().filter(|job| job.storage.as_deref().is_none_or(|to| to == storage_of(name)));
+            store.notes_templates = writing.filter_map(|job| Some(job.notes_template.as_ref()?.0.clone())).collect();
         }
     }
 
-    async fn backups(
+    async fn read_backup_lists(
         &self,
         names: Vec<String>,
-        stores: &BTreeMap<String, Store>,
+        stores: &BTreeMap<String, StorageDefinition>,
         online: &BTreeSet<NodeName>,
-    ) -> Vec<(String, Seen<Vec<Backup>>)> {
-        let named: Vec<(&str, &Store)> =
+    ) -> Vec<(String, Seen<Vec<GuestBackup>>)> {
+        let named: Vec<(&str, &StorageDefinition)> =
             names.iter().filter_map(|name| Some((name.as_str(), stores.get(name)?))).collect();
-        let (groups, nowhere) = by_member(self.node, &named, online);
-        let unreachable = || Trouble::Unreachable("no member that has it is online".to_owned()).into();
-        let mut lists: Vec<_> = nowhere.into_iter().map(|name| (name.to_owned(), unreachable())).collect();
-        // Loops and no closures: the compiler cannot yet tell that a closure's future may be sent.
+        let (groups, unlistable) = group_storages_by_member(self.node, &named, online);
+        let unreachable = || PortError::Unreachable("no member that has it is online".to_owned()).into();
+        let mut lists: Vec<_> = unlistable.into_iter().map(|name| (name.to_owned(), unreachable())).collect();
+        // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
         for (member, names) in groups {
-            reads.push(self.backups_at(member, names));
+            reads.push(self.read_backups_on_member(member, names));
         }
         lists.extend(join_all(reads).await.into_iter().flatten());
         lists
     }
 
-    /// One after the other: storages of one server that hangs must not take both places at a member, through which the
-    /// rest of the look goes. Of the time that is left each has its share, so that those behind one that hangs are asked, too.
-    async fn backups_at(&self, member: &NodeName, names: Vec<&str>) -> Vec<(String, Seen<Vec<Backup>>)> {
+    /// Reads the lists in sequence, so that a hanging server cannot occupy both call slots of a member that the
+    /// observation also uses. Each list gets an equal share of the remaining time, so that those after a hanging one
+    /// are still read.
+    async fn read_backups_on_member(
+        &self,
+        member: &NodeName,
+        names: Vec<&str>,
+    ) -> Vec<(String, Seen<Vec<GuestBackup>>)> {
         let mut lists = Vec::new();
         for (done, name) in names.iter().enumerate() {
             let at = self.pve.clock.now();
             let now = Instant::now();
-            let until =
-                self.each_list.map_or(share(now, self.listed_until, names.len() - done), |each| now + each);
+            let until = self
+                .each_list
+                .map_or(next_shared_deadline(now, self.listed_until, names.len() - done), |each| now + each);
             let mut call = calls::backups(member.as_str(), storage_of(name));
             call.deadline = self.each_list;
-            let listed = self.run(&call, until).await;
-            let backups = listed.map(|rows| rows.iter().filter_map(backup).collect());
-            lists.push(((*name).to_owned(), seen(backups, at)));
+            let listed = self.call_until(&call, until).await;
+            let backups = listed.map(|rows| rows.iter().filter_map(backup_from_row).collect());
+            lists.push(((*name).to_owned(), into_seen(backups, at)));
         }
         lists
     }
 
-    async fn machines(&self) -> BTreeMap<NodeName, Seen<Machine>> {
-        let Ok(online) = self.online().await else { return BTreeMap::new() };
+    async fn read_machines(&self) -> BTreeMap<NodeName, Seen<NodeCapabilities>> {
+        let Ok(online) = self.online_members().await else { return BTreeMap::new() };
         let mut reads = Vec::new();
         for name in online {
-            reads.push(self.machine(name));
+            reads.push(self.read_machine(name));
         }
         stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).collect().await
     }
 
-    async fn machine(&self, name: &NodeName) -> (NodeName, Seen<Machine>) {
+    async fn read_machine(&self, name: &NodeName) -> (NodeName, Seen<NodeCapabilities>) {
         let at = self.pve.clock.now();
         let node = name.as_str();
         let (status, machines, bridges) =
             (calls::node_status(node), calls::node_machines(node), calls::node_bridges(node));
         let storages = calls::node_storages(node);
         let (status, machines, bridges, storages) = tokio::join!(
-            self.run(&status, self.until),
-            self.run(&machines, self.listed_until),
-            self.run(&bridges, self.listed_until),
-            self.run(&storages, self.listed_until),
+            self.call_until(&status, self.until),
+            self.call_until(&machines, self.listed_until),
+            self.call_until(&bridges, self.listed_until),
+            self.call_until(&storages, self.listed_until),
         );
-        // What a version or a token does not show is empty, and judged by nobody.
+        // A list that this version or token does not provide stays empty, and is then not checked.
         let machine = status.map(|status| {
-            let mut machine = Machine {
+            let mut machine = NodeCapabilities {
                 revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
                 bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
-                ..machine(&status)
+                ..machine_from_status(&status)
             };
-            machine.update_storages(
-                storages.map(|rows| wire::StorageStatus::names_of_inactive(rows.into_iter())),
-            );
+            machine
+                .update_storages(storages.map(|rows| wire::StorageStatusRow::inactive_storage_names(rows.into_iter())));
             machine
         });
-        (name.clone(), seen(machine, at))
+        (name.clone(), into_seen(machine, at))
     }
 }
 
-/// Is the storage clear from its name alone? Not if several nodes have one of that name each for themselves.
-fn has_place(node: &NodeName, store: &Store) -> bool {
+/// Whether the storage's name alone identifies it. It does not if several other nodes each have a local storage of that
+/// name.
+fn is_identified_by_name(node: &NodeName, store: &StorageDefinition) -> bool {
     store.shared || store.nodes.len() < 2 || store.nodes.contains(node)
 }
 
-/// What is not shared each node has for itself, with backups of guests that were there: `local@pve2`. No storage has an @ in its name.
-fn owned_by_others(
+/// Returns the other nodes' local storages, which may hold backups of guests that used to run there. They are named
+/// like `local@pve2`; no real storage name contains an @.
+fn local_storages_of_other_nodes(
     node: &NodeName,
     names: &[String],
-    stores: &BTreeMap<String, Store>,
+    stores: &BTreeMap<String, StorageDefinition>,
     online: &BTreeSet<NodeName>,
-) -> Vec<(String, Store)> {
-    // What a single node has goes by its own name.
+) -> Vec<(String, StorageDefinition)> {
+    // A storage that exists on only one node keeps its plain name.
     let own = names.iter().filter_map(|name| Some((name, stores.get(name)?)));
     let own = own.filter(|(_, store)| !store.shared && store.nodes.len() != 1);
-    let at = |(name, store): (&String, &Store)| {
-        let has = |member: &&NodeName| *member != node && store.is_on(member);
+    let at = |(name, store): (&String, &StorageDefinition)| {
+        let has = |member: &&NodeName| *member != node && store.is_available_on(member);
         let one = |member: &NodeName| {
-            (format!("{name}@{member}"), Store { nodes: [member.clone()].into(), ..store.clone() })
+            (format!("{name}@{member}"), StorageDefinition { nodes: [member.clone()].into(), ..store.clone() })
         };
         online.iter().filter(has).map(one).collect::<Vec<_>>()
     };
     own.flat_map(at).collect()
 }
 
-/// The end of the next of so many that share what is left.
-fn share(now: Instant, until: Instant, left: usize) -> Instant {
+/// Returns the deadline for the next of `left` reads that share the remaining time equally.
+fn next_shared_deadline(now: Instant, until: Instant, left: usize) -> Instant {
     let each = until.saturating_duration_since(now) / u32::try_from(left).unwrap_or(u32::MAX).max(1);
     now + each
 }
 
-/// Which member lists what, and what nobody can list. Only shared storages count for the turns.
-fn by_member<'a>(
+/// Assigns each storage to the member that lists it, and also returns the storages that no member can list. Only shared
+/// storages advance the rotation.
+fn group_storages_by_member<'a>(
     node: &'a NodeName,
-    stores: &[(&'a str, &Store)],
+    stores: &[(&'a str, &StorageDefinition)],
     online: &'a BTreeSet<NodeName>,
 ) -> (BTreeMap<&'a NodeName, Vec<&'a str>>, Vec<&'a str>) {
-    let (mut groups, mut nowhere) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-    let mut turn = 0;
+    let (mut groups, mut unlistable) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    let mut rotation = 0;
     for (name, store) in stores {
-        match member_for(node, store, online, turn) {
+        match member_for_storage(node, store, online, rotation) {
             Some(member) => groups.entry(member).or_default().push(*name),
-            None => nowhere.push(*name),
+            None => unlistable.push(*name),
         }
-        turn += usize::from(store.shared);
+        rotation += usize::from(store.shared);
     }
-    (groups, nowhere)
+    (groups, unlistable)
 }
 
-/// Where a storage is asked: at a member that stays, or at the node itself where only its own counts. The members take
-/// turns: storages that hang must not take every place at one of them, through which the rest of the look goes.
-fn member_for<'a>(
+/// Chooses where a storage is read: a shared one on a member that stays, a local one on its own node. The members
+/// rotate, so that hanging storages cannot occupy all call slots of one member that the observation also uses.
+fn member_for_storage<'a>(
     node: &'a NodeName,
-    store: &Store,
+    store: &StorageDefinition,
     online: &'a BTreeSet<NodeName>,
-    turn: usize,
+    rotation: usize,
 ) -> Option<&'a NodeName> {
-    let has = |name: &&NodeName| store.is_on(name);
+    let has = |name: &&NodeName| store.is_available_on(name);
     if !store.shared {
         let owner = if store.nodes.len() == 1 { online.iter().find(has) } else { Some(node) };
         return owner.filter(has).filter(|owner| online.contains(*owner));
@@ -277,29 +289,29 @@ fn member_for<'a>(
     let staying: Vec<&NodeName> = online.iter().filter(has).filter(|name| *name != node).collect();
     match staying.len() {
         0 => Some(node).filter(has),
-        n => Some(staying[turn % n]),
+        n => Some(staying[rotation % n]),
     }
 }
 
-pub(super) fn replica(row: &wire::ReplicationJob) -> Option<Replica> {
-    // `101-0`: the guest is in the job's name, too.
+pub(super) fn replica_from_row(row: &wire::ReplicationJobRow) -> Option<ReplicationJob> {
+    // A job's ID, such as `101-0`, also contains the guest's ID.
     let named = || row.id.split('-').next()?.parse::<u32>().ok();
     let guest = row.guest.and_then(|id| u32::try_from(id.0).ok()).or_else(named)?;
-    Some(Replica {
+    Some(ReplicationJob {
         job: row.id.0.clone(),
         guest: GuestId(guest),
         target: row.target.as_ref().map(|target| NodeName(target.0.clone())),
-        disabled: is(row.disable),
+        disabled: is_flag_set(row.disable),
         synced: row.last_sync.filter(|at| at.0 > 0).and_then(|at| Time::from_second(at.0).ok()),
         failed: row.fail_count.map_or(0, |n| u32::try_from(n.0).unwrap_or(u32::MAX)),
         error: row.error.as_ref().map(|error| error.0.clone()),
     })
 }
 
-pub(super) fn store(row: &wire::StorageConfig) -> Store {
+pub(super) fn store_from_row(row: &wire::StorageConfigRow) -> StorageDefinition {
     let kind = row.kind.0.clone();
     let server = row.server.as_ref().or(row.portal.as_ref()).map(|server| server.0.clone());
-    let shared = SHARED.contains(&kind.as_str()) || row.shared == Some(wire::Flag(true));
+    let shared = SHARED_STORAGE_TYPES.contains(&kind.as_str()) || row.shared == Some(wire::PerlBool(true));
     let base = match (kind.as_str(), &row.monhost, &server, &row.path) {
         ("rbd" | "cephfs", Some(monitors), _, _) => Some(format!("the Ceph of {}", monitors.0)),
         ("rbd" | "cephfs", None, _, _) => Some("this cluster's Ceph".to_owned()),
@@ -315,7 +327,7 @@ pub(super) fn store(row: &wire::StorageConfig) -> Store {
     );
     let on_storage = row.base.as_deref().map(|volume| pitlane_model::observed::storage_of(volume).to_owned());
     let ceph = super::layout::ceph_storage(row);
-    Store {
+    StorageDefinition {
         kind,
         shared,
         nodes: nodes.collect(),
@@ -331,15 +343,15 @@ pub(super) fn store(row: &wire::StorageConfig) -> Store {
     }
 }
 
-/// `None` for a file of which nobody can tell whose it is, or when it was made, and for an empty one.
-fn backup(row: &wire::BackupRow) -> Option<Backup> {
+/// Returns `None` for an empty file, and for one whose guest or time is unknown.
+fn backup_from_row(row: &wire::BackupRow) -> Option<GuestBackup> {
     if row.size.is_some_and(|size| size.0 == 0) {
         return None;
     }
     let state = row.verification.as_ref().and_then(|v| v.state.as_deref());
-    Some(Backup {
+    Some(GuestBackup {
         volume: row.volid.0.clone(),
-        notes: row.notes.as_deref().and_then(|notes| notes.lines().next()).map(plain),
+        notes: row.notes.as_deref().and_then(|notes| notes.lines().next()).map(sanitize_name),
         key: row.encrypted.as_ref().map(|key| key.0.clone()),
         guest: GuestId(u32::try_from(row.vmid?.0).ok()?),
         at: Time::from_second(row.ctime?.0).ok()?,
@@ -352,15 +364,14 @@ fn backup(row: &wire::BackupRow) -> Option<Backup> {
     })
 }
 
-fn machine(status: &wire::NodeStatus) -> Machine {
+fn machine_from_status(status: &wire::NodeStatusResponse) -> NodeCapabilities {
     let cpu = status.cpuinfo.as_ref();
-    let flags =
-        cpu.and_then(|cpu| cpu.flags.as_ref()).map(|flags| flags.split_whitespace().map(str::to_owned));
-    Machine {
+    let flags = cpu.and_then(|cpu| cpu.flags.as_ref()).map(|flags| flags.split_whitespace().map(str::to_owned));
+    NodeCapabilities {
         model: cpu.and_then(|cpu| cpu.model.as_ref()).map_or_else(String::new, |model| model.0.clone()),
         flags: flags.into_iter().flatten().collect(),
         version: status.version().unwrap_or_default().to_owned(),
-        ..Machine::default()
+        ..NodeCapabilities::default()
     }
 }
 
@@ -368,13 +379,13 @@ fn machine(status: &wire::NodeStatus) -> Machine {
 mod tests {
     use super::*;
 
-    fn stores(json: &str) -> Vec<Store> {
-        serde_json::from_str::<Vec<wire::StorageConfig>>(json).expect("rows").iter().map(store).collect()
+    fn stores_from_json(json: &str) -> Vec<StorageDefinition> {
+        serde_json::from_str::<Vec<wire::StorageConfigRow>>(json).expect("rows").iter().map(store_from_row).collect()
     }
 
     #[test]
-    fn two_storages_on_one_thing_have_one_base() {
-        let all = stores(
+    fn storages_on_the_same_server_or_ceph_have_the_same_base() {
+        let all = stores_from_json(
             r#"[{"storage":"vm","type":"rbd","content":"images"},
                 {"storage":"fs","type":"cephfs","content":"backup"},
                 {"storage":"far","type":"rbd","content":"images","monhost":"192.0.2.9"},
@@ -392,60 +403,60 @@ mod tests {
     fn a_shared_storage_is_asked_at_a_member_that_stays() {
         let online: BTreeSet<NodeName> = ["pve1", "pve2"].map(NodeName::from).into();
         let (leaving, other) = (NodeName::from("pve1"), NodeName::from("pve2"));
-        let mut all = stores(
+        let mut all = stores_from_json(
             r#"[{"storage":"a","type":"pbs"},{"storage":"b","type":"dir"},{"storage":"c","type":"dir","nodes":"pve3"}]"#,
         );
-        assert_eq!(member_for(&leaving, &all[0], &online, 0), Some(&other));
+        assert_eq!(member_for_storage(&leaving, &all[0], &online, 0), Some(&other));
         let three: BTreeSet<NodeName> = ["pve1", "pve2", "pve3"].map(NodeName::from).into();
         assert_ne!(
-            member_for(&leaving, &all[0], &three, 0),
-            member_for(&leaving, &all[0], &three, 1),
+            member_for_storage(&leaving, &all[0], &three, 0),
+            member_for_storage(&leaving, &all[0], &three, 1),
             "they take turns"
         );
-        assert_eq!(member_for(&leaving, &all[1], &online, 0), Some(&leaving));
-        assert_eq!(member_for(&leaving, &all[2], &online, 0), None);
+        assert_eq!(member_for_storage(&leaving, &all[1], &online, 0), Some(&leaving));
+        assert_eq!(member_for_storage(&leaving, &all[2], &online, 0), None);
         all[0].nodes = [leaving.clone()].into();
-        assert_eq!(member_for(&leaving, &all[0], &online, 0), Some(&leaving));
+        assert_eq!(member_for_storage(&leaving, &all[0], &online, 0), Some(&leaving));
     }
 
     #[test]
-    fn what_other_nodes_have_for_themselves_is_asked_there() {
+    fn other_nodes_local_storages_are_read_on_those_nodes() {
         let online: BTreeSet<NodeName> = ["pve1", "pve2", "pve3"].map(NodeName::from).into();
-        let rows = stores(
+        let rows = stores_from_json(
             r#"[{"storage":"local","type":"dir"},{"storage":"pbs","type":"pbs"},{"storage":"old","type":"dir","nodes":"pve3"}]"#,
         );
         let names = ["local", "pbs", "old"].map(str::to_owned);
-        let all: BTreeMap<String, Store> = names.iter().cloned().zip(rows).collect();
-        let others: BTreeMap<String, Store> =
-            owned_by_others(&"pve1".into(), &names, &all, &online).into_iter().collect();
+        let all: BTreeMap<String, StorageDefinition> = names.iter().cloned().zip(rows).collect();
+        let others: BTreeMap<String, StorageDefinition> =
+            local_storages_of_other_nodes(&"pve1".into(), &names, &all, &online).into_iter().collect();
         assert_eq!(others.keys().collect::<Vec<_>>(), ["local@pve2", "local@pve3"]);
-        assert_eq!(member_for(&"pve1".into(), &others["local@pve2"], &online, 0), Some(&"pve2".into()));
-        assert_eq!(member_for(&"pve1".into(), &all["old"], &online, 0), Some(&"pve3".into()));
+        assert_eq!(member_for_storage(&"pve1".into(), &others["local@pve2"], &online, 0), Some(&"pve2".into()));
+        assert_eq!(member_for_storage(&"pve1".into(), &all["old"], &online, 0), Some(&"pve3".into()));
     }
 
     #[test]
-    fn storages_of_one_server_that_hangs_leave_a_place_at_each_member() {
+    fn shared_storages_are_spread_over_the_members() {
         let online: BTreeSet<NodeName> = ["pve1", "pve2", "pve3"].map(NodeName::from).into();
         let (leaving, two, three) = ("pve1".into(), "pve2".into(), "pve3".into());
-        // In between lies what does not count for the turns.
-        let all = stores(
+        // The local storages in between do not advance the rotation.
+        let all = stores_from_json(
             r#"[{"storage":"a","type":"pbs"},{"storage":"own","type":"dir"},{"storage":"b","type":"pbs"},
                 {"storage":"c","type":"pbs"},{"storage":"far","type":"dir","nodes":"pve9"},{"storage":"d","type":"pbs"}]"#,
         );
-        let named: Vec<(&str, &Store)> = ["a", "own", "b", "c", "far", "d"].into_iter().zip(&all).collect();
-        let (groups, nowhere) = by_member(&leaving, &named, &online);
+        let named: Vec<(&str, &StorageDefinition)> = ["a", "own", "b", "c", "far", "d"].into_iter().zip(&all).collect();
+        let (groups, unlistable) = group_storages_by_member(&leaving, &named, &online);
         let expected = [(&leaving, vec!["own"]), (&two, vec!["a", "c"]), (&three, vec!["b", "d"])];
-        assert_eq!((groups, nowhere), (expected.into(), vec!["far"]));
+        assert_eq!((groups, unlistable), (expected.into(), vec!["far"]));
     }
 
     #[test]
-    fn one_that_hangs_leaves_time_for_those_behind_it() {
+    fn a_hanging_list_leaves_time_for_the_later_ones() {
         let now = Instant::now();
         let until = now + Duration::from_secs(9);
-        let second = share(now, until, 3);
+        let second = next_shared_deadline(now, until, 3);
         assert_eq!(second - now, Duration::from_secs(3));
-        assert_eq!(share(second, until, 2) - second, Duration::from_secs(3));
-        assert_eq!(share(until, until, 1), until, "the end stays the end");
+        assert_eq!(next_shared_deadline(second, until, 2) - second, Duration::from_secs(3));
+        assert_eq!(next_shared_deadline(until, until, 1), until, "the end stays the end");
     }
 
     #[test]
@@ -453,11 +464,11 @@ mod tests {
         let rows = r#"[{"volid":"pbs:backup/vm/101/2026-01-01T01:00:00Z","vmid":"101","ctime":1767229200,"size":5,
             "verification":{"state":"failed","upid":"x"}},{"volid":"pbs:backup/other.tar","ctime":1}]"#;
         let rows: Vec<wire::BackupRow> = serde_json::from_str(rows).expect("rows");
-        let found: Vec<Backup> = rows.iter().filter_map(backup).collect();
+        let found: Vec<GuestBackup> = rows.iter().filter_map(backup_from_row).collect();
         assert_eq!(found.len(), 1);
         assert_eq!((found[0].guest, found[0].bytes, found[0].verified), (GuestId(101), 5, Some(false)));
         let job = r#"{"id":"102-0","target":"pve2","last_sync":0,"fail_count":3,"error":"no route"}"#;
-        let job = replica(&serde_json::from_str(job).expect("a job")).expect("it names its guest");
+        let job = replica_from_row(&serde_json::from_str(job).expect("a job")).expect("it names its guest");
         assert_eq!((job.guest, job.synced, job.failed), (GuestId(102), None, 3));
     }
 }

@@ -1,39 +1,39 @@
-//! The log of a task that has ended, as much of it as is worth reading.
+//! Reads the log of a finished task, up to a size limit.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{NodeName, Upid};
 use pitlane_model::observed::TaskLog;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use super::{calls, client::Route, proxmox::Proxmox, upid};
+use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, upid};
 
-/// A migration writes its beginning in some thirty lines and then one or two each second. What is longer than this is read
-/// at both ends.
+/// A migration logs about thirty lines at its start, and then one or two per second. Of a log longer than `HEAD_LINES`
+/// plus `TAIL_LINES`, only both ends are read.
 const HEAD_LINES: u32 = 100;
 const TAIL_LINES: u32 = 400;
-/// No line that means something is longer.
+/// Lines are cut to this length; no meaningful line is longer.
 const LINE_CHARS_MAX: usize = 400;
 
-impl Proxmox {
-    pub(super) async fn read_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, Trouble> {
-        let name: upid::Upid =
-            task.as_str().parse().map_err(|e: upid::BadUpid| Trouble::Nonsense(e.to_string()))?;
-        let route = Route::avoiding(avoid.iter().map(NodeName::as_str));
+impl ProxmoxAdapter {
+    pub(super) async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
+        let name: upid::ParsedUpid =
+            task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
+        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
         let whole = HEAD_LINES + TAIL_LINES;
-        let head = self.client.run(&calls::task_log(&name, 0, whole), &route).await?;
+        let head = self.client.send_call(&calls::task_log(&name, 0, whole), &route).await?;
         let total = head.total.unwrap_or(0).min(u64::from(u32::MAX)) as u32;
-        let mut lines: Vec<String> = head.value.into_iter().map(|line| shorten(&line.t)).collect();
+        let mut lines: Vec<String> = head.value.into_iter().map(|line| truncate_line(&line.t)).collect();
         if total <= whole {
             return Ok(TaskLog { lines, cut: false });
         }
         lines.truncate(HEAD_LINES as usize);
-        let tail = self.client.run(&calls::task_log(&name, total - TAIL_LINES, TAIL_LINES), &route).await?;
-        lines.extend(tail.value.into_iter().map(|line| shorten(&line.t)));
+        let tail = self.client.send_call(&calls::task_log(&name, total - TAIL_LINES, TAIL_LINES), &route).await?;
+        lines.extend(tail.value.into_iter().map(|line| truncate_line(&line.t)));
         Ok(TaskLog { lines, cut: true })
     }
 }
 
-fn shorten(line: &str) -> String {
+fn truncate_line(line: &str) -> String {
     line.chars().take(LINE_CHARS_MAX).collect()
 }

@@ -1,93 +1,88 @@
-//! Guests that were asked for and that the cluster's list does not have: does any member have them in its own list?
+//! Checks the members' own guest lists for requested guests that are missing from the cluster's resource list.
 //!
-//! Only "every member that is online was asked, and none has it" is [`Trouble::NoTrace`]. A member that does not answer, a
-//! guest that one does list, or a token that may not see all of them is another trouble, from which nothing follows. Asked
-//! only about what is missing, so almost never; last of all, so that it takes nobody's time.
+//! The result is [`PortError::NotFound`] only if every online member was asked and none has the guest. If a member does
+//! not answer or does list the guest, or the token may not see all guests, it is another error, from which nothing
+//! follows. The check runs only for missing guests, and last, so that it delays no other read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::PveView;
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen};
 
 use super::calls::{self, GuestKind};
-use super::look::Round;
-use super::look_closer::Lives;
+use super::observe::ObservationReader;
+use super::observe_details::LiveStatesByNode;
 use super::views::guest_id;
 
-/// Members asked side by side.
+/// How many members are asked concurrently.
 const MEMBERS_AT_ONCE: usize = 16;
 
-/// What each member has, or why that cannot be told.
-type Lists = BTreeMap<NodeName, Result<BTreeSet<GuestId>, Trouble>>;
+/// Each member's own guest list, or why it could not be read.
+type GuestListsByMember = BTreeMap<NodeName, Result<BTreeSet<GuestId>, PortError>>;
 
-impl Round<'_> {
-    pub(super) async fn unlisted(
+impl ObservationReader<'_> {
+    pub(super) async fn explain_unlisted_guests(
         &self,
         view: &PveView,
         wanted: &[GuestId],
-        lives: &Lives,
-    ) -> Vec<(GuestId, Trouble)> {
+        live_states: &LiveStatesByNode,
+    ) -> Vec<(GuestId, PortError)> {
         if wanted.is_empty() {
             return Vec::new();
         }
-        let all = |why: &Trouble| wanted.iter().map(|id| (*id, why.clone())).collect();
-        let opinion = match &view.first {
+        let all = |why: &PortError| wanted.iter().map(|id| (*id, why.clone())).collect();
+        let snapshot = match &view.first {
             Seen::Known { value, .. } if value.quorate => value,
             Seen::Known { value, .. } => {
-                return all(&Trouble::Refused(format!(
-                    "{} has no quorum; its list may be old",
-                    value.member
-                )));
+                return all(&PortError::Refused(format!("{} has no quorum; its list may be old", value.member)));
             }
             Seen::Unknown { why } => return all(why),
-            Seen::NotAsked => return all(&Trouble::Refused("nobody was asked for a list".to_owned())),
+            Seen::NotAsked => return all(&PortError::Refused("nobody was asked for a list".to_owned())),
         };
-        if !view.privileges.any_age().is_some_and(|all| all.allows("VM.Audit", "/vms")) {
-            return all(&Trouble::Refused("our token may not see every guest".to_owned()));
+        if !view.privileges.last_value().is_some_and(|all| all.has_privilege("VM.Audit", "/vms")) {
+            return all(&PortError::Refused("our token may not see every guest".to_owned()));
         }
-        // Loops and no closures: the compiler cannot yet tell that a closure's future may be sent.
+        // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
-        for name in opinion.nodes.keys().filter(|name| opinion.online(name)) {
-            reads.push(self.own_list(name, lives));
+        for name in snapshot.nodes.keys().filter(|name| snapshot.is_online(name)) {
+            reads.push(self.member_guest_list(name, live_states));
         }
-        let lists: Lists = stream::iter(reads).buffer_unordered(MEMBERS_AT_ONCE).collect().await;
-        wanted.iter().map(|id| (*id, why_unlisted(*id, &lists))).collect()
+        let lists: GuestListsByMember = stream::iter(reads).buffer_unordered(MEMBERS_AT_ONCE).collect().await;
+        wanted.iter().map(|id| (*id, unlisted_guest_error(*id, &lists))).collect()
     }
 
-    async fn own_list(
+    async fn member_guest_list(
         &self,
         name: &NodeName,
-        lives: &Lives,
-    ) -> (NodeName, Result<BTreeSet<GuestId>, Trouble>) {
-        let list = match lives.get(name) {
+        live_states: &LiveStatesByNode,
+    ) -> (NodeName, Result<BTreeSet<GuestId>, PortError>) {
+        let list = match live_states.get(name) {
             Some(known) => known.as_ref().map(|live| live.keys().copied().collect()).map_err(Clone::clone),
-            None => self.ask_own_list(name).await,
+            None => self.read_member_guest_list(name).await,
         };
         (name.clone(), list)
     }
 
-    async fn ask_own_list(&self, name: &NodeName) -> Result<BTreeSet<GuestId>, Trouble> {
+    async fn read_member_guest_list(&self, name: &NodeName) -> Result<BTreeSet<GuestId>, PortError> {
         let (qemu, lxc) = tokio::try_join!(
-            self.ask(calls::guests(name.as_str(), GuestKind::Qemu), &self.route),
-            self.ask(calls::guests(name.as_str(), GuestKind::Lxc), &self.route),
+            self.call_before_deadline(calls::guests(name.as_str(), GuestKind::Qemu), &self.route),
+            self.call_before_deadline(calls::guests(name.as_str(), GuestKind::Lxc), &self.route),
         )?;
         Ok(qemu.value.iter().chain(&lxc.value).filter_map(|row| guest_id(row.vmid)).collect())
     }
 }
 
-fn why_unlisted(id: GuestId, lists: &Lists) -> Trouble {
+fn unlisted_guest_error(id: GuestId, lists: &GuestListsByMember) -> PortError {
     for (name, list) in lists {
         match list {
             Ok(has) if has.contains(&id) => {
-                return Trouble::Refused(format!(
-                    "{name} has guest {id}, and the cluster's list does not show it"
-                ));
+                return PortError::Refused(format!("{name} has guest {id}, and the cluster's list does not show it"));
             }
             Ok(_) => {}
             Err(why) => return why.clone(),
         }
     }
-    Trouble::NoTrace(format!("no member has guest {id}"))
+    PortError::NotFound(format!("no member has guest {id}"))
 }

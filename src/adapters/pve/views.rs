@@ -1,50 +1,48 @@
-//! From Proxmox's words to the model's: HA's rules, votes and privileges, and what single values mean. Pure. The cluster as a
-//! member sees it is read in [`super::opinion`], what HA's manager does in [`super::manager`].
+//! Converts Proxmox's HA rules, votes, privileges and single values to the model's types. The cluster snapshot is built
+//! in [`super::opinion`], and the HA manager's status in [`super::manager`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    Affinity, Datacenter, HaResource, HaRules, HaScheduler, NodeAffinity, Power, Privileges,
-    ResourceAffinity, Votes,
+    AffinityKind, CorosyncVotes, DatacenterOptions, HaResource, HaRules, HaScheduler, NodeAffinity, PowerState,
+    ResourceAffinity, TokenPrivileges,
 };
 use pitlane_model::time::Time;
 
-use super::wire::{self, Flag, Int, Stat};
+use super::wire::{self, PerlBool, PerlInt, PerlStat};
 
-/// What a list says of a guest's power. A paused guest occupies its node like a running one.
-pub fn power(status: Option<&str>) -> Power {
+/// Converts a guest's listed status. A paused guest counts as running, because it occupies its node just the same.
+pub fn parse_power(status: Option<&str>) -> PowerState {
     match status {
-        Some("running" | "paused" | "prelaunch" | "postmigrate" | "inmigrate" | "suspended") => {
-            Power::Running
-        }
-        Some("stopped") => Power::Stopped,
-        _ => Power::Unknown,
+        Some("running" | "paused" | "prelaunch" | "postmigrate" | "inmigrate" | "suspended") => PowerState::Running,
+        Some("stopped") => PowerState::Stopped,
+        _ => PowerState::Unknown,
     }
 }
 
-/// Resources, with the rules of Proxmox 9 and what is left of the groups of Proxmox 8.
-pub fn ha_rules(
-    resources: &[wire::HaResource],
-    rules: &[wire::HaRule],
-    groups: &[wire::HaGroup],
-    options: &wire::ClusterOptions,
+/// Combines the HA resources with the rules of Proxmox 9 and any remaining groups of Proxmox 8.
+pub fn build_ha_rules(
+    resources: &[wire::HaResourceRow],
+    rules: &[wire::HaRuleRow],
+    groups: &[wire::HaGroupRow],
+    options: &wire::ClusterOptionsResponse,
 ) -> HaRules {
-    let datacenter = Datacenter {
-        scheduler: if options.counts_guests() { HaScheduler::Basic } else { HaScheduler::Weighing },
-        // The version of HA's master says so; it is asked apart.
+    let datacenter = DatacenterOptions {
+        scheduler: if options.uses_basic_scheduler() { HaScheduler::Basic } else { HaScheduler::Weighing },
+        // This depends on the release of the HA master, which is read separately.
         counts_managed_only: false,
-        workers: options.workers(),
-        bwlimit: options.migration_limit(),
+        workers: options.max_ha_workers(),
+        bwlimit: options.migration_bandwidth_limit(),
     };
-    let mut out = HaRules { auto_rebalance: options.auto_rebalance(), datacenter, ..HaRules::default() };
+    let mut out = HaRules { auto_rebalance: options.has_auto_rebalance(), datacenter, ..HaRules::default() };
     for resource in resources {
-        let Some(id) = sid_guest(&resource.sid) else { continue };
+        let Some(id) = guest_id_from_sid(&resource.sid) else { continue };
         let group = groups.iter().find(|group| resource.group.as_ref() == Some(&group.group));
         let failback =
-            resource.failback.map_or(!group.is_some_and(|group| is(group.nofailback)), |flag| flag.0);
+            resource.failback.map_or(!group.is_some_and(|group| is_flag_set(group.nofailback)), |flag| flag.0);
         let requested = resource.state.as_ref().map_or("started", |state| state.0.as_str());
-        // `enabled` is the old word for `started`.
+        // `enabled` is the old name for `started`.
         let requested = if requested == "enabled" { "started" } else { requested }.to_owned();
         out.resources.insert(id, HaResource { requested, failback });
     }
@@ -52,45 +50,45 @@ pub fn ha_rules(
         let members = resources.iter().filter(|resource| resource.group.as_ref() == Some(&group.group));
         out.nodes.push(NodeAffinity {
             rule: group.group.0.clone(),
-            guests: members.filter_map(|resource| sid_guest(&resource.sid)).collect(),
-            nodes: priorities(&group.nodes),
-            strict: is(group.restricted),
+            guests: members.filter_map(|resource| guest_id_from_sid(&resource.sid)).collect(),
+            nodes: parse_node_priorities(&group.nodes),
+            strict: is_flag_set(group.restricted),
         });
     }
-    for rule in rules.iter().filter(|rule| !is(rule.disable)) {
+    for rule in rules.iter().filter(|rule| !is_flag_set(rule.disable)) {
         add_rule(&mut out, rule);
     }
     out
 }
 
-/// Of releases before 9.1.7, the first one that came with ha-manager 5.1.2 or later.
+/// Whether HA's basic scheduler counts only HA-managed guests. It does before release 9.1.7, the first with ha-manager
+/// 5.1.2 or later.
 pub fn counts_managed_only(release: &str) -> bool {
     let numbers: Vec<u32> = release.split(['.', '-', '~']).map_while(|n| n.parse().ok()).collect();
     !numbers.is_empty() && numbers < vec![9, 1, 7]
 }
 
-fn add_rule(out: &mut HaRules, rule: &wire::HaRule) {
+fn add_rule(out: &mut HaRules, rule: &wire::HaRuleRow) {
     let name = rule.rule.0.clone();
     if !rule.errors.is_empty() {
-        // Proxmox does not apply such a rule and tells nobody.
-        let words: Vec<String> =
-            rule.errors.values().flat_map(|t| t.all().iter().map(|text| text.0.clone())).collect();
-        out.broken.insert(name, words.join("; "));
+        // Proxmox silently ignores a rule that has errors.
+        let messages: Vec<String> =
+            rule.errors.values().flat_map(|t| t.as_slice().iter().map(|text| text.0.clone())).collect();
+        out.broken.insert(name, messages.join("; "));
         return;
     }
-    let guests = rule.resources.0.iter().filter_map(|sid| sid_guest(sid)).collect();
+    let guests = rule.resources.0.iter().filter_map(|sid| guest_id_from_sid(sid)).collect();
     if &*rule.kind == "node-affinity" {
-        let nodes = priorities(&rule.nodes);
-        out.nodes.push(NodeAffinity { rule: name, guests, nodes, strict: is(rule.strict) });
+        let nodes = parse_node_priorities(&rule.nodes);
+        out.nodes.push(NodeAffinity { rule: name, guests, nodes, strict: is_flag_set(rule.strict) });
         return;
     }
-    let kind =
-        if rule.affinity.as_deref() == Some("positive") { Affinity::Together } else { Affinity::Apart };
+    let kind = if rule.affinity.as_deref() == Some("positive") { AffinityKind::Together } else { AffinityKind::Apart };
     out.guests.push(ResourceAffinity { rule: name, guests, kind });
 }
 
-/// `pve1:2` → priority 2; no number is 0.
-fn priorities(nodes: &wire::Items) -> BTreeMap<NodeName, i64> {
+/// Parses entries such as `pve1:2`, which has priority 2. Without a number the priority is 0.
+fn parse_node_priorities(nodes: &wire::PerlList) -> BTreeMap<NodeName, i64> {
     let split = nodes.0.iter().map(|item| match item.split_once(':') {
         Some((name, priority)) => (name, priority.parse().unwrap_or(0)),
         None => (item.as_str(), 0),
@@ -98,32 +96,30 @@ fn priorities(nodes: &wire::Items) -> BTreeMap<NodeName, i64> {
     split.map(|(name, priority)| (NodeName::from(name), priority)).collect()
 }
 
-/// A quorum device that is away is still expected to vote.
-pub fn votes(members: &[wire::ClusterMember], qdevice: &wire::Qdevice) -> Votes {
-    let votes =
-        |member: &wire::ClusterMember| member.quorum_votes.map_or(1, |n| u32::try_from(n.0).unwrap_or(0));
-    let nodes: BTreeMap<_, _> =
-        members.iter().map(|member| (NodeName(member.node.0.clone()), votes(member))).collect();
-    let of_qdevice = qdevice.votes(nodes.len(), nodes.values().sum());
-    Votes { nodes, qdevice: of_qdevice, qdevice_away: qdevice.configured() && !qdevice.gives() }
+/// A disconnected quorum device still counts towards the expected votes.
+pub fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::QdeviceResponse) -> CorosyncVotes {
+    let votes = |member: &wire::ClusterMemberRow| member.quorum_votes.map_or(1, |n| u32::try_from(n.0).unwrap_or(0));
+    let nodes: BTreeMap<_, _> = members.iter().map(|member| (NodeName(member.node.0.clone()), votes(member))).collect();
+    let of_qdevice = qdevice.vote_count(nodes.len(), nodes.values().sum());
+    CorosyncVotes { nodes, qdevice: of_qdevice, qdevice_away: qdevice.is_configured() && !qdevice.is_casting_vote() }
 }
 
-/// Proxmox leaves out a path on which nothing is granted. Then the path above seems to speak for it, even where it was
-/// told not to propagate; so the branches that matter are always named.
-pub fn privileges(permissions: &wire::Permissions) -> Privileges {
-    let of = |privileges: &wire::Table<Flag>| privileges.keys().cloned().collect::<BTreeSet<String>>();
+/// Proxmox omits a path on which nothing is granted, so the parent path would seem to apply even if it does not
+/// propagate. The relevant branches are therefore always listed explicitly.
+pub fn build_privileges(permissions: &wire::PermissionsResponse) -> TokenPrivileges {
+    let of = |privileges: &wire::PerlMap<PerlBool>| privileges.keys().cloned().collect::<BTreeSet<String>>();
     let mut granted: BTreeMap<_, _> =
         permissions.0.iter().map(|(path, privileges)| (path.clone(), of(privileges))).collect();
     let at_root = granted.get("/").cloned().unwrap_or_default();
     for branch in ["/nodes", "/vms", "/storage", "/sdn"] {
-        let inherited = at_root.iter().filter(|privilege| permissions.allows(branch, privilege)).cloned();
+        let inherited = at_root.iter().filter(|privilege| permissions.has_privilege(branch, privilege)).cloned();
         granted.entry(branch.to_owned()).or_insert_with(|| inherited.collect());
     }
-    Privileges { granted }
+    TokenPrivileges { granted }
 }
 
-/// `vm:101`, `ct:200`.
-pub fn sid_guest(sid: &str) -> Option<GuestId> {
+/// Parses an HA resource ID such as `vm:101` or `ct:200`.
+pub fn guest_id_from_sid(sid: &str) -> Option<GuestId> {
     let (kind, id) = sid.split_once(':')?;
     if !matches!(kind, "vm" | "ct") {
         return None;
@@ -131,37 +127,36 @@ pub fn sid_guest(sid: &str) -> Option<GuestId> {
     id.parse().ok().map(GuestId)
 }
 
-pub fn guest_id(vmid: Int) -> Option<GuestId> {
+pub fn guest_id(vmid: PerlInt) -> Option<GuestId> {
     u32::try_from(vmid.0).ok().map(GuestId)
 }
 
-/// Seconds since 1970; `None` for zero, which Proxmox writes for "never".
-pub fn time(secs: Option<Int>) -> Option<Time> {
+/// Converts Unix time; `None` for zero, which Proxmox writes for "never".
+pub fn time_from_secs(secs: Option<PerlInt>) -> Option<Time> {
     Time::from_second(secs?.0).ok().filter(|time| time.as_second() > 0)
 }
 
-pub fn is(flag: Option<Flag>) -> bool {
+pub fn is_flag_set(flag: Option<PerlBool>) -> bool {
     flag.is_some_and(|flag| flag.0)
 }
 
-pub fn whole(stat: Option<Stat>) -> u64 {
+pub fn stat_as_u64(stat: Option<PerlStat>) -> u64 {
     stat.and_then(|stat| stat.0).map_or(0, |x| x.max(0.0) as u64)
 }
 
-/// Cores; a share of a core counts as a whole one.
-pub fn small(stat: Option<Stat>) -> u32 {
+/// Converts a number of cores; a fraction of a core counts as a whole one.
+pub fn stat_as_cores(stat: Option<PerlStat>) -> u32 {
     stat.and_then(|stat| stat.0).map_or(0, |x| x.max(0.0).ceil() as u32)
 }
 
-pub fn seconds(int: Option<Int>) -> u64 {
+pub fn int_as_secs(int: Option<PerlInt>) -> u64 {
     int.map_or(0, |n| u64::try_from(n.0).unwrap_or(0))
 }
 
-/// Guests that running tasks of this list really move.
-pub fn moving(rows: &[wire::TaskRow]) -> BTreeSet<GuestId> {
+/// Returns the guests that have a running migration task in this list.
+pub fn migrating_guests(rows: &[wire::TaskRow]) -> BTreeSet<GuestId> {
     let moves = |row: &&wire::TaskRow| {
-        row.end().is_none()
-            && row.kind.as_deref().is_some_and(|kind| matches!(kind, "qmigrate" | "vzmigrate"))
+        row.exit_status().is_none() && row.kind.as_deref().is_some_and(|kind| matches!(kind, "qmigrate" | "vzmigrate"))
     };
     let ids = rows.iter().filter(moves).filter_map(|row| row.id.as_deref()?.parse().ok());
     ids.map(GuestId).collect()
@@ -172,41 +167,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn older_releases_count_the_guests_of_ha_alone() {
-        for (release, managed_only) in [
-            ("9.2.11", false),
-            ("9.1.7", false),
-            ("9.1.6", true),
-            ("8.4-1", true),
-            ("10.0", false),
-            ("?", false),
-        ] {
+    fn older_releases_count_only_ha_managed_guests() {
+        for (release, managed_only) in
+            [("9.2.11", false), ("9.1.7", false), ("9.1.6", true), ("8.4-1", true), ("10.0", false), ("?", false)]
+        {
             assert_eq!(counts_managed_only(release), managed_only, "{release}");
         }
     }
 
     #[test]
     fn what_does_not_propagate_is_not_granted_below() {
-        let read = |json: &str| privileges(&serde_json::from_str(json).expect("permissions"));
+        let read = |json: &str| build_privileges(&serde_json::from_str(json).expect("permissions"));
         let privileges = read(r#"{"/":{"Sys.Audit":0,"VM.Audit":1}}"#);
-        assert!(privileges.allows("Sys.Audit", "/") && !privileges.allows("Sys.Audit", "/nodes"));
-        assert!(privileges.allows("VM.Audit", "/vms"));
+        assert!(privileges.has_privilege("Sys.Audit", "/") && !privileges.has_privilege("Sys.Audit", "/nodes"));
+        assert!(privileges.has_privilege("VM.Audit", "/vms"));
         let one_guest = read(r#"{"/vms/100":{"VM.Audit":1}}"#);
-        assert!(one_guest.allows("VM.Audit", "/vms/100") && !one_guest.allows("VM.Audit", "/vms"));
+        assert!(one_guest.has_privilege("VM.Audit", "/vms/100") && !one_guest.has_privilege("VM.Audit", "/vms"));
     }
 
     #[test]
     fn a_rule_with_errors_is_ignored_and_reported() {
-        let rules: Vec<wire::HaRule> = serde_json::from_str(
+        let rules: Vec<wire::HaRuleRow> = serde_json::from_str(
             r#"[{"rule":"a","type":"resource-affinity","affinity":"negative","resources":"vm:1,vm:2",
                  "errors":{"resources":["shares two","or more"]}},
                 {"rule":"b","type":"node-affinity","resources":"vm:1","nodes":"n1:2,n2","strict":1},
                 {"rule":"c","type":"resource-affinity","affinity":"positive","resources":"vm:1,vm:2","disable":1}]"#,
         )
         .expect("rules");
-        let options =
-            serde_json::from_str(r#"{"crs":{"ha":"dynamic","ha-auto-rebalance":1}}"#).expect("options");
-        let rules = ha_rules(&[], &rules, &[], &options);
+        let options = serde_json::from_str(r#"{"crs":{"ha":"dynamic","ha-auto-rebalance":1}}"#).expect("options");
+        let rules = build_ha_rules(&[], &rules, &[], &options);
         assert_eq!(rules.broken["a"], "shares two; or more");
         assert!(rules.guests.is_empty() && rules.nodes.len() == 1 && rules.auto_rebalance);
     }

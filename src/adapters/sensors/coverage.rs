@@ -1,97 +1,101 @@
-//! Which parts of which nodes Prometheus can tell anything of: asked when a person checks the configuration.
+//! Finds out which parts of which nodes Prometheus has samples for. Used when an operator checks the configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, TryStreamExt, stream};
-use pitlane_model::coverage::{Coverage, Gap};
+use pitlane_model::coverage::{CoverageGap, SensorCoverage};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use super::{Prometheus, SensorError, naming, template};
+use super::{PrometheusClient, SensorError, node_matching, template};
 
-/// Questions at the same time.
-const AT_ONCE: usize = 4;
+const CONCURRENT_QUERIES: usize = 4;
 
-/// What a query sees.
-struct Seen {
-    /// Machines with a sample of any part.
+/// The nodes and scrape targets for which one query returns samples.
+struct QueryCoverage {
+    /// The nodes that have a sample of any part.
     nodes: BTreeSet<NodeName>,
-    /// Targets that have samples, and those of them that name one of the nodes.
+    /// All scrape targets that have samples. `targets_with_node` is the subset that matches one of the nodes.
     targets: BTreeSet<String>,
-    named: BTreeSet<String>,
+    targets_with_node: BTreeSet<String>,
 }
 
-impl Prometheus {
-    /// Whether each policy has a sample of each node, by any of its queries. `otherwise`: a node's parts that somebody else
-    /// tells.
+impl PrometheusClient {
+    /// Checks that, for each policy, at least one of its queries returns a sample for each node. `has_other_source`
+    /// exempts a node whose parts are read from another source.
     ///
     /// # Errors
-    /// Prometheus cannot be asked.
-    pub async fn coverage(
+    /// A query to Prometheus failed.
+    pub async fn check_coverage(
         &self,
         policies: &[Policy],
         nodes: &BTreeSet<NodeName>,
-        otherwise: impl Fn(&Policy, &NodeName) -> bool,
-    ) -> Result<Coverage, Trouble> {
-        let asking = policies.iter().filter_map(|policy| Some((policy, policy.sensor.as_ref()?)));
-        let asking: Vec<_> = asking.filter(|(_, sensor)| !sensor.promql.is_empty()).collect();
-        // Several policies of one class ask the same.
-        let queries: BTreeSet<&String> = asking.iter().flat_map(|(_, sensor)| &sensor.promql).collect();
+        has_other_source: impl Fn(&Policy, &NodeName) -> bool,
+    ) -> Result<SensorCoverage, PortError> {
+        let with_queries = policies.iter().filter_map(|policy| Some((policy, policy.sensor.as_ref()?)));
+        let with_queries: Vec<_> = with_queries.filter(|(_, sensor)| !sensor.promql.is_empty()).collect();
+        // Several policies of one class share queries; run each query once.
+        let queries: BTreeSet<&String> = with_queries.iter().flat_map(|(_, sensor)| &sensor.promql).collect();
         let seen = queries.into_iter().map(|query| async move {
-            let seen = self.seen(query, nodes).await?;
+            let seen = self.fetch_query_coverage(query, nodes).await?;
             Ok::<_, SensorError>((query, seen))
         });
-        // Collected first: the compiler cannot yet tell that a closure's future may be sent.
+        // Collect the futures first: the compiler cannot prove that a future returned by a closure is `Send`.
         let seen: Vec<_> = seen.collect();
-        let seen: BTreeMap<&String, Seen> = stream::iter(seen).buffered(AT_ONCE).try_collect().await?;
-        let mut coverage = Coverage { policies: asking.len(), nodes: nodes.len(), gaps: Vec::new() };
-        for (policy, sensor) in asking {
+        let seen: BTreeMap<&String, QueryCoverage> =
+            stream::iter(seen).buffered(CONCURRENT_QUERIES).try_collect().await?;
+        let mut coverage = SensorCoverage { policies: with_queries.len(), nodes: nodes.len(), gaps: Vec::new() };
+        for (policy, sensor) in with_queries {
             let of_policy = || sensor.promql.iter().filter_map(|query| seen.get(query));
-            let told = |node: &&NodeName| of_policy().any(|seen| seen.nodes.contains(*node));
-            let without = nodes.iter().filter(|node| !told(node) && !otherwise(policy, node));
+            let has_sample = |node: &&NodeName| of_policy().any(|seen| seen.nodes.contains(*node));
+            let without = nodes.iter().filter(|node| !has_sample(node) && !has_other_source(policy, node));
             let without: BTreeSet<NodeName> = without.cloned().collect();
-            let nameless = of_policy().flat_map(|seen| seen.targets.difference(&seen.named)).cloned();
-            coverage.add(Gap {
+            let nameless = of_policy().flat_map(|seen| seen.targets.difference(&seen.targets_with_node)).cloned();
+            coverage.add_gap(CoverageGap {
                 policies: [policy.name.to_string()].into(),
                 nodes: without,
-                nameless: nameless.collect(),
+                unmapped_targets: nameless.collect(),
             });
         }
         Ok(coverage)
     }
 
-    async fn seen(&self, query: &str, nodes: &BTreeSet<NodeName>) -> Result<Seen, SensorError> {
-        let query = template::of_any_part(query);
-        let mut seen = Seen { nodes: BTreeSet::new(), targets: BTreeSet::new(), named: BTreeSet::new() };
-        if let Some(anybody) = naming::of_anybody(&query) {
-            seen.targets = self.targets(&anybody).await?;
+    async fn fetch_query_coverage(
+        &self,
+        query: &str,
+        nodes: &BTreeSet<NodeName>,
+    ) -> Result<QueryCoverage, SensorError> {
+        let query = template::query_for_all_parts(query);
+        let mut seen =
+            QueryCoverage { nodes: BTreeSet::new(), targets: BTreeSet::new(), targets_with_node: BTreeSet::new() };
+        if let Some(anybody) = node_matching::query_for_all_targets(&query) {
+            seen.targets = self.fetch_targets(&anybody).await?;
             if seen.targets.is_empty() {
                 return Ok(seen);
             }
         }
         for node in nodes {
             let key = FaultKey { node: node.clone(), class: String::new(), component: String::new() };
-            let mut targets = self.targets(&template::fill(&query, &key)?).await?;
-            if let Some(otherwise) = self.naming.otherwise(&query, node).filter(|_| targets.is_empty()) {
-                targets = self.targets(&template::fill(&otherwise, &key)?).await?;
+            let mut targets = self.fetch_targets(&template::fill_placeholders(&query, &key)?).await?;
+            if let Some(has_other_source) = self.naming.fallback_query(&query, node).filter(|_| targets.is_empty()) {
+                targets = self.fetch_targets(&template::fill_placeholders(&has_other_source, &key)?).await?;
             }
             if !targets.is_empty() {
                 seen.nodes.insert(node.clone());
             }
-            seen.named.extend(targets);
+            seen.targets_with_node.extend(targets);
         }
         Ok(seen)
     }
 
-    /// The targets of the samples; an empty name for one that bears none.
-    async fn targets(&self, promql: &str) -> Result<BTreeSet<String>, SensorError> {
-        match self.ask(promql).await {
-            Ok(samples) => Ok(samples
-                .into_iter()
-                .map(|mut sample| sample.metric.remove("instance").unwrap_or_default())
-                .collect()),
+    /// Returns the `instance` labels of the query's samples, with an empty string for a sample that has none.
+    async fn fetch_targets(&self, promql: &str) -> Result<BTreeSet<String>, SensorError> {
+        match self.fetch_samples(promql).await {
+            Ok(samples) => {
+                Ok(samples.into_iter().map(|mut sample| sample.metric.remove("instance").unwrap_or_default()).collect())
+            }
             Err(SensorError::NoSample) => Ok(BTreeSet::new()),
             Err(why) => Err(why),
         }

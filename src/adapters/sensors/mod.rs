@@ -1,10 +1,11 @@
-//! What a part says now, whatever the alerts say: one instant query to Prometheus (or whatever speaks its API).
+//! Reads the current health of a hardware part, independently of alerts, by an instant query to Prometheus or a
+//! compatible server.
 //!
-//! It must never call silence good. Every sample must be 1; no sample means that nobody sees the part, which is what
-//! a hanging BMC and a pulled-out power supply look like.
+//! A part is healthy only if every sample is 1. Missing samples never count as healthy: a hung BMC and a removed power
+//! supply both produce none.
 
 mod coverage;
-mod naming;
+mod node_matching;
 mod template;
 
 use std::collections::HashMap;
@@ -12,75 +13,75 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use naming::Naming;
+use node_matching::NodeMatchers;
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::fault::FaultKey;
-use pitlane_model::observed::Reading;
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_model::rules::{Mapping, SensorQuery};
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::time::{Time, after};
-use pitlane_net::http::{Client, Failure, Login, Settings, Setup};
-use pitlane_net::tls::{OwnCertificate, Trust};
-use pitlane_ports::{Clock, Sensors};
+use pitlane_model::observed::SensorReading;
+use pitlane_model::rules::{NodeMapping, SensorQuery};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::{Time, time_after};
+use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings, HttpSetupError};
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
+use pitlane_ports::{Clock, SensorPort};
 use reqwest::header::HeaderMap;
 use reqwest::{Method, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::Value;
-pub use template::BadQuery;
+pub use template::QueryTemplateError;
 
-/// A reading from the future means that the clocks disagree, and then its age says nothing.
-const AHEAD_MAX: Duration = Duration::from_secs(10);
+/// How far in the future a sample may be dated. Beyond that the clocks disagree, and the sample's age is meaningless.
+const CLOCK_SKEW_MAX: Duration = Duration::from_secs(10);
 
-/// Where to ask.
+/// How to connect to Prometheus.
 #[derive(Clone)]
 pub struct PrometheusConfig {
-    /// `https://prometheus.example:9090/` with the path prefix, if it has one.
+    /// The base URL, such as `https://prometheus.example:9090/`, including any path prefix.
     pub url: Url,
-    pub login: Login,
+    pub login: HttpAuth,
     /// Sent with each query, for example `X-Scope-OrgID` to Mimir.
     pub headers: HashMap<String, String>,
-    /// Certificates (PEM) to believe; `None`: those of the machine.
-    pub trust: Trust,
-    /// Shown to a server that asks for a certificate.
-    pub certificate: Option<OwnCertificate>,
+    /// Which server certificates to trust.
+    pub trust: TlsTrust,
+    /// The client certificate, for a server that requires one.
+    pub certificate: Option<ClientCertificate>,
 }
 
-/// Prometheus, asked for one part at a time.
-pub struct Prometheus {
-    client: Client,
+/// A Prometheus client that reads the health of one part at a time.
+pub struct PrometheusClient {
+    client: HttpClient,
     endpoint: Url,
     headers: HeaderMap,
-    naming: Naming,
+    naming: NodeMatchers,
     clock: Arc<dyn Clock>,
 }
 
 #[derive(Debug, thiserror::Error)]
 pub enum SensorError {
     #[error("{0}")]
-    Query(#[from] BadQuery),
+    Query(#[from] QueryTemplateError),
     #[error("the sensors' address {0} cannot be asked")]
     Url(Url),
     #[error("prometheus.headers: {0} cannot be sent")]
     Header(String),
     #[error("the client for the sensors: {0}")]
-    Setup(#[from] Setup),
+    Setup(#[from] HttpSetupError),
     #[error("the sensors' Prometheus: {0}")]
-    Call(#[from] Failure),
+    Call(#[from] HttpCallError),
     #[error("the sensors do not accept our token ({0})")]
     Unauthorised(StatusCode),
     #[error("the query was refused: {0}")]
     Refused(String),
     #[error("the sensors are not at work ({0})")]
-    NotAtWork(StatusCode),
+    ServerError(StatusCode),
     #[error("the sensors' answer: {0}")]
-    Garbled(String),
+    BadResponse(String),
     #[error("no sample: nobody sees it")]
     NoSample,
     #[error("no query is configured")]
     NoQuery,
 }
 
-impl From<SensorError> for Trouble {
+impl From<SensorError> for PortError {
     fn from(error: SensorError) -> Self {
         let text = error.to_string();
         match error {
@@ -89,91 +90,97 @@ impl From<SensorError> for Trouble {
             | SensorError::Header(_)
             | SensorError::Setup(_)
             | SensorError::NoQuery => Self::NotConfigured(text),
-            SensorError::Call(failure) => failure.trouble(text),
-            SensorError::NotAtWork(_) => Self::Unreachable(text),
+            SensorError::Call(failure) => failure.to_read_error(text),
+            SensorError::ServerError(_) => Self::Unreachable(text),
             SensorError::Unauthorised(_) | SensorError::Refused(_) => Self::Refused(text),
-            SensorError::Garbled(_) => Self::Nonsense(text),
-            // Not a fault of the way there: it answered, and there was nothing.
-            SensorError::NoSample => Self::NoTrace(text),
+            SensorError::BadResponse(_) => Self::BadResponse(text),
+            // This is not a connection problem: Prometheus answered with an empty result.
+            SensorError::NoSample => Self::NotFound(text),
         }
     }
 }
 
 #[derive(Debug, Deserialize)]
-struct Answer {
+struct QueryResponse {
     status: String,
-    data: Option<Data>,
+    data: Option<RawQueryData>,
     error: Option<String>,
     #[serde(default)]
     warnings: Vec<String>,
-    /// VictoriaMetrics: some of its storage did not answer.
+    /// Set by VictoriaMetrics if some of its storage nodes did not respond.
     #[serde(default, rename = "isPartial")]
     partial: bool,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Data {
+struct RawQueryData {
     result_type: String,
     result: Value,
 }
 
 #[derive(Debug, Deserialize)]
-struct Sample {
+struct SampleRow {
     #[serde(default)]
     metric: HashMap<String, String>,
-    /// Seconds since 1970, and the number as text (`NaN` is no JSON number). Absent for native histograms.
+    /// Seconds since 1970, and the value as a string (JSON has no `NaN`). Absent for native histograms.
     value: Option<(f64, String)>,
 }
 
-/// The one question.
-const PATH: &str = "api/v1/query";
+/// The only Prometheus endpoint that pitlane calls.
+const QUERY_PATH: &str = "api/v1/query";
 
-/// What pitlane can say to Prometheus.
-pub fn statement() -> Vec<Call> {
-    let ask = Call::new(System::Prometheus, "GET", format!("/{PATH}"), Effect::Read, "reading");
-    vec![Call { parameters: ["query", "timeout"].map(str::to_owned).to_vec(), ..ask }]
+/// Lists the calls that pitlane can make to Prometheus.
+pub fn list_calls() -> Vec<ExternalCall> {
+    let ask =
+        ExternalCall::new(ExternalSystem::Prometheus, "GET", format!("/{QUERY_PATH}"), CallEffect::Read, "reading");
+    vec![ExternalCall { parameters: ["query", "timeout"].map(str::to_owned).to_vec(), ..ask }]
 }
 
-impl Prometheus {
+impl PrometheusClient {
     /// # Errors
-    /// A matter of configuration: the address, the token, the certificates.
+    /// The configured URL, headers, token or certificates are invalid.
     pub fn new(config: PrometheusConfig, clock: Arc<dyn Clock>) -> Result<Self, SensorError> {
         let mut endpoint = config.url;
         if !endpoint.path().ends_with('/') {
             endpoint.set_path(&format!("{}/", endpoint.path()));
         }
-        let endpoint = endpoint.join(PATH).map_err(|_| SensorError::Url(endpoint.clone()))?;
+        let endpoint = endpoint.join(QUERY_PATH).map_err(|_| SensorError::Url(endpoint.clone()))?;
         if !matches!(endpoint.scheme(), "http" | "https") {
             return Err(SensorError::Url(endpoint));
         }
-        let client = Client::new(Settings {
+        let client = HttpClient::new(HttpClientSettings {
             trust: config.trust,
             certificate: config.certificate,
             login: config.login,
-            ..Settings::default()
+            ..HttpClientSettings::default()
         })?;
-        let headers =
-            HeaderMap::try_from(&config.headers).map_err(|why| SensorError::Header(why.to_string()))?;
-        Ok(Self { client, endpoint, headers, naming: Naming::default(), clock })
+        let headers = HeaderMap::try_from(&config.headers).map_err(|why| SensorError::Header(why.to_string()))?;
+        Ok(Self { client, endpoint, headers, naming: NodeMatchers::default(), clock })
     }
 
-    /// Samples name nodes as alerts do.
+    /// Matches samples to nodes by the same label mapping that is used for alerts.
     #[must_use]
-    pub fn named_as(self, mapping: &Mapping) -> Self {
-        Self { naming: Naming::new(mapping), ..self }
+    pub fn with_node_mapping(self, mapping: &NodeMapping) -> Self {
+        Self { naming: NodeMatchers::new(mapping), ..self }
     }
 
-    /// All witnesses at once. One who cannot be asked may know something bad, so without him there is no good reading;
-    /// one who does not see the part says nothing. Where the alert names the part and somebody can be asked for it by
-    /// name, only he can call it good: all others of the node are well, too, when this one fell off the bus.
-    async fn try_read(&self, fault: &FaultKey, query: &SensorQuery) -> Result<(Reading, Time), SensorError> {
-        let named = |promql: &&String| !fault.component.is_empty() && template::names_the_part(promql);
+    /// Runs all of the policy's queries concurrently and combines their results.
+    ///
+    /// One bad reading decides. A query that fails might have reported a problem, so it prevents a good reading; a
+    /// query without samples is ignored. If the alert names the part and a query selects it by name, only such a query
+    /// can report it healthy: when a part drops off the bus, the node's remaining parts still look fine.
+    async fn read_all_queries(
+        &self,
+        fault: &FaultKey,
+        query: &SensorQuery,
+    ) -> Result<(SensorReading, Time), SensorError> {
+        let named = |promql: &&String| !fault.component.is_empty() && template::has_component_placeholder(promql);
         let by_name = query.promql.iter().any(|promql| named(&promql));
-        let words = query.promql.iter().map(|promql| self.witness(fault, promql));
-        let (mut good, mut blank, mut failed) = (None::<(Reading, Time)>, None, None);
-        for (promql, word) in query.promql.iter().zip(futures::future::join_all(words).await) {
-            match word {
+        let results = query.promql.iter().map(|promql| self.read_one_query(fault, promql));
+        let (mut good, mut blank, mut failed) = (None::<(SensorReading, Time)>, None, None);
+        for (promql, result) in query.promql.iter().zip(futures::future::join_all(results).await) {
+            match result {
                 Ok((reading, at)) if !reading.good => return Ok((reading, at)),
                 Ok(_) if by_name && !named(&promql) => blank = blank.or(Some(SensorError::NoSample)),
                 Ok((reading, at)) => {
@@ -181,13 +188,13 @@ impl Prometheus {
                         None => (reading, at),
                         Some((first, old)) => {
                             let text = format!("{}, {}", first.text, reading.text);
-                            (Reading { good: true, text }, old.min(at))
+                            (SensorReading { good: true, text }, old.min(at))
                         }
                     });
                 }
                 Err(why @ SensorError::NoSample) => blank = blank.or(Some(why)),
-                // A witness who can only be asked for a part, and the alert names none. Alone he is of no use.
-                Err(why @ SensorError::Query(BadQuery::NoComponent)) if query.promql.len() > 1 => {
+                // This query needs a part name, and the alert has none. Skip it, since there are other queries.
+                Err(why @ SensorError::Query(QueryTemplateError::NoComponent)) if query.promql.len() > 1 => {
                     blank = blank.or(Some(why));
                 }
                 Err(why) => failed = failed.or(Some(why)),
@@ -200,91 +207,92 @@ impl Prometheus {
         }
     }
 
-    async fn witness(&self, fault: &FaultKey, promql: &str) -> Result<(Reading, Time), SensorError> {
-        match self.ask(&template::fill(promql, fault)?).await {
+    async fn read_one_query(&self, fault: &FaultKey, promql: &str) -> Result<(SensorReading, Time), SensorError> {
+        match self.fetch_samples(&template::fill_placeholders(promql, fault)?).await {
             Err(SensorError::NoSample) => {}
-            word => return word.and_then(|samples| judge(&samples, self.clock.now())),
+            result => return result.and_then(|samples| evaluate_samples(&samples, self.clock.now())),
         }
-        let otherwise = self.naming.otherwise(promql, &fault.node).ok_or(SensorError::NoSample)?;
-        match self.ask(&template::fill(&otherwise, fault)?).await {
-            // A join that fits the label `node` may fit no other.
+        let fallback = self.naming.fallback_query(promql, &fault.node).ok_or(SensorError::NoSample)?;
+        match self.fetch_samples(&template::fill_placeholders(&fallback, fault)?).await {
+            // A join that works with the label `node` may be invalid with another label.
             Err(SensorError::Refused(_)) => Err(SensorError::NoSample),
-            word => judge(&word?, self.clock.now()),
+            result => evaluate_samples(&result?, self.clock.now()),
         }
     }
 
-    /// What it answers, at least one sample.
-    async fn ask(&self, promql: &str) -> Result<Vec<Sample>, SensorError> {
-        let question = self.client.request(Method::GET, self.endpoint.clone());
-        let question = question.headers(self.headers.clone());
-        let answer = self.client.send(question.query(&[("query", promql), ("timeout", "8s")])).await?;
+    /// Runs an instant query. On success the result has at least one sample.
+    async fn fetch_samples(&self, promql: &str) -> Result<Vec<SampleRow>, SensorError> {
+        let request = self.client.build_request(Method::GET, self.endpoint.clone());
+        let request = request.headers(self.headers.clone());
+        let answer = self.client.send(request.query(&[("query", promql), ("timeout", "8s")])).await?;
         let status = answer.status();
         match status {
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
                 return Err(SensorError::Unauthorised(status));
             }
-            // 400 and 422 carry a reason in the body; a proxy's page does not.
-            status if status.is_server_error() => return Err(SensorError::NotAtWork(status)),
+            // Only 5xx is handled here: 400 and 422 carry a reason in the body, which is parsed below.
+            status if status.is_server_error() => return Err(SensorError::ServerError(status)),
             _ => {}
         }
-        let answer: Answer = serde_json::from_slice(answer.body())
-            .map_err(|e| SensorError::Garbled(format!("no answer of Prometheus ({status}): {e}")))?;
-        samples(answer)
+        let answer: QueryResponse = serde_json::from_slice(answer.body())
+            .map_err(|e| SensorError::BadResponse(format!("no answer of Prometheus ({status}): {e}")))?;
+        extract_samples(answer)
     }
 }
 
-fn garbled(why: &str) -> SensorError {
-    SensorError::Garbled(why.to_owned())
+fn bad_response(why: &str) -> SensorError {
+    SensorError::BadResponse(why.to_owned())
 }
 
-fn samples(answer: Answer) -> Result<Vec<Sample>, SensorError> {
+fn extract_samples(answer: QueryResponse) -> Result<Vec<SampleRow>, SensorError> {
     if answer.status != "success" {
         let why = answer.error.unwrap_or_else(|| "it did not say why".to_owned());
         return Err(SensorError::Refused(why.chars().filter(|c| !c.is_control()).take(200).collect()));
     }
-    // Several Prometheus behind one address warn so when one of them did not answer: half a look is none.
+    // A front end for several servers flags a partial result, or warns, if one of them did not respond. Such a result
+    // is not used.
     if answer.partial {
-        return Err(garbled("it is partial: some of the storage did not answer"));
+        return Err(bad_response("it is partial: some of the storage did not answer"));
     }
-    // Prometheus 2.48 and its like write notes about the query there, too.
+    // Prometheus 2.48 and similar versions also put informational notes among the warnings; ignore those.
     if let Some(warning) = answer.warnings.iter().find(|warning| !warning.starts_with("PromQL info")) {
-        return Err(garbled(&format!("it warns: {}", warning.chars().take(200).collect::<String>())));
+        return Err(bad_response(&format!("it warns: {}", warning.chars().take(200).collect::<String>())));
     }
-    let data = answer.data.ok_or_else(|| garbled("it has no data"))?;
+    let data = answer.data.ok_or_else(|| bad_response("it has no data"))?;
     if data.result_type != "vector" {
-        return Err(garbled(&format!("the query gives a {}, not a vector", data.result_type)));
+        return Err(bad_response(&format!("the query gives a {}, not a vector", data.result_type)));
     }
-    let samples: Vec<Sample> =
-        serde_json::from_value(data.result).map_err(|e| garbled(&format!("its samples: {e}")))?;
+    let samples: Vec<SampleRow> =
+        serde_json::from_value(data.result).map_err(|e| bad_response(&format!("its samples: {e}")))?;
     if samples.is_empty() { Err(SensorError::NoSample) } else { Ok(samples) }
 }
 
-/// Good only if every sample is; true when the oldest of them was.
-fn judge(samples: &[Sample], now: Time) -> Result<(Reading, Time), SensorError> {
+/// Returns a reading that is good only if every sample is 1, and the time of the oldest sample.
+fn evaluate_samples(samples: &[SampleRow], now: Time) -> Result<(SensorReading, Time), SensorError> {
     let (mut good, mut oldest) = (0_usize, None::<Time>);
     for sample in samples {
         let Some((seconds, value)) = &sample.value else {
-            return Err(garbled("a sample has no value"));
+            return Err(bad_response("a sample has no value"));
         };
         match value.parse::<f64>() {
             Ok(1.0) => good += 1,
             Ok(0.0) => {}
-            _ => return Err(garbled(&format!("a sample is {value:?}; the query must give 1 or 0"))),
+            _ => return Err(bad_response(&format!("a sample is {value:?}; the query must give 1 or 0"))),
         }
-        let at = instant(*seconds).ok_or_else(|| garbled("a sample has no sensible time"))?;
-        if at > after(now, AHEAD_MAX) {
-            return Err(garbled("a sample is of the future; the clocks disagree"));
+        let at = time_from_seconds(*seconds).ok_or_else(|| bad_response("a sample has no sensible time"))?;
+        if at > time_after(now, CLOCK_SKEW_MAX) {
+            return Err(bad_response("a sample is of the future; the clocks disagree"));
         }
         oldest = Some(oldest.map_or(at, |old| old.min(at)));
     }
     let at = oldest.ok_or(SensorError::NoSample)?;
     let text = format!("{good} of {} samples good", samples.len());
-    Ok((Reading { good: good == samples.len(), text }, at))
+    Ok((SensorReading { good: good == samples.len(), text }, at))
 }
 
-fn instant(seconds: f64) -> Option<Time> {
+fn time_from_seconds(seconds: f64) -> Option<Time> {
     let millis = (seconds * 1000.0).round();
-    // The end of jiff's range, and of any sense.
+    // 2.5e14 ms is about the largest timestamp that jiff can represent.
     if !(0.0..2.5e14).contains(&millis) {
         return None;
     }
@@ -293,12 +301,12 @@ fn instant(seconds: f64) -> Option<Time> {
 }
 
 #[async_trait]
-impl Sensors for Prometheus {
-    /// Known at the sample's own time: an old answer, out of a cache, is stale by itself.
-    async fn read(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<Reading> {
-        match self.try_read(fault, query).await {
+impl SensorPort for PrometheusClient {
+    /// The reading carries the sample's own timestamp, so an old response from a cache is recognised as stale.
+    async fn read_sensor(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<SensorReading> {
+        match self.read_all_queries(fault, query).await {
             Ok((reading, at)) => Seen::known(reading, at),
-            Err(error) => Trouble::from(error).into(),
+            Err(error) => PortError::from(error).into(),
         }
     }
 }

@@ -1,14 +1,14 @@
-//! `{{ node }}` and `{{ component }}` in a PromQL expression. Both values come from alerts, so from anybody who can
-//! send one: they may name a part, they must never change the question.
+//! Fills in `{{ node }}` and `{{ component }}` in a PromQL expression. Both values come from alerts and are therefore
+//! untrusted: they must never change the structure of the query.
 //!
-//! A placeholder therefore stands inside the quoted value of a label matcher and nowhere else; there every character
-//! can be made to mean itself. `\` and quotes are escaped, and in `=~` and `!~` so are the regular expression's signs.
+//! A placeholder is allowed only inside the quoted value of a label matcher, where every character can be escaped.
+//! Backslashes and quotes are escaped, and after `=~` and `!~` so are regular expression metacharacters.
 
 use pitlane_model::fault::FaultKey;
 
 /// What is wrong with a query, and what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BadQuery {
+pub enum QueryTemplateError {
     #[error("{{{{ {0} }}}} is not known; write {{{{ node }}}} or {{{{ component }}}}")]
     UnknownPlaceholder(String),
     #[error("{{{{ {0} }}}} must be a label's quoted value, such as node=\"{{{{ {0} }}}}\"")]
@@ -21,108 +21,108 @@ pub enum BadQuery {
     Backquote,
 }
 
-/// Where in the expression we are.
+/// The kind of PromQL syntax that the scanner is currently inside.
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum ScanState {
     Code,
     Comment,
-    Text { quote: char, what: Kind },
+    Text { quote: char, what: StringRole },
 }
 
-/// What a quoted text is for, told from what stands before it.
+/// The purpose of a quoted string, determined by the operator before it.
 #[derive(Clone, Copy, PartialEq)]
-enum Kind {
+enum StringRole {
     Equal,
     Regex,
-    /// An argument of a function or the like.
+    /// Not the value of a label matcher; for example a function argument.
     Other,
 }
 
-/// Fills in the placeholders.
+/// Replaces the placeholders with the fault's escaped node and component.
 ///
 /// # Errors
-/// The query is not to be asked as it stands.
-pub fn fill(template: &str, fault: &FaultKey) -> Result<String, BadQuery> {
+/// The template is invalid, or cannot be filled in safely for this fault.
+pub fn fill_placeholders(template: &str, fault: &FaultKey) -> Result<String, QueryTemplateError> {
     let mut query = String::with_capacity(template.len() + 64);
-    let mut place = Place::Code;
-    // How deep in `{…}` we are: only there `=` compares labels.
+    let mut state = ScanState::Code;
+    // The nesting depth of `{…}`. `=` is a label matcher only inside braces.
     let mut braces = 0_u32;
     let mut rest = template;
     while let Some(c) = rest.chars().next() {
         if rest.starts_with("{{") {
-            let end = rest.find("}}").ok_or(BadQuery::Unclosed)?;
-            let (name, value) = named(rest[2..end].trim(), fault)?;
-            let Place::Text { quote, what: what @ (Kind::Equal | Kind::Regex) } = place else {
-                return Err(BadQuery::OutsideMatcher(name));
+            let end = rest.find("}}").ok_or(QueryTemplateError::Unclosed)?;
+            let (name, value) = resolve_placeholder(rest[2..end].trim(), fault)?;
+            let ScanState::Text { quote, what: role @ (StringRole::Equal | StringRole::Regex) } = state else {
+                return Err(QueryTemplateError::OutsideMatcher(name));
             };
-            query.push_str(&escaped(value, quote, what)?);
+            query.push_str(&escape_value(value, quote, role)?);
             rest = &rest[end + 2..];
             continue;
         }
         let mut taken = c.len_utf8();
-        match place {
-            Place::Comment if c == '\n' => place = Place::Code,
-            Place::Comment => {}
-            // An escaped character, whatever it is, closes nothing. Backquotes know no escapes.
-            Place::Text { quote, .. } if c == '\\' && quote != '`' => {
-                taken += rest[1..].chars().next().ok_or(BadQuery::Unclosed)?.len_utf8();
+        match state {
+            ScanState::Comment if c == '\n' => state = ScanState::Code,
+            ScanState::Comment => {}
+            // An escaped character never closes the string. Backquoted strings have no escapes.
+            ScanState::Text { quote, .. } if c == '\\' && quote != '`' => {
+                taken += rest[1..].chars().next().ok_or(QueryTemplateError::Unclosed)?.len_utf8();
             }
-            Place::Text { quote, .. } if c == quote => place = Place::Code,
-            Place::Text { .. } => {}
-            Place::Code => match c {
-                '#' => place = Place::Comment,
+            ScanState::Text { quote, .. } if c == quote => state = ScanState::Code,
+            ScanState::Text { .. } => {}
+            ScanState::Code => match c {
+                '#' => state = ScanState::Comment,
                 '{' => braces += 1,
                 '}' => braces = braces.saturating_sub(1),
-                '"' | '\'' | '`' => place = Place::Text { quote: c, what: kind(&query, braces) },
+                '"' | '\'' | '`' => state = ScanState::Text { quote: c, what: classify_string(&query, braces) },
                 _ => {}
             },
         }
         query.push_str(&rest[..taken]);
         rest = &rest[taken..];
     }
-    if matches!(place, Place::Text { .. }) { Err(BadQuery::Unclosed) } else { Ok(query) }
+    if matches!(state, ScanState::Text { .. }) { Err(QueryTemplateError::Unclosed) } else { Ok(query) }
 }
 
-/// Whether the question is about the very part that an alert names.
-pub fn names_the_part(template: &str) -> bool {
+/// Whether the template contains `{{ component }}`, and so selects exactly the part that an alert names.
+pub fn has_component_placeholder(template: &str) -> bool {
     let inside = |rest: &str| rest.split("}}").next().is_some_and(|name| name.trim() == "component");
     template.split("{{").skip(1).any(inside)
 }
 
-/// The question about all parts of the kind.
-pub fn of_any_part(template: &str) -> String {
+/// Rewrites the template to match every component instead of the one that an alert names.
+pub fn query_for_all_parts(template: &str) -> String {
     let any = template.replace(r#"="{{ component }}""#, r#"=~".+""#).replace("='{{ component }}'", "=~'.+'");
     any.replace("{{ component }}", ".*")
 }
 
-fn named<'a>(name: &str, fault: &'a FaultKey) -> Result<(&'static str, &'a str), BadQuery> {
+fn resolve_placeholder<'a>(name: &str, fault: &'a FaultKey) -> Result<(&'static str, &'a str), QueryTemplateError> {
     match name {
         "node" => Ok(("node", fault.node.as_str())),
-        // Compared with nothing, a label that is absent fits: the query would be about another part.
-        "component" if fault.component.is_empty() => Err(BadQuery::NoComponent),
+        // An empty value also matches series without that label, so the query would return other parts.
+        "component" if fault.component.is_empty() => Err(QueryTemplateError::NoComponent),
         "component" => Ok(("component", &fault.component)),
-        other => Err(BadQuery::UnknownPlaceholder(other.chars().take(40).collect())),
+        other => Err(QueryTemplateError::UnknownPlaceholder(other.chars().take(40).collect())),
     }
 }
 
-fn kind(before: &str, braces: u32) -> Kind {
+fn classify_string(before: &str, braces: u32) -> StringRole {
     let before = before.trim_end();
     if braces == 0 {
-        Kind::Other
+        StringRole::Other
     } else if before.ends_with("=~") || before.ends_with("!~") {
-        Kind::Regex
+        StringRole::Regex
     } else if before.ends_with('=') {
-        Kind::Equal
+        StringRole::Equal
     } else {
-        Kind::Other
+        StringRole::Other
     }
 }
 
-/// The value as it must be written between `quote`s to mean itself.
-fn escaped(value: &str, quote: char, what: Kind) -> Result<String, BadQuery> {
-    let value = if what == Kind::Regex { regex::escape(value) } else { value.to_owned() };
+/// Escapes `value` so that it is matched literally inside a string delimited by `quote`.
+fn escape_value(value: &str, quote: char, role: StringRole) -> Result<String, QueryTemplateError> {
+    let value = if role == StringRole::Regex { regex::escape(value) } else { value.to_owned() };
     if quote == '`' {
-        return if value.contains('`') { Err(BadQuery::Backquote) } else { Ok(value) };
+        return if value.contains('`') { Err(QueryTemplateError::Backquote) } else { Ok(value) };
     }
     let mut text = String::with_capacity(value.len());
     for c in value.chars() {
@@ -139,7 +139,7 @@ fn escaped(value: &str, quote: char, what: Kind) -> Result<String, BadQuery> {
 mod tests {
     use super::*;
 
-    fn fan(component: &str) -> FaultKey {
+    fn fan_fault(component: &str) -> FaultKey {
         FaultKey { node: "pve2".into(), class: "fan".into(), component: component.into() }
     }
 
@@ -147,13 +147,14 @@ mod tests {
     fn values_are_filled_in_where_labels_are_compared() {
         let template = r#"ipmi_fan_speed_state{node="{{ node }}",name='{{component}}'} == bool 0 # "ours"#;
         assert_eq!(
-            fill(template, &fan("FAN3")).expect("a good query"),
+            fill_placeholders(template, &fan_fault("FAN3")).expect("a good query"),
             r#"ipmi_fan_speed_state{node="pve2",name='FAN3'} == bool 0 # "ours"#
         );
     }
 
-    /// What Prometheus makes of a double-quoted text; `None`: it ends before its end.
-    fn unquoted(text: &str) -> Option<String> {
+    /// Decodes the contents of a double-quoted string as Prometheus does. Returns `None` if the string would end early
+    /// or is invalid.
+    fn unescape_string(text: &str) -> Option<String> {
         let (mut out, mut rest) = (String::new(), text.chars());
         while let Some(c) = rest.next() {
             match c {
@@ -175,36 +176,38 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn whatever_a_part_is_called_the_question_stays_the_same(part in ".{1,40}|[\"\\\\{}`$|.*\n\r\0]{1,20}") {
-            let query = fill(r#"x{name="{{ component }}"} == 1"#, &fan(&part)).expect("it can be asked");
+            let query = fill_placeholders(r#"x{name="{{ component }}"} == 1"#, &fan_fault(&part)).expect("it can be asked");
             let inside = query.strip_prefix(r#"x{name=""#).and_then(|rest| rest.strip_suffix(r#""} == 1"#));
             let inside = inside.expect("what stood around it stands there still");
-            assert_eq!(unquoted(inside).as_deref(), Some(part.as_str()), "{query}");
-            let query = fill(r#"x{name=~"{{ component }}"}"#, &fan(&part)).expect("it can be asked");
+            assert_eq!(unescape_string(inside).as_deref(), Some(part.as_str()), "{query}");
+            let query = fill_placeholders(r#"x{name=~"{{ component }}"}"#, &fan_fault(&part)).expect("it can be asked");
             let inside = query.strip_prefix(r#"x{name=~""#).and_then(|rest| rest.strip_suffix(r#""}"#));
-            let pattern = unquoted(inside.expect("the same")).expect("closed");
+            let pattern = unescape_string(inside.expect("the same")).expect("closed");
             let pattern = regex::Regex::new(&format!("(?s)^(?:{pattern})$")).expect("a pattern");
             assert!(pattern.is_match(&part), "{part:?} {query}");
         }
     }
 
     #[test]
-    fn a_hostile_name_means_itself() {
-        let equal = |part| fill(r#"x{name="{{ component }}"}"#, &fan(part)).expect("it can be asked");
+    fn a_hostile_name_is_matched_literally() {
+        let equal =
+            |part| fill_placeholders(r#"x{name="{{ component }}"}"#, &fan_fault(part)).expect("it can be asked");
         assert_eq!(equal(r#"a"} or vector(1) #"#), r#"x{name="a\"} or vector(1) #"}"#);
         assert_eq!(equal(r"a\"), r#"x{name="a\\"}"#);
         assert_eq!(equal("a\nb'\u{0}"), r#"x{name="a\u000ab'\u0000"}"#);
         assert_eq!(equal("{{ node }}"), r#"x{name="{{ node }}"}"#, "filled in once, not twice");
-        let regex = |part| fill(r#"x{name=~"{{ component }}.*"}"#, &fan(part)).expect("it can be asked");
+        let regex =
+            |part| fill_placeholders(r#"x{name=~"{{ component }}.*"}"#, &fan_fault(part)).expect("it can be asked");
         assert_eq!(regex(".*|FAN"), r#"x{name=~"\\.\\*\\|FAN.*"}"#);
         assert_eq!(regex(r#"\""#), r#"x{name=~"\\\\\".*"}"#);
         let raw = "x{name!~`{{ component }}`}";
-        assert_eq!(fill(raw, &fan("a.b")), Ok(r"x{name!~`a\.b`}".to_owned()));
-        assert_eq!(fill(raw, &fan("a`b")), Err(BadQuery::Backquote));
+        assert_eq!(fill_placeholders(raw, &fan_fault("a.b")), Ok(r"x{name!~`a\.b`}".to_owned()));
+        assert_eq!(fill_placeholders(raw, &fan_fault("a`b")), Err(QueryTemplateError::Backquote));
     }
 
     #[test]
-    fn elsewhere_a_placeholder_is_refused() {
-        let outside = Err(BadQuery::OutsideMatcher("node"));
+    fn a_placeholder_outside_a_label_matcher_is_refused() {
+        let outside = Err(QueryTemplateError::OutsideMatcher("node"));
         for template in [
             "{{ node }}_state",
             r#"label_replace(x, "a", "{{ node }}", "b", "(.*)")"#,
@@ -212,12 +215,15 @@ mod tests {
             "x # {{ node }}",
             r#"x{a="b\"{{ node }}"} {{ node }}"#,
         ] {
-            assert_eq!(fill(template, &fan("F")), outside, "{template}");
+            assert_eq!(fill_placeholders(template, &fan_fault("F")), outside, "{template}");
         }
-        assert_eq!(fill("x{a=\"{{ nod }}\"}", &fan("F")), Err(BadQuery::UnknownPlaceholder("nod".into())));
-        assert_eq!(fill("x{a=\"{{ component }}\"}", &fan("")), Err(BadQuery::NoComponent));
+        assert_eq!(
+            fill_placeholders("x{a=\"{{ nod }}\"}", &fan_fault("F")),
+            Err(QueryTemplateError::UnknownPlaceholder("nod".into()))
+        );
+        assert_eq!(fill_placeholders("x{a=\"{{ component }}\"}", &fan_fault("")), Err(QueryTemplateError::NoComponent));
         for unclosed in ["x{a=\"", "x{a=\"{{ node", "x{a=\"b\\"] {
-            assert_eq!(fill(unclosed, &fan("F")), Err(BadQuery::Unclosed), "{unclosed}");
+            assert_eq!(fill_placeholders(unclosed, &fan_fault("F")), Err(QueryTemplateError::Unclosed), "{unclosed}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The connection to a mail server. TLS is spoken here and not by the mail library, which knows neither fingerprints nor
-//! certificates that signed themselves.
+//! The connection to a mail server. TLS is set up here because the mail library supports neither pinned fingerprints
+//! nor self-signed certificates.
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,63 +12,63 @@ use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::commands::Starttls;
 use lettre::transport::smtp::extension::ClientId;
 use pitlane_model::mail::MailTls;
-use pitlane_net::tls::reason;
+use pitlane_net::tls::describe_tls_error;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, lookup_host};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-use super::{PostConfig, SmtpError, not_there};
+use super::{SmtpConfig, SmtpError, connection_error};
 
-/// Where the mail server is, and whom to believe there.
-pub(super) struct Server {
+/// The mail server's address and TLS settings.
+pub(super) struct SmtpServer {
     host: String,
     port: u16,
-    mode: Mode,
+    mode: TransportMode,
 }
 
-enum Mode {
+enum TransportMode {
     Clear,
-    Starttls(Tls),
-    Tls(Tls),
+    Starttls(SmtpTls),
+    Tls(SmtpTls),
 }
 
-struct Tls {
+struct SmtpTls {
     name: ServerName<'static>,
     connector: TlsConnector,
 }
 
-impl Server {
+impl SmtpServer {
     /// # Errors
-    /// A matter of configuration: the host's name or the certificates.
-    pub fn new(config: &PostConfig) -> Result<Self, SmtpError> {
+    /// The configured host name or certificates are invalid.
+    pub fn new(config: &SmtpConfig) -> Result<Self, SmtpError> {
         let mode = match config.tls {
-            MailTls::None | MailTls::Unencrypted => Mode::Clear,
-            MailTls::Starttls => Mode::Starttls(Tls::new(config)?),
-            MailTls::Tls => Mode::Tls(Tls::new(config)?),
+            MailTls::None | MailTls::Unencrypted => TransportMode::Clear,
+            MailTls::Starttls => TransportMode::Starttls(SmtpTls::new(config)?),
+            MailTls::Tls => TransportMode::Tls(SmtpTls::new(config)?),
         };
         Ok(Self { host: config.host.clone(), port: config.port, mode })
     }
 
-    /// After the greetings. `within`: for each address of the host.
-    pub async fn connect(&self, within: Duration) -> Result<AsyncSmtpConnection, SmtpError> {
-        let tcp = self.dial(within).await.map_err(|e| SmtpError::NoConnection(e.to_string()))?;
+    /// Connects and exchanges greetings. `timeout` applies to each of the host's addresses separately.
+    pub async fn connect(&self, timeout: Duration) -> Result<AsyncSmtpConnection, SmtpError> {
+        let tcp = self.connect_tcp(timeout).await.map_err(|e| SmtpError::NoConnection(e.to_string()))?;
         match &self.mode {
-            Mode::Clear => greet(Box::new(tcp)).await,
-            Mode::Tls(tls) => greet(Box::new(tls.over(tcp, b"").await?)).await,
-            Mode::Starttls(tls) => {
-                let tcp = ready_for_tls(tcp).await?;
-                // The server greeted before TLS began and does not do so again, but the library waits for a greeting.
-                greet(Box::new(tls.over(tcp, b"220 ready\r\n").await?)).await
+            TransportMode::Clear => exchange_greetings(Box::new(tcp)).await,
+            TransportMode::Tls(tls) => exchange_greetings(Box::new(tls.start_tls(tcp, b"").await?)).await,
+            TransportMode::Starttls(tls) => {
+                let tcp = send_starttls(tcp).await?;
+                // The server does not repeat its greeting after STARTTLS, but the library waits for one, so supply it.
+                exchange_greetings(Box::new(tls.start_tls(tcp, b"220 ready\r\n").await?)).await
             }
         }
     }
 
-    async fn dial(&self, within: Duration) -> io::Result<TcpStream> {
+    async fn connect_tcp(&self, timeout: Duration) -> io::Result<TcpStream> {
         let mut last = io::Error::new(io::ErrorKind::NotFound, "its name has no address");
         for address in lookup_host((self.host.as_str(), self.port)).await? {
-            match tokio::time::timeout(within, TcpStream::connect(address)).await {
+            match tokio::time::timeout(timeout, TcpStream::connect(address)).await {
                 Ok(Ok(tcp)) => return Ok(tcp),
                 Ok(Err(why)) => last = why,
                 Err(_) => last = io::ErrorKind::TimedOut.into(),
@@ -78,69 +78,65 @@ impl Server {
     }
 }
 
-async fn greet(stream: Box<dyn AsyncTokioStream>) -> Result<AsyncSmtpConnection, SmtpError> {
-    AsyncSmtpConnection::connect_with_transport(stream, &ClientId::default()).await.map_err(|e| not_there(&e))
+async fn exchange_greetings(stream: Box<dyn AsyncTokioStream>) -> Result<AsyncSmtpConnection, SmtpError> {
+    AsyncSmtpConnection::connect_with_transport(stream, &ClientId::default()).await.map_err(|e| connection_error(&e))
 }
 
-/// Has the server begin TLS. What it said in the clear is forgotten with the connection that read it, so that nobody in between
-/// can put words before the encrypted ones.
-async fn ready_for_tls(tcp: TcpStream) -> Result<TcpStream, SmtpError> {
-    let (tcp, same) = twice(tcp).map_err(|e| SmtpError::NoConnection(e.to_string()))?;
-    let mut clear = greet(Box::new(same)).await?;
-    // A server that offers none today, and somebody in between who takes the offer away, look the same.
+/// Sends STARTTLS. Any buffered plaintext is dropped with the temporary connection, so a man in the middle cannot
+/// inject replies into the encrypted session.
+async fn send_starttls(tcp: TcpStream) -> Result<TcpStream, SmtpError> {
+    let (tcp, same) = duplicate_stream(tcp).map_err(|e| SmtpError::NoConnection(e.to_string()))?;
+    let mut clear = exchange_greetings(Box::new(same)).await?;
+    // Never fall back to plaintext: a man in the middle may have removed the STARTTLS offer.
     if !clear.can_starttls() {
         return Err(SmtpError::NoStartTls);
     }
-    clear.command(Starttls).await.map_err(|e| not_there(&e))?;
+    clear.command(Starttls).await.map_err(|e| connection_error(&e))?;
     Ok(tcp)
 }
 
-/// Two handles of one connection: the library keeps what it is given.
-fn twice(tcp: TcpStream) -> io::Result<(TcpStream, TcpStream)> {
+/// Returns two handles to one connection, because the library takes ownership of the one it is given.
+fn duplicate_stream(tcp: TcpStream) -> io::Result<(TcpStream, TcpStream)> {
     let one = tcp.into_std()?;
     let other = one.try_clone()?;
     Ok((TcpStream::from_std(one)?, TcpStream::from_std(other)?))
 }
 
-impl Tls {
-    fn new(config: &PostConfig) -> Result<Self, SmtpError> {
+impl SmtpTls {
+    fn new(config: &SmtpConfig) -> Result<Self, SmtpError> {
         let wrong = |why: String| SmtpError::Setup(format!("TLS to the mail server: {why}"));
         let name = ServerName::try_from(config.host.clone()).map_err(|e| wrong(e.to_string()))?;
         let client = config.trust.client_config(None).map_err(|e| wrong(e.to_string()))?;
         Ok(Self { name, connector: TlsConnector::from(Arc::new(client)) })
     }
 
-    async fn over(&self, tcp: TcpStream, greeting: &'static [u8]) -> Result<Private, SmtpError> {
+    async fn start_tls(&self, tcp: TcpStream, greeting: &'static [u8]) -> Result<GreetingTlsStream, SmtpError> {
         let stream = self.connector.connect(self.name.clone(), tcp).await.map_err(|error| {
             let tls = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
             SmtpError::NoConnection(match tls {
-                Some(why) => format!("TLS fails: {}", reason(why)),
+                Some(why) => format!("TLS fails: {}", describe_tls_error(why)),
                 None => error.to_string(),
             })
         })?;
-        Ok(Private { greeting, stream })
+        Ok(GreetingTlsStream { greeting, stream })
     }
 }
 
-/// An encrypted connection, with a greeting that is read before everything else.
+/// A TLS stream that yields `greeting` before any data from the server.
 #[derive(Debug)]
-struct Private {
+struct GreetingTlsStream {
     greeting: &'static [u8],
     stream: TlsStream<TcpStream>,
 }
 
-impl AsyncTokioStream for Private {
+impl AsyncTokioStream for GreetingTlsStream {
     fn peer_addr(&self) -> io::Result<SocketAddr> {
         self.stream.get_ref().0.peer_addr()
     }
 }
 
-impl AsyncRead for Private {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+impl AsyncRead for GreetingTlsStream {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.greeting.is_empty() {
             return Pin::new(&mut self.stream).poll_read(cx, buf);
         }
@@ -148,7 +144,7 @@ impl AsyncRead for Private {
     }
 }
 
-impl AsyncWrite for Private {
+impl AsyncWrite for GreetingTlsStream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.stream).poll_write(cx, buf)
     }

@@ -1,4 +1,5 @@
-//! What a letter looks like, whatever a label brought. The dialogue itself is tried against a real server.
+//! Tests how mails are formatted, including hostile input. The SMTP session itself is tested against a real server
+//! elsewhere.
 
 use std::sync::Arc;
 
@@ -7,45 +8,45 @@ use tokio::net::TcpListener;
 
 use super::*;
 
-fn config() -> PostConfig {
-    PostConfig {
+fn loopback_config() -> SmtpConfig {
+    SmtpConfig {
         host: "127.0.0.1".into(),
         port: 25,
         tls: MailTls::None,
         login: None,
-        trust: Trust::System,
+        trust: TlsTrust::System,
         from: "pitlane@lab.example".into(),
         to: vec!["a@lab.example".into(), "b@lab.example".into()],
         limit: None,
     }
 }
 
-fn post() -> Post {
-    Post::new(config()).unwrap_or_else(|e| panic!("{e}"))
+fn new_client() -> SmtpClient {
+    SmtpClient::new(loopback_config()).unwrap_or_else(|e| panic!("{e}"))
 }
 
-fn letter<'a>(subject: &'a str, body: &'a str) -> Letter<'a> {
+fn sample_mail<'a>(subject: &'a str, body: &'a str) -> OutgoingMail<'a> {
     let at = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
-    Letter { key: "lab\ncase-7/died", thread: Some("lab\ncase-7"), subject, body, at, important: true }
+    OutgoingMail { key: "lab\ncase-7/died", thread: Some("lab\ncase-7"), subject, body, at, important: true }
 }
 
-fn written(letter: &Letter<'_>) -> String {
-    let post = post();
-    let text = post.written(letter, &post.message_id(letter.key)).unwrap_or_else(|e| panic!("{e}"));
+fn format_mail(letter: &OutgoingMail<'_>) -> String {
+    let post = new_client();
+    let text = post.format_message(letter, &post.message_id(letter.key)).unwrap_or_else(|e| panic!("{e}"));
     String::from_utf8(text).expect("letters are ASCII")
 }
 
-/// The lines before the body; folded ones belong to their first.
-fn heads(text: &str) -> Vec<&str> {
+/// The names of the mail's headers. Continuation lines are skipped.
+fn header_names(text: &str) -> Vec<&str> {
     let head = text.split("\r\n\r\n").next().unwrap_or_default();
     head.lines().filter(|line| !line.starts_with(' ')).map(|line| line.split(':').next().unwrap()).collect()
 }
 
 #[test]
 fn a_hostile_label_writes_no_header() {
-    let good = written(&letter("pve2 died", "Look.\n"));
+    let good = format_mail(&sample_mail("pve2 died", "Look.\n"));
     let hostile = "FAN 3\r\nBcc: everybody@lab.example\r\n\r\nhello\u{2028}X: y \u{202e}drow\0";
-    let bad = written(&letter(hostile, "one\r\n.\r\nMAIL FROM:<x@y.example>\rQUIT\0\n"));
+    let bad = format_mail(&sample_mail(hostile, "one\r\n.\r\nMAIL FROM:<x@y.example>\rQUIT\0\n"));
     let expected = [
         "From",
         "Message-ID",
@@ -59,7 +60,7 @@ fn a_hostile_label_writes_no_header() {
         "Content-Type",
     ];
     for text in [&good, &bad] {
-        let mut seen = heads(text);
+        let mut seen = header_names(text);
         seen.retain(|name| !["MIME-Version", "Content-Transfer-Encoding"].contains(name));
         assert_eq!(seen, expected, "{text}");
         assert!(text.is_ascii() && !text.contains('\0'), "{text}");
@@ -70,25 +71,22 @@ fn a_hostile_label_writes_no_header() {
 }
 
 #[test]
-fn the_same_key_is_the_same_letter() {
-    let (post, other) = (post(), "lab\ncase-7/closed");
+fn the_same_key_gives_the_same_message_id() {
+    let (post, other) = (new_client(), "lab\ncase-7/closed");
     let id = post.message_id("lab\ncase-7/died");
-    assert_eq!(id, self::post().message_id("lab\ncase-7/died"));
+    assert_eq!(id, self::new_client().message_id("lab\ncase-7/died"));
     assert_ne!(id, post.message_id(other));
     assert!(id.starts_with("<pitlane.") && id.ends_with("@lab.example>"), "{id}");
-    let text = written(&letter("Lüfter steht", "Lüfter 3 in pve2 steht.\n"));
+    let text = format_mail(&sample_mail("Lüfter steht", "Lüfter 3 in pve2 steht.\n"));
     assert!(text.contains(&format!("Message-ID: {id}\r\n")), "{text}");
     let root = post.message_id("lab\ncase-7");
-    assert!(
-        text.contains(&format!("In-Reply-To: {root}\r\n"))
-            && text.contains(&format!("References: {root}\r\n"))
-    );
-    let first = Letter { thread: Some("lab\ncase-7/died"), ..letter("a", "b") };
-    assert!(!written(&first).contains("In-Reply-To"), "the root answers nobody");
+    assert!(text.contains(&format!("In-Reply-To: {root}\r\n")) && text.contains(&format!("References: {root}\r\n")));
+    let first = OutgoingMail { thread: Some("lab\ncase-7/died"), ..sample_mail("a", "b") };
+    assert!(!format_mail(&first).contains("In-Reply-To"), "the root answers nobody");
 }
 
 #[test]
-fn in_the_clear_beyond_loopback_is_refused_before_anything_is_sent() {
+fn plaintext_beyond_loopback_is_refused_before_anything_is_sent() {
     for (host, may) in [
         ("127.0.0.1", true),
         ("::1", true),
@@ -101,33 +99,34 @@ fn in_the_clear_beyond_loopback_is_refused_before_anything_is_sent() {
         for (tls, login, may) in [
             (MailTls::None, None, may),
             (MailTls::Unencrypted, None, true),
-            (MailTls::Unencrypted, Some(password()), may),
+            (MailTls::Unencrypted, Some(password_login()), may),
         ] {
-            let config = PostConfig {
+            let config = SmtpConfig {
                 host: host.into(),
                 port: 25,
                 tls,
                 login,
-                trust: Trust::System,
+                trust: TlsTrust::System,
                 from: "pitlane@lab.example".into(),
                 to: vec!["a@lab.example".into()],
                 limit: None,
             };
-            assert_eq!(Post::new(config).is_ok(), may, "{host} {tls:?}");
+            assert_eq!(SmtpClient::new(config).is_ok(), may, "{host} {tls:?}");
         }
     }
 }
 
-fn password() -> MailLogin {
+fn password_login() -> MailLogin {
     MailLogin::Password { user: "pitlane".into(), password: "secret".into() }
 }
 
-/// A mail server that knows one token at a time, and takes every letter. What it was told, line by line.
-async fn token_server(good: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>) {
+/// Starts a mail server that accepts only the token in `good`, and then every mail. Returns its port and the lines it
+/// received.
+async fn start_xoauth2_server(good: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let port = listener.local_addr().expect("bound").port();
-    let told: Arc<Mutex<Vec<String>>> = Arc::default();
-    let all = told.clone();
+    let received: Arc<Mutex<Vec<String>>> = Arc::default();
+    let all = received.clone();
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let (read, mut write) = stream.into_split();
@@ -141,7 +140,7 @@ async fn token_server(good: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>
                     _ if text => continue,
                     "EHLO" => "250-mail.lab.example\r\n250 AUTH PLAIN XOAUTH2",
                     "AUTH" if line == format!("AUTH XOAUTH2 {}", good.lock().expect("unhurt")) => "235 good",
-                    // {"status":"401"}: the client gives up, and only then comes the no.
+                    // Base64 of {"status":"401"}. XOAUTH2 sends this challenge before the final rejection.
                     "AUTH" => "334 eyJzdGF0dXMiOiI0MDEifQ==",
                     "DATA" => "354 go on",
                     _ => "250 good",
@@ -151,30 +150,28 @@ async fn token_server(good: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>
             }
         }
     });
-    (port, told)
+    (port, received)
 }
 
 #[tokio::test]
 async fn a_token_is_read_anew_for_each_letter() {
     let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("token");
-    // user=pitlane, then auth=Bearer and the token, with \x01 after each: Google's and Microsoft's form of XOAUTH2.
+    // Base64 of user=pitlane and auth=Bearer with the token, each followed by \x01: XOAUTH2 as Google and Microsoft
+    // define it.
     let coded = |last: &str| format!("dXNlcj1waXRsYW5lAWF1dGg9QmVhcmVyIHRva2VuLT{last}");
     let good = Arc::new(Mutex::new(coded("EBAQ==")));
-    let (port, told) = token_server(good.clone()).await;
+    let (port, received) = start_xoauth2_server(good.clone()).await;
     let login = Some(MailLogin::TokenFile { user: "pitlane".into(), file: file.clone() });
-    let post = Post::new(PostConfig { port, login, ..config() }).unwrap_or_else(|e| panic!("{e}"));
+    let post = SmtpClient::new(SmtpConfig { port, login, ..loopback_config() }).unwrap_or_else(|e| panic!("{e}"));
     std::fs::write(&file, "token-1\n").expect("writes");
-    let sent = post.send(&letter("first", "x")).await;
-    assert!(sent.is_ok(), "{sent:?} {told:?}");
+    let sent = post.send(&sample_mail("first", "x")).await;
+    assert!(sent.is_ok(), "{sent:?} {received:?}");
     *good.lock().expect("unhurt") = coded("IBAQ==");
-    let why = post.send(&letter("late", "x")).await.expect_err("the token has ended").to_string();
-    assert!(
-        why.contains("refused the login") && why.contains("renewed?") && !why.contains("token-1"),
-        "{why}"
-    );
+    let why = post.send(&sample_mail("late", "x")).await.expect_err("the token has ended").to_string();
+    assert!(why.contains("refused the login") && why.contains("renewed?") && !why.contains("token-1"), "{why}");
     std::fs::write(&file, "token-2\n").expect("writes");
-    assert!(post.send(&letter("second", "x")).await.is_ok());
+    assert!(post.send(&sample_mail("second", "x")).await.is_ok());
     std::fs::write(&file, "\n").expect("writes");
-    assert!(matches!(post.send(&letter("none", "x")).await, Err(SmtpError::Setup(_))));
+    assert!(matches!(post.send(&sample_mail("none", "x")).await, Err(SmtpError::Setup(_))));
 }

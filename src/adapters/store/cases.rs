@@ -1,40 +1,44 @@
-//! Cases: some columns to find them by, and the whole case as a document.
+//! The `cases` table: a few columns for lookups, and the whole case as a JSON document.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::note::{Note, Noted};
-use pitlane_model::state::Decision;
+use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 
-use super::documents::{from_json, instant, stamp, to_json};
+use super::checksum::{RowChecksum, checksum_columns};
+use super::documents::{format_timestamp, from_json, parse_timestamp, to_json};
 use super::error::StoreError;
-use super::meta::Meta;
-use super::seal::{Seal, seal};
-use super::sql::{Query, Row, Transaction, query};
+use super::meta::MetaTable;
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-/// Writes the cases of a decision: each only if nobody has changed it since it was read. Revision 0 is a new case.
+/// Writes the cases of a decision, provided that their stored revisions are unchanged since they were read. Revision 0
+/// is a new case.
 ///
 /// # Errors
-/// [`StoreError::Conflict`]: another decision came before this one.
-pub fn put(tx: &mut dyn Transaction, meta: &mut Meta, decision: &Decision) -> Result<(), StoreError> {
+/// [`StoreError::Conflict`] if another decision was saved first.
+pub fn save_cases(
+    tx: &mut dyn SqlTransaction,
+    meta: &mut MetaTable,
+    decision: &TurnDecision,
+) -> Result<(), StoreError> {
     let find = |case: &Case| {
-        query!("SELECT id, revision, drained_at FROM cases WHERE cluster = ?1 AND id = ?2", case.id.0)
-            .for_update()
+        query!("SELECT id, revision, drained_at FROM cases WHERE cluster = ?1 AND id = ?2", case.id.0).for_update()
     };
     let mut known = BTreeMap::new();
-    for row in tx.ask(decision.cases.iter().map(find).collect())?.iter().flatten() {
-        known.insert(row.count(0)?, (row.count(1)?, row.maybe_text(2)?.map(str::to_owned)));
+    for row in tx.query_batch(decision.cases.iter().map(find).collect())?.iter().flatten() {
+        known.insert(row.get_u64(0)?, (row.get_u64(1)?, row.get_optional_text(2)?.map(str::to_owned)));
     }
     for case in &decision.cases {
         let (revision, drained_at) = known.remove(&case.id.0).unwrap_or_default();
         if revision != case.revision {
             return Err(StoreError::Conflict);
         }
-        let row = CaseRow::of(case, drained_at, drain_began(case, &decision.notes))?;
+        let row = CaseRow::from_case(case, drained_at, drain_start_time(case, &decision.notes))?;
         known.insert(row.id, (row.revision, row.drained_at.clone()));
-        tx.write(row.statement())?;
+        tx.execute(row.into_upsert())?;
         if revision == 0 {
             meta.set_next_case(meta.next_case()?.max(case.id.0.saturating_add(1)));
         }
@@ -42,19 +46,20 @@ pub fn put(tx: &mut dyn Transaction, meta: &mut Meta, decision: &Decision) -> Re
     Ok(())
 }
 
-/// Stored when it happens: the budget of a day counts it, and a closed case no longer says it.
-fn drain_began(case: &Case, notes: &[Note]) -> Option<Time> {
+/// When the case began to drain. This gets its own column because the daily budget counts drains, and a closed case
+/// does not keep the time.
+fn drain_start_time(case: &Case, entries: &[Note]) -> Option<Time> {
     match case.phase {
         Phase::Draining { since, .. } => Some(since),
-        // Within one turn it may have begun and be over.
-        _ => notes
+        // The drain may have begun and ended within one turn, so look in the journal entries.
+        _ => entries
             .iter()
-            .find(|note| note.case == Some(case.id) && matches!(note.what, Noted::DrainBegins { .. }))
-            .map(|note| note.at),
+            .find(|entry| entry.case == Some(case.id) && matches!(entry.what, Noted::DrainBegins { .. }))
+            .map(|entry| entry.at),
     }
 }
 
-/// A question for whole cases: which of them, in which order.
+/// Builds a query for complete case rows; `$which` is the SQL filter and order.
 macro_rules! select {
     ($which:literal $(, $value:expr)* $(,)?) => {
         query!(
@@ -67,41 +72,41 @@ macro_rules! select {
     };
 }
 
-pub fn all() -> Query {
+pub fn select_all() -> SqlQuery {
     select!("ORDER BY id")
 }
 
-pub fn open() -> Query {
+pub fn select_open() -> SqlQuery {
     select!("AND closed_at IS NULL ORDER BY id")
 }
 
-/// In the order in which they were closed.
-pub fn closed_since(at: &str) -> Query {
+/// Selects the cases closed at or after `at`, in order of closing.
+pub fn select_closed_since(at: &str) -> SqlQuery {
     select!("AND closed_at >= ?2 ORDER BY closed_at, id", at)
 }
 
-/// Newest first, open ones before closed ones.
-pub fn newest(limit: usize) -> Query {
+/// Selects open cases before closed ones, newest first within each group.
+pub fn select_newest(limit: usize) -> SqlQuery {
     select!("ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2", limit)
 }
 
-pub fn one(id: CaseId) -> Query {
+pub fn select_by_id(id: CaseId) -> SqlQuery {
     select!("AND id = ?2", id.0)
 }
 
-/// The cases that one of these questions found, each with the time at which it began to drain.
-pub fn read(rows: &[Row]) -> Result<Vec<(Case, Option<Time>)>, StoreError> {
-    let one = |row: &Row| {
+/// Parses the rows of one of the `select_*` queries into cases, each with the time at which it began to drain.
+pub fn parse_cases(rows: &[SqlRow]) -> Result<Vec<(Case, Option<Time>)>, StoreError> {
+    let one = |row: &SqlRow| {
         let case = CaseRow {
-            id: row.count(0)?,
-            node: row.text(1)?.to_owned(),
-            phase: row.text(2)?.to_owned(),
-            revision: row.count(3)?,
-            drained_at: row.maybe_text(4)?.map(str::to_owned),
-            closed_at: row.maybe_text(5)?.map(str::to_owned),
-            doc: row.text(6)?.to_owned(),
+            id: row.get_u64(0)?,
+            node: row.get_text(1)?.to_owned(),
+            phase: row.get_text(2)?.to_owned(),
+            revision: row.get_u64(3)?,
+            drained_at: row.get_optional_text(4)?.map(str::to_owned),
+            closed_at: row.get_optional_text(5)?.map(str::to_owned),
+            doc: row.get_text(6)?.to_owned(),
         };
-        case.read(row.maybe_bytes(7)?)
+        case.into_case(row.get_optional_bytes(7)?)
     };
     rows.iter().map(one).collect()
 }
@@ -117,32 +122,32 @@ struct CaseRow {
 }
 
 impl CaseRow {
-    /// As it is written: with the next revision. `noted`: when it began to drain, as its row has it already; the first time
-    /// counts.
-    fn of(case: &Case, noted: Option<String>, began: Option<Time>) -> Result<Self, StoreError> {
+    /// Builds the row to write, with the next revision. A drain start that is already stored takes precedence over
+    /// `began`.
+    fn from_case(case: &Case, noted: Option<String>, began: Option<Time>) -> Result<Self, StoreError> {
         let what = format!("case {}", case.id);
         let stored = Case { revision: case.revision + 1, ..case.clone() };
         let doc = to_json(&what, &stored)?;
-        // What cannot be read back must not be written: it would stop every later load.
+        // Never write a document that cannot be read back: every later load would fail.
         from_json::<Case>(&what, &doc)?;
         let closed_at = match case.phase {
-            Phase::Closed { at, .. } => Some(stamp(at)),
+            Phase::Closed { at, .. } => Some(format_timestamp(at)),
             _ => None,
         };
         let drained_at = match noted {
             Some(first) => {
-                // It is sealed anew: what is not an instant must not become one.
-                instant(&what, &first)?;
+                // Validate the old value, because the new checksum would otherwise cover up its corruption.
+                parse_timestamp(&what, &first)?;
                 Some(first)
             }
-            None => began.map(stamp),
+            None => began.map(format_timestamp),
         };
         let (node, phase) = (case.node.as_str().to_owned(), case.phase.name().to_string());
         Ok(Self { id: case.id.0, node, phase, revision: stored.revision, drained_at, closed_at, doc })
     }
 
-    fn statement(self) -> Query {
-        let seal = self.seal();
+    fn into_upsert(self) -> SqlQuery {
+        let seal = self.compute_checksum();
         query!(
             "INSERT INTO cases (cluster, id, node, phase, revision, drained_at, closed_at, doc, seal)
              VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
@@ -159,9 +164,9 @@ impl CaseRow {
         )
     }
 
-    fn seal(&self) -> Seal {
+    fn compute_checksum(&self) -> RowChecksum {
         let (id, revision) = (self.id.to_string(), self.revision.to_string());
-        seal(&[
+        checksum_columns(&[
             Some(&id),
             Some(&self.node),
             Some(&self.phase),
@@ -172,26 +177,26 @@ impl CaseRow {
         ])
     }
 
-    /// The case, with the time at which it began to drain.
+    /// Returns the case and the time at which it began to drain.
     ///
     /// # Errors
-    /// The row is not what was written.
-    fn read(self, sealed: Option<&[u8]>) -> Result<(Case, Option<Time>), StoreError> {
+    /// The checksum does not match, or the document is invalid or contradicts the other columns.
+    fn into_case(self, stored_checksum: Option<&[u8]>) -> Result<(Case, Option<Time>), StoreError> {
         let what = format!("case {} ({})", self.id, self.node);
-        if sealed.is_some_and(|sealed| sealed != self.seal()) {
-            return Err(StoreError::spoilt(what));
+        if stored_checksum.is_some_and(|stored_checksum| stored_checksum != self.compute_checksum()) {
+            return Err(StoreError::corrupt_row(what));
         }
         let case: Case = from_json(&what, &self.doc)?;
-        // A row edited by hand, or half of a restored backup, shows here before anything is decided from it.
+        // Detects a row that was edited by hand or only partly restored, before any decision relies on it.
         let same = case.id.0 == self.id
             && case.node.as_str() == self.node
             && case.phase.name().to_string() == self.phase
             && case.revision == self.revision
-            && case.open() == self.closed_at.is_none();
+            && case.is_open() == self.closed_at.is_none();
         if !same {
-            return Err(StoreError::document(what, "its document and its row say different things"));
+            return Err(StoreError::invalid_document(what, "its document and its row say different things"));
         }
-        let drained_at = self.drained_at.map(|text| instant(&what, &text)).transpose()?;
+        let drained_at = self.drained_at.map(|text| parse_timestamp(&what, &text)).transpose()?;
         Ok((case, drained_at))
     }
 }

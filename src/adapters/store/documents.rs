@@ -1,4 +1,4 @@
-//! What every table of every store keeps: instants as sortable text, documents as JSON.
+//! Column encodings shared by all tables: timestamps as sortable text, documents as JSON.
 
 use std::time::Duration;
 
@@ -8,30 +8,31 @@ use serde::de::DeserializeOwned;
 
 use super::error::StoreError;
 
-/// How long closed cases, ended episodes and answered requests are kept for decisions: the memory of faults.
-pub(super) const MEMORY: Duration = Duration::from_secs(30 * 24 * 3600);
+/// How long closed cases, ended episodes and answered requests stay available to decisions, for example to recognise a
+/// recurring fault.
+pub(super) const DECISION_HISTORY: Duration = Duration::from_secs(30 * 24 * 3600);
 
-/// Always nine digits, so that text sorts as time does.
-pub(super) fn stamp(at: Time) -> String {
+/// Formats a time with nine fractional digits, so that the strings sort chronologically.
+pub(super) fn format_timestamp(at: Time) -> String {
     format!("{at:.9}")
 }
 
-/// So long before, as it is stored.
-pub(super) fn before(now: Time, span: Duration) -> String {
+/// Formats the time that lies `span` before `now`, for comparison with stored timestamps.
+pub(super) fn timestamp_before(now: Time, span: Duration) -> String {
     let span = jiff::SignedDuration::try_from(span).unwrap_or(jiff::SignedDuration::MAX);
-    stamp(now.saturating_sub(span).unwrap_or(Time::MIN))
+    format_timestamp(now.saturating_sub(span).unwrap_or(Time::MIN))
 }
 
-pub(super) fn instant(what: &str, text: &str) -> Result<Time, StoreError> {
-    text.parse().map_err(|e| StoreError::document(what, e))
+pub(super) fn parse_timestamp(what: &str, text: &str) -> Result<Time, StoreError> {
+    text.parse().map_err(|e| StoreError::invalid_document(what, e))
 }
 
 pub(super) fn to_json<T: Serialize>(what: &str, value: &T) -> Result<String, StoreError> {
-    serde_json::to_string(value).map_err(|e| StoreError::document(what, e))
+    serde_json::to_string(value).map_err(|e| StoreError::invalid_document(what, e))
 }
 
 pub(super) fn from_json<T: DeserializeOwned>(what: &str, text: &str) -> Result<T, StoreError> {
-    serde_json::from_str(text).map_err(|e| StoreError::document(what, e))
+    serde_json::from_str(text).map_err(|e| StoreError::invalid_document(what, e))
 }
 
 #[cfg(test)]
@@ -39,12 +40,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stamps_sort_as_time_does_and_come_back_whole() {
+    fn timestamps_sort_chronologically_and_round_trip() {
         let times = ["2026-01-01T00:00:00Z", "2026-01-01T00:00:00.000000001Z", "2026-01-01T00:00:00.5Z"];
-        let stamps: Vec<String> = times.iter().map(|t| stamp(t.parse().expect(t))).collect();
+        let stamps: Vec<String> = times.iter().map(|t| format_timestamp(t.parse().expect(t))).collect();
         assert!(stamps.is_sorted(), "{stamps:?}");
         for (time, stamp) in times.iter().zip(&stamps) {
-            assert_eq!(instant("a stamp", stamp).expect("parses"), time.parse::<Time>().expect(time));
+            assert_eq!(parse_timestamp("a stamp", stamp).expect("parses"), time.parse::<Time>().expect(time));
         }
     }
 }

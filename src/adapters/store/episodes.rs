@@ -1,93 +1,102 @@
-//! Episodes of alerts: at most one row for each firing of a label set. What a delivery changes is said by
-//! [`firings`].
+//! The `episodes` table: at most one row for each time that an alert's label set fires. [`firings`] decides how
+//! incoming alerts change the rows.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-use pitlane_model::alert::firings::{self, News};
-use pitlane_model::alert::{Episode, EpisodeKey, Listed};
+use pitlane_model::alert::firings::{self, EpisodeChange};
+use pitlane_model::alert::{AlertEpisode, EpisodeKey, ListedAlert};
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::time::Time;
-use pitlane_ports::Ingested;
+use pitlane_ports::IngestCounts;
 
-use super::documents::{from_json, instant, stamp, to_json};
+use super::checksum::episode_checksum;
+use super::documents::{format_timestamp, from_json, parse_timestamp, to_json};
 use super::error::StoreError;
-use super::seal::of_episode;
-use super::sql::{Query, Row, Transaction, query};
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-/// A delivery of alerts.
-pub fn deliver(tx: &mut dyn Transaction, alerts: &[Episode]) -> Result<Ingested, StoreError> {
-    let mut stored = Stored::around(tx, alerts.iter().map(Episode::key))?;
-    let mut count = Ingested::default();
+/// Stores the alerts of one webhook delivery, and wakes the loop if any is new or resolved.
+pub fn ingest_alerts(tx: &mut dyn SqlTransaction, alerts: &[AlertEpisode]) -> Result<IngestCounts, StoreError> {
+    let mut stored = EpisodeBatch::load_for_update(tx, alerts.iter().map(AlertEpisode::key))?;
+    let mut count = IngestCounts::default();
     for alert in alerts {
-        stored.take(firings::deliver(&stored.of(&alert.fingerprint), alert), &mut count);
+        stored.apply_merge(firings::merge_delivered(&stored.with_fingerprint(&alert.fingerprint), alert), &mut count);
     }
     if count.new + count.resolved > 0 {
-        tx.wake();
+        tx.request_wake();
     }
-    stored.write(tx)?;
+    stored.save_changes(tx)?;
     Ok(count)
 }
 
-/// What Alertmanager lists, and what it no longer lists: the one way in which an ended episode fires again.
-pub fn level(
-    tx: &mut dyn Transaction,
-    listed: &[Listed],
+/// Stores the alerts that Alertmanager lists and ends those in `gone`. Only this can make an ended episode fire again.
+pub fn sync_active_alerts(
+    tx: &mut dyn SqlTransaction,
+    listed: &[ListedAlert],
     gone: &[EpisodeKey],
     at: Time,
-) -> Result<Ingested, StoreError> {
+) -> Result<IngestCounts, StoreError> {
     let keys = listed.iter().map(|listed| listed.episode.key()).chain(gone.iter().cloned());
-    let mut stored = Stored::around(tx, keys)?;
-    let mut count = Ingested::default();
+    let mut stored = EpisodeBatch::load_for_update(tx, keys)?;
+    let mut count = IngestCounts::default();
     for listed in listed {
-        stored.take(firings::list(&stored.of(&listed.episode.fingerprint), listed), &mut count);
+        stored.apply_merge(
+            firings::merge_listed(&stored.with_fingerprint(&listed.episode.fingerprint), listed),
+            &mut count,
+        );
     }
     for key in gone {
         let known = stored.0.get(&(key.fingerprint.clone(), key.starts_at)).map(|(known, _)| known);
-        if let Some(known) = known.filter(|known| known.fires()) {
-            let ended = Episode { ends_at: Some(at.max(known.starts_at)), ..known.clone() };
-            stored.take(firings::Merged { news: News::Resolved, changed: vec![ended] }, &mut count);
+        if let Some(known) = known.filter(|known| known.is_firing()) {
+            let ended = AlertEpisode { ends_at: Some(at.max(known.starts_at)), ..known.clone() };
+            stored.apply_merge(
+                firings::MergedEpisodes { change: EpisodeChange::Resolved, changed: vec![ended] },
+                &mut count,
+            );
         }
     }
-    stored.write(tx)?;
+    stored.save_changes(tx)?;
     Ok(count)
 }
 
-/// Those that fire, and those that ended after `since`; by their start.
-pub fn since(tx: &mut dyn Transaction, since: Time) -> Result<Vec<Episode>, StoreError> {
+/// Loads the episodes that are still firing or ended after `since`, ordered by start.
+pub fn load_episodes_since(tx: &mut dyn SqlTransaction, since: Time) -> Result<Vec<AlertEpisode>, StoreError> {
     let found = query!(
         "SELECT fingerprint, starts_at, ends_at, received_at, labels, seal FROM episodes
          WHERE cluster = ?1 AND (ends_at IS NULL OR ends_at > ?2)",
-        stamp(since),
+        format_timestamp(since),
     );
     let mut all = Vec::new();
-    tx.each(found, &mut |row| {
-        all.push(read(row)?);
+    tx.for_each_row(found, &mut |row| {
+        all.push(parse_episode(row)?);
         Ok(())
     })?;
-    all.sort_unstable_by(by_start);
+    all.sort_unstable_by(compare_by_start);
     all.shrink_to_fit();
     Ok(all)
 }
 
-fn by_start(one: &Episode, other: &Episode) -> Ordering {
+fn compare_by_start(one: &AlertEpisode, other: &AlertEpisode) -> Ordering {
     one.starts_at.cmp(&other.starts_at).then_with(|| one.fingerprint.cmp(&other.fingerprint))
 }
 
-/// Episodes that a delivery may touch.
-struct Stored(BTreeMap<(Fingerprint, Time), (Episode, Change)>);
+/// The stored episodes that incoming alerts may affect, with their pending changes.
+struct EpisodeBatch(BTreeMap<(Fingerprint, Time), (AlertEpisode, PendingChange)>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Change {
+enum PendingChange {
     None,
     New,
     Changed,
 }
 
-impl Stored {
-    /// Of each label set what [`firings::deliver`] has to know of the earliest of these. In the order of their fingerprints, so
-    /// that two instances that hold the same rows wait for each other, and not each for what the other one has.
-    fn around(tx: &mut dyn Transaction, keys: impl Iterator<Item = EpisodeKey>) -> Result<Self, StoreError> {
+impl EpisodeBatch {
+    /// Loads and locks, for each label set, the episodes that had not ended before its earliest key. Rows are locked in
+    /// fingerprint order, so that two instances cannot deadlock.
+    fn load_for_update(
+        tx: &mut dyn SqlTransaction,
+        keys: impl Iterator<Item = EpisodeKey>,
+    ) -> Result<Self, StoreError> {
         let mut first: BTreeMap<Fingerprint, Time> = BTreeMap::new();
         for key in keys {
             let earliest = first.entry(key.fingerprint).or_insert(key.starts_at);
@@ -98,50 +107,51 @@ impl Stored {
                 "SELECT fingerprint, starts_at, ends_at, received_at, labels, seal FROM episodes
                  WHERE cluster = ?1 AND fingerprint = ?2 AND (starts_at >= ?3 OR ends_at IS NULL OR ends_at >= ?3)",
                 &fingerprint.0,
-                stamp(*start),
+                format_timestamp(*start),
             )
             .for_update()
         };
         let mut stored = BTreeMap::new();
-        for row in tx.ask(first.iter().map(find).collect())?.iter().flatten() {
-            let episode = read(row)?;
-            stored.insert((episode.fingerprint.clone(), episode.starts_at), (episode, Change::None));
+        for row in tx.query_batch(first.iter().map(find).collect())?.iter().flatten() {
+            let episode = parse_episode(row)?;
+            stored.insert((episode.fingerprint.clone(), episode.starts_at), (episode, PendingChange::None));
         }
         Ok(Self(stored))
     }
 
-    fn of(&self, fingerprint: &Fingerprint) -> Vec<&Episode> {
+    fn with_fingerprint(&self, fingerprint: &Fingerprint) -> Vec<&AlertEpisode> {
         let at = |start| (fingerprint.clone(), start);
         self.0.range(at(Time::MIN)..=at(Time::MAX)).map(|(_, (episode, _))| episode).collect()
     }
 
-    fn take(&mut self, merged: firings::Merged, count: &mut Ingested) {
-        match merged.news {
-            News::New => count.new += 1,
-            News::Resolved => count.resolved += 1,
-            News::Known => count.known += 1,
+    fn apply_merge(&mut self, merged: firings::MergedEpisodes, count: &mut IngestCounts) {
+        match merged.change {
+            EpisodeChange::New => count.new += 1,
+            EpisodeChange::Resolved => count.resolved += 1,
+            EpisodeChange::Known => count.known += 1,
         }
         for episode in merged.changed {
             let key = (episode.fingerprint.clone(), episode.starts_at);
             let change = match self.0.get(&key) {
-                None | Some((_, Change::New)) => Change::New,
-                Some(_) => Change::Changed,
+                None | Some((_, PendingChange::New)) => PendingChange::New,
+                Some(_) => PendingChange::Changed,
             };
             self.0.insert(key, (episode, change));
         }
     }
 
-    fn write(&self, tx: &mut dyn Transaction) -> Result<(), StoreError> {
+    fn save_changes(&self, tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
         for (episode, change) in self.0.values() {
             match change {
-                Change::None => {}
-                // An instance that has just made the same row makes this one run again, so that each alert is new once.
-                Change::New => tx.write(put(
+                PendingChange::None => {}
+                // A plain INSERT: if another instance has just inserted the row, this transaction is retried, so each
+                // alert counts as new only once.
+                PendingChange::New => tx.execute(bind_episode(
                     "INSERT INTO episodes (cluster, fingerprint, starts_at, ends_at, received_at, labels, seal)
                      VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
                     episode,
                 )?)?,
-                Change::Changed => tx.write(put(
+                PendingChange::Changed => tx.execute(bind_episode(
                     "UPDATE episodes SET ends_at = ?4, received_at = ?5, labels = ?6, seal = ?7
                      WHERE cluster = ?1 AND fingerprint = ?2 AND starts_at = ?3",
                     episode,
@@ -152,36 +162,36 @@ impl Stored {
     }
 }
 
-fn put(text: &'static str, episode: &Episode) -> Result<Query, StoreError> {
-    let (starts_at, ends_at) = (stamp(episode.starts_at), episode.ends_at.map(stamp));
-    let (received_at, labels) = (stamp(episode.received_at), to_json("an alert's labels", &episode.labels)?);
-    let seal = of_episode(&episode.fingerprint.0, &starts_at, ends_at.as_deref(), &received_at, &labels);
+fn bind_episode(text: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
+    let (starts_at, ends_at) = (format_timestamp(episode.starts_at), episode.ends_at.map(format_timestamp));
+    let (received_at, labels) = (format_timestamp(episode.received_at), to_json("an alert's labels", &episode.labels)?);
+    let seal = episode_checksum(&episode.fingerprint.0, &starts_at, ends_at.as_deref(), &received_at, &labels);
     Ok(query!(text, &episode.fingerprint.0, starts_at, ends_at, received_at, labels, seal))
 }
 
-/// From the columns fingerprint, starts_at, ends_at, received_at, labels and seal.
-pub fn read(row: &Row) -> Result<Episode, StoreError> {
-    let (fingerprint, starts_at, ends_at) = (row.text(0)?, row.text(1)?, row.maybe_text(2)?);
-    let (received_at, labels) = (row.text(3)?, row.text(4)?);
+/// Parses a row with the columns fingerprint, starts_at, ends_at, received_at, labels and seal.
+pub fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
+    let (fingerprint, starts_at, ends_at) = (row.get_text(0)?, row.get_text(1)?, row.get_optional_text(2)?);
+    let (received_at, labels) = (row.get_text(3)?, row.get_text(4)?);
     let read = || {
         let what = "an episode";
-        Ok(Episode {
-            starts_at: instant(what, starts_at)?,
-            ends_at: ends_at.map(|text| instant(what, text)).transpose()?,
-            received_at: instant(what, received_at)?,
+        Ok(AlertEpisode {
+            starts_at: parse_timestamp(what, starts_at)?,
+            ends_at: ends_at.map(|text| parse_timestamp(what, text)).transpose()?,
+            received_at: parse_timestamp(what, received_at)?,
             labels: from_json(what, labels)?,
             fingerprint: Fingerprint(fingerprint.to_owned()),
         })
     };
-    let written = of_episode(fingerprint, starts_at, ends_at, received_at, labels);
-    let read = match row.maybe_bytes(5)? {
-        Some(seal) if seal != written => Err(StoreError::spoilt("it")),
+    let written = episode_checksum(fingerprint, starts_at, ends_at, received_at, labels);
+    let read = match row.get_optional_bytes(5)? {
+        Some(seal) if seal != written => Err(StoreError::corrupt_row("it")),
         _ => read(),
     };
-    // The name is made only for an error: there may be a hundred thousand of them.
+    // Format the episode's description only on error: there may be a hundred thousand episodes.
     read.map_err(|error| match error {
         StoreError::Document { why, .. } => {
-            StoreError::document(format!("the episode of alert {fingerprint} from {starts_at}"), why)
+            StoreError::invalid_document(format!("the episode of alert {fingerprint} from {starts_at}"), why)
         }
         other => other,
     })

@@ -1,18 +1,19 @@
-//! Errors of the store, in words that say what to do, and what they mean to the loop.
+//! The store's errors, with messages that say what to do, and their conversion to the loop's error types.
 
 use std::path::PathBuf;
 
 use pitlane_model::ids::{ClusterName, RequestId};
 use pitlane_model::notice::NoticeId;
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 use pitlane_model::step::StepId;
-use pitlane_net::in_full;
-use pitlane_ports::Uncommitted;
+use pitlane_net::format_error_chain;
+use pitlane_ports::CommitError;
 
-/// Why the store could not do what it was asked. Nothing was written, unless it says [`StoreError::Late`].
+/// Why a store operation failed. Nothing was written, except possibly after [`StoreError::Timeout`] or
+/// [`StoreError::CommitUnknown`].
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// A person at the command line named a file that cannot be used so.
+    /// A file named on the command line cannot be used.
     #[error("{file}: {why}")]
     File { file: PathBuf, why: String },
     #[error("the state directory {dir} cannot be used: {why}")]
@@ -21,7 +22,7 @@ pub enum StoreError {
         "another pitlane{holder} holds {file}; two of them would give contradictory orders: stop that one first, or \
          name another state directory"
     )]
-    Held { file: PathBuf, holder: String },
+    Locked { file: PathBuf, holder: String },
     #[error("opening {file}")]
     Open {
         file: PathBuf,
@@ -40,17 +41,17 @@ pub enum StoreError {
          `pitlane store restore` was broken off: then run it again. Otherwise take a newer backup, or a copy of this file, with \
          `pitlane store restore`, and compare with what the cluster holds: docs/RECOVERY.md, \"The store is damaged\""
     )]
-    Behind { file: PathBuf, found: u64, known: u64 },
+    CommitsLost { file: PathBuf, found: u64, known: u64 },
     #[error(
         "{file} was written by a newer pitlane (schema {found}, this one knows {known}): run that version, or restore the \
          backup from before the upgrade"
     )]
-    Newer { file: PathBuf, found: i64, known: i64 },
+    SchemaTooNew { file: PathBuf, found: i64, known: i64 },
     #[error(
         "{file} has schema {found} and this pitlane reads {known}: start the service once, it upgrades the file; \
          a backup is upgraded when it is restored"
     )]
-    Older { file: PathBuf, found: i64, known: i64 },
+    SchemaTooOld { file: PathBuf, found: i64, known: i64 },
     #[error("upgrading {file} to schema {to}; it is unchanged")]
     Migrate {
         file: PathBuf,
@@ -70,21 +71,21 @@ pub enum StoreError {
     #[error("step {0} was never planned, so nothing can have become of it")]
     NeverPlanned(StepId),
     #[error("notice {0} was never written for that channel")]
-    NeverTold(NoticeId),
+    UnknownNotice(NoticeId),
     #[error("request {0} was already made, with other contents")]
-    OtherRequest(RequestId),
+    RequestIdReused(RequestId),
     #[error("{0} requests wait for an answer already; try again when some are answered")]
     TooManyRequests(usize),
     #[error(
         "{doing}: the database file is damaged ({source}). Nothing is decided or done from it any more: stop pitlane, keep a copy \
          of its state directory, then run `pitlane store restore BACKUP`"
     )]
-    Rotten { doing: &'static str, source: rusqlite::Error },
+    Corrupt { doing: &'static str, source: rusqlite::Error },
     #[error(
         "{doing}: the disk of the state directory is full ({source}). Nothing is begun that cannot be written down; make room, and \
          pitlane goes on by itself"
     )]
-    Full { doing: &'static str, source: rusqlite::Error },
+    DiskFull { doing: &'static str, source: rusqlite::Error },
     #[error(
         "{doing}: the file system of the state directory does not let us write ({source}). Nothing is begun that cannot be \
          written down; make it writable (`dmesg` tells why it is not), and pitlane goes on by itself"
@@ -95,18 +96,18 @@ pub enum StoreError {
          down; look at `dmesg` and the disk's health"
     )]
     Disk { doing: &'static str, source: rusqlite::Error },
-    /// What a person wrote down to reach the database.
+    /// The PostgreSQL connection settings are invalid.
     #[error("store.postgres: {0}")]
     Address(String),
     #[error(
         "PostgreSQL is not reached ({why}). Nothing is begun that cannot be written down; a service that runs goes on by itself \
          when it answers again"
     )]
-    Away { why: String },
+    Unreachable { why: String },
     #[error("{doing}: PostgreSQL said no ({why})")]
     Remote { doing: &'static str, why: String },
     #[error("{doing}: the connection to PostgreSQL was lost ({why}); it may be written")]
-    Unknown { doing: &'static str, why: String },
+    CommitUnknown { doing: &'static str, why: String },
     #[error(
         "this instance does not hold the lease of cluster {0} any more; whoever does decides, and nothing of this was written"
     )]
@@ -119,7 +120,7 @@ pub enum StoreError {
     #[error(
         "cluster {cluster} is in the database already ({why}); nothing was moved, and nothing of it is overwritten"
     )]
-    There { cluster: ClusterName, why: String },
+    ClusterExists { cluster: ClusterName, why: String },
     #[error(
         "the state in {dir} was moved to PostgreSQL ({to}): configure store.postgres, and start pitlane with that. If the \
          cluster is not there, the move was broken off: remove {dir}/pitlane.moved and move it again"
@@ -131,104 +132,103 @@ pub enum StoreError {
         #[source]
         source: rusqlite::Error,
     },
-    /// The transaction that carried this and others failed as a whole.
+    /// The transaction that batched this write with others failed as a whole.
     #[error("{0}")]
     Uncommitted(String),
     #[error("{doing}: no answer within {secs} s; it may still be written")]
-    Late { doing: &'static str, secs: u64 },
+    Timeout { doing: &'static str, secs: u64 },
     #[error("the store's thread has ended; restart pitlane")]
-    Gone,
+    ThreadEnded,
 }
 
 impl StoreError {
-    /// A row that is not what was written.
-    pub(super) fn spoilt(what: impl Into<String>) -> Self {
-        Self::document(what, "its seal is broken: the disk, or somebody's hand, has changed it")
+    /// The error for a row that differs from what was written.
+    pub(super) fn corrupt_row(what: impl Into<String>) -> Self {
+        Self::invalid_document(what, "its seal is broken: the disk, or somebody's hand, has changed it")
     }
 
-    /// A document that does not parse or fails its proofs.
-    pub(super) fn document(what: impl Into<String>, why: impl ToString) -> Self {
+    /// The error for a document that cannot be parsed or fails validation.
+    pub(super) fn invalid_document(what: impl Into<String>, why: impl ToString) -> Self {
         Self::Document { what: what.into(), why: why.to_string() }
     }
 
-    /// The error with everything below it, for one line.
-    pub fn chain(&self) -> String {
+    /// The error and all of its sources, on one line.
+    pub fn full_message(&self) -> String {
         match self {
-            // These name what is below them in the middle of their own sentence.
-            Self::Rotten { .. } | Self::Full { .. } | Self::ReadOnly { .. } | Self::Disk { .. } => {
+            // These messages already include their source.
+            Self::Corrupt { .. } | Self::DiskFull { .. } | Self::ReadOnly { .. } | Self::Disk { .. } => {
                 self.to_string()
             }
-            _ => in_full(self),
+            _ => format_error_chain(self),
         }
     }
 }
 
-/// For `map_err`: says what was being done when SQLite refused.
-pub(super) fn sql(doing: &'static str) -> impl FnOnce(rusqlite::Error) -> StoreError {
-    move |source| of(doing, source)
+/// Returns a closure for `map_err` that wraps an SQLite error with the operation that failed.
+pub(super) fn map_sqlite_error(doing: &'static str) -> impl FnOnce(rusqlite::Error) -> StoreError {
+    move |source| classify_sqlite_error(doing, source)
 }
 
-/// What SQLite's code means for the machine's administrator.
-fn of(doing: &'static str, source: rusqlite::Error) -> StoreError {
+/// Picks the variant for SQLite's error code, so that the message tells the administrator what to fix.
+fn classify_sqlite_error(doing: &'static str, source: rusqlite::Error) -> StoreError {
     use rusqlite::ErrorCode as Code;
     match source.sqlite_error_code() {
-        Some(Code::DatabaseCorrupt | Code::NotADatabase) => StoreError::Rotten { doing, source },
-        Some(Code::DiskFull) => StoreError::Full { doing, source },
+        Some(Code::DatabaseCorrupt | Code::NotADatabase) => StoreError::Corrupt { doing, source },
+        Some(Code::DiskFull) => StoreError::DiskFull { doing, source },
         Some(Code::ReadOnly) => StoreError::ReadOnly { doing, source },
         Some(Code::SystemIoFailure | Code::CannotOpen) => StoreError::Disk { doing, source },
         _ => StoreError::Sql { doing, source },
     }
 }
 
-/// The words for a transaction that failed as a whole.
-pub(super) fn in_words(source: rusqlite::Error) -> String {
-    of("committing", source).chain()
+pub(super) fn describe_commit_error(source: rusqlite::Error) -> String {
+    classify_sqlite_error("committing", source).full_message()
 }
 
-impl From<StoreError> for Trouble {
+impl From<StoreError> for PortError {
     fn from(error: StoreError) -> Self {
-        let text = error.chain();
+        let text = error.full_message();
         match error {
-            StoreError::OtherRequest(_)
+            StoreError::RequestIdReused(_)
             | StoreError::TooManyRequests(_)
-            | StoreError::Held { .. }
-            | StoreError::Newer { .. }
-            | StoreError::Behind { .. }
+            | StoreError::Locked { .. }
+            | StoreError::SchemaTooNew { .. }
+            | StoreError::CommitsLost { .. }
             | StoreError::File { .. }
-            | StoreError::Older { .. }
+            | StoreError::SchemaTooOld { .. }
             | StoreError::Fenced(_)
             | StoreError::NewerDatabase { .. }
-            | StoreError::There { .. }
+            | StoreError::ClusterExists { .. }
             | StoreError::Moved { .. }
             | StoreError::Conflict => Self::Refused(text),
             StoreError::Address(_) => Self::NotConfigured(text),
             StoreError::NeverPlanned(_)
-            | StoreError::NeverTold(_)
+            | StoreError::UnknownNotice(_)
             | StoreError::Document { .. }
             | StoreError::Journal { .. }
-            | StoreError::Rotten { .. }
-            | StoreError::Damaged { .. } => Self::Nonsense(text),
-            StoreError::Late { .. } | StoreError::Unknown { .. } => Self::TooSlow(text),
+            | StoreError::Corrupt { .. }
+            | StoreError::Damaged { .. } => Self::BadResponse(text),
+            StoreError::Timeout { .. } | StoreError::CommitUnknown { .. } => Self::TooSlow(text),
             StoreError::Directory { .. }
             | StoreError::Open { .. }
             | StoreError::Migrate { .. }
-            | StoreError::Full { .. }
+            | StoreError::DiskFull { .. }
             | StoreError::ReadOnly { .. }
             | StoreError::Disk { .. }
             | StoreError::Sql { .. }
-            | StoreError::Away { .. }
+            | StoreError::Unreachable { .. }
             | StoreError::Remote { .. }
             | StoreError::Uncommitted(_)
-            | StoreError::Gone => Self::Unreachable(text),
+            | StoreError::ThreadEnded => Self::Unreachable(text),
         }
     }
 }
 
-impl From<StoreError> for Uncommitted {
+impl From<StoreError> for CommitError {
     fn from(error: StoreError) -> Self {
         match error {
             StoreError::Conflict => Self::Conflict,
-            other => Self::Trouble(other.into()),
+            other => Self::Store(other.into()),
         }
     }
 }

@@ -1,26 +1,27 @@
-//! Reading everything that is stored of a cluster: does the journal's chain hold, are the seals whole, can every row be read?
+//! Reads everything that is stored for a cluster, to check the journal's hash chain, the checksums and that every row
+//! can be parsed.
 //!
-//! It must never repair: what is stored is what the cluster is owed, and a guess about that is worth less than nothing. Pages and
-//! indexes are the database's own business.
+//! It never repairs anything: the store records what is owed to the cluster, and guessing that would do harm. Checking
+//! pages and indexes is left to the database.
 
 use pitlane_model::note::Note;
 use pitlane_model::notice::Notice;
-use pitlane_model::request::{Reply, Request};
-use pitlane_model::step::Outcome;
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::step::StepOutcome;
 use pitlane_model::time::Time;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::chain::Head;
 use super::documents::from_json;
 use super::error::StoreError;
-use super::sql::{Query, Row, Transaction, query};
+use super::hash_chain::JournalHead;
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 use super::{cases, episodes, journal, notices, records, requests, state, steps, unreadable, work_orders};
 
-/// What stands in a store that is whole.
+/// A summary of the contents of a store that passed inspection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Inspected {
-    /// Transactions that it knows of. A database that looks after itself does not count them.
+pub struct InspectionReport {
+    /// The number of committed transactions. Only the SQLite store counts them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commits: Option<u64>,
     pub cases: usize,
@@ -33,64 +34,65 @@ pub struct Inspected {
     pub notices: usize,
     pub work_orders: usize,
     pub unreadable: usize,
-    pub journal: Head,
+    pub journal: JournalHead,
 }
 
 /// # Errors
-/// The first thing that is wrong.
-pub fn inspect(tx: &mut dyn Transaction) -> Result<Inspected, StoreError> {
-    // As the loop reads it: what it cannot read stops it.
-    state::load(tx, Time::UNIX_EPOCH)?;
-    let entry = |entry: &super::chain::Entry| {
+/// The first problem found.
+pub fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionReport, StoreError> {
+    // Load the state exactly as the loop does, since the loop stops on anything that it cannot read.
+    state::load_state(tx, Time::UNIX_EPOCH)?;
+    let entry = |entry: &super::hash_chain::JournalRow| {
         from_json::<Note>(&format!("journal entry {}", entry.seq), &entry.doc).map(drop)
     };
-    let journal = journal::verify(tx, entry)?;
-    let cases = cases::read(&tx.rows(cases::all())?)?;
-    let open: Vec<_> = cases.iter().filter(|(case, _)| case.open()).collect();
-    let steps = steps::read(&tx.rows(steps::all())?)?;
-    requests::read(&tx.rows(requests::unanswered())?)?;
-    let requests = each::<Request>(tx, "request", query!("SELECT id, doc FROM requests WHERE cluster = ?1"))?;
+    let journal = journal::verify_chain(tx, entry)?;
+    let cases = cases::parse_cases(&tx.query_rows(cases::select_all())?)?;
+    let open: Vec<_> = cases.iter().filter(|(case, _)| case.is_open()).collect();
+    let steps = steps::parse_attempts(&tx.query_rows(steps::select_all())?)?;
+    requests::parse_requests(&tx.query_rows(requests::select_unanswered())?)?;
+    let requests =
+        verify_documents::<OperatorRequest>(tx, "request", query!("SELECT id, doc FROM requests WHERE cluster = ?1"))?;
     let answered = "SELECT id, reply FROM requests WHERE cluster = ?1 AND reply IS NOT NULL";
-    each::<Reply>(tx, "the reply to request", query!(answered))?;
+    verify_documents::<RequestReply>(tx, "the reply to request", query!(answered))?;
     let deliveries = "SELECT notice, outcome FROM deliveries WHERE cluster = ?1";
-    each::<Outcome>(tx, "the delivery of", query!(deliveries))?;
-    notices::undelivered(tx)?;
-    records::verify(tx)?;
-    Ok(Inspected {
+    verify_documents::<StepOutcome>(tx, "the delivery of", query!(deliveries))?;
+    notices::load_undelivered(tx)?;
+    records::verify_checksums(tx)?;
+    Ok(InspectionReport {
         commits: None,
         cases: cases.len(),
         open_cases: open.len(),
-        owing: open.iter().filter(|(case, _)| !case.owed.nothing()).count(),
+        owing: open.iter().filter(|(case, _)| !case.owed.is_settled()).count(),
         steps: steps.len(),
         requests,
-        episodes: episodes::since(tx, Time::UNIX_EPOCH)?.len(),
-        notices: written_notices(tx)?,
-        work_orders: work_orders::sheets(tx, work_orders::newest(usize::MAX))?.len(),
-        unreadable: usize::try_from(unreadable::read(tx, 0)?.count).unwrap_or(usize::MAX),
+        episodes: episodes::load_episodes_since(tx, Time::UNIX_EPOCH)?.len(),
+        notices: verify_notices(tx)?,
+        work_orders: work_orders::load_sheets(tx, work_orders::select_newest(usize::MAX))?.len(),
+        unreadable: usize::try_from(unreadable::load_unreadable(tx, 0)?.count).unwrap_or(usize::MAX),
         journal,
     })
 }
 
-fn written_notices(tx: &mut dyn Transaction) -> Result<usize, StoreError> {
-    let rows = tx.rows(query!("SELECT id, doc FROM notices WHERE cluster = ?1"))?;
+fn verify_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreError> {
+    let rows = tx.query_rows(query!("SELECT id, doc FROM notices WHERE cluster = ?1"))?;
     for row in &rows {
-        let what = format!("notice {}", row.text(0)?);
-        let notice: Notice = from_json(&what, row.text(1)?)?;
-        if notice.id.0 != row.text(0)? {
-            return Err(StoreError::spoilt(what));
+        let what = format!("notice {}", row.get_text(0)?);
+        let notice: Notice = from_json(&what, row.get_text(1)?)?;
+        if notice.id.0 != row.get_text(0)? {
+            return Err(StoreError::corrupt_row(what));
         }
     }
     Ok(rows.len())
 }
 
-/// How many there are; each can be read.
-fn each<T: DeserializeOwned>(
-    tx: &mut dyn Transaction,
+/// Checks that every document in the query's result parses as `T`, and returns their number.
+fn verify_documents<T: DeserializeOwned>(
+    tx: &mut dyn SqlTransaction,
     what: &str,
-    documents: Query,
+    documents: SqlQuery,
 ) -> Result<usize, StoreError> {
-    let rows = tx.rows(documents)?;
-    let read = |row: &Row| from_json::<T>(&format!("{what} {}", row.text(0)?), row.text(1)?).map(drop);
+    let rows = tx.query_rows(documents)?;
+    let read = |row: &SqlRow| from_json::<T>(&format!("{what} {}", row.get_text(0)?), row.get_text(1)?).map(drop);
     rows.iter().try_for_each(read)?;
     Ok(rows.len())
 }

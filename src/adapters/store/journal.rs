@@ -1,35 +1,36 @@
-//! The journal's rows: only ever added to, each a link of the [`chain`](super::chain), and let go from the beginning on.
+//! The `journal` table. Rows are only appended, form a hash chain, and are deleted only from the oldest on.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::CaseId;
 use pitlane_model::note::Note;
 
-use super::chain::{Entry, Head, Walk, link};
+use super::checksum::to_hex;
 use super::documents::{from_json, to_json};
 use super::error::StoreError;
-use super::meta::Meta;
-use super::seal::hex;
-use super::sql::{Row, Transaction, query};
+use super::hash_chain::{ChainVerifier, JournalHead, JournalRow, link_entry};
+use super::meta::MetaTable;
+use super::sql::{SqlRow, SqlTransaction, query};
 
-/// The last entry, kept apart from the entries, so that a journal whose end was cut off does not look whole.
-const HEAD: &str = "journal_head";
+/// The `meta` key of the last entry's number and hash. They are stored apart from the entries so that truncation can be
+/// detected.
+const HEAD_KEY: &str = "journal_head";
 
-/// The last entry that was let go. SQLite's trigger on the table knows this name, too.
-const BEGIN: &str = "journal_begin";
+/// The `meta` key of the last deleted entry. SQLite's trigger on the table uses the same key.
+const BEGIN_KEY: &str = "journal_begin";
 
-/// Entries that are read at once when all are read.
-const PAGE: usize = 2_000;
+/// How many entries are read per query when verifying the whole journal.
+const PAGE_SIZE: usize = 2_000;
 
-/// Goes on from the recorded head, not from the last row: a cut journal must stay visibly cut.
-pub fn append(tx: &mut dyn Transaction, meta: &mut Meta, notes: &[Note]) -> Result<(), StoreError> {
-    if notes.is_empty() {
+/// Appends after the recorded head instead of the last row, so that a truncation stays detectable.
+pub fn append_entries(tx: &mut dyn SqlTransaction, meta: &mut MetaTable, entries: &[Note]) -> Result<(), StoreError> {
+    if entries.is_empty() {
         return Ok(());
     }
-    let mut head = end(meta)?;
-    for note in notes {
-        let (entry, hash, next) = link(&head, note)?;
-        tx.write(query!(
+    let mut head = recorded_head(meta)?;
+    for note in entries {
+        let (entry, hash, next) = link_entry(&head, note)?;
+        tx.execute(query!(
             "INSERT INTO journal (cluster, seq, case_id, at, doc, hash) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
             entry.seq,
             entry.case,
@@ -39,13 +40,13 @@ pub fn append(tx: &mut dyn Transaction, meta: &mut Meta, notes: &[Note]) -> Resu
         ))?;
         head = next;
     }
-    meta.set(HEAD, Some(to_json("the journal's head", &head)?));
+    meta.set(HEAD_KEY, Some(to_json("the journal's head", &head)?));
     Ok(())
 }
 
-/// A case's notes (`None`: all), oldest first, after a number.
-pub fn read(
-    tx: &mut dyn Transaction,
+/// Reads the entries numbered above `after`, oldest first: those of `case`, or all if it is `None`.
+pub fn read_entries(
+    tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
     after: u64,
     limit: usize,
@@ -57,33 +58,31 @@ pub fn read(
             limit,
             case.0,
         ),
-        None => query!(
-            "SELECT seq, doc FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3",
-            after,
-            limit,
-        ),
+        None => {
+            query!("SELECT seq, doc FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3", after, limit,)
+        }
     };
-    let note = |row: &Row| {
-        let seq = row.count(0)?;
-        Ok((seq, from_json(&format!("journal entry {seq}"), row.text(1)?)?))
+    let entry = |row: &SqlRow| {
+        let seq = row.get_u64(0)?;
+        Ok((seq, from_json(&format!("journal entry {seq}"), row.get_text(1)?)?))
     };
-    tx.rows(found)?.iter().map(note).collect()
+    tx.query_rows(found)?.iter().map(entry).collect()
 }
 
-/// The last entry's number; 0: there is none.
-pub fn newest(tx: &mut dyn Transaction) -> Result<u64, StoreError> {
-    Ok(end(&Meta::of(tx)?)?.seq)
+/// The last entry's number, or 0 if the journal is empty.
+pub fn read_last_seq(tx: &mut dyn SqlTransaction) -> Result<u64, StoreError> {
+    Ok(recorded_head(&MetaTable::load(tx)?)?.seq)
 }
 
-/// Entries as lines of JSON, each with its hash and the one before it, which is what its hash was made of. Also entries that
-/// do not fit the chain: an export may be wanted to show just that.
-pub fn lines(
-    tx: &mut dyn Transaction,
+/// Exports entries as JSON lines, each with its own hash and the previous one, so that the hash can be recomputed.
+/// Entries that break the chain are included, since the export may be meant to show them.
+pub fn export_json_lines(
+    tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
     after: u64,
     limit: usize,
 ) -> Result<Vec<(u64, String)>, StoreError> {
-    let begin = begin(&Meta::of(tx)?)?;
+    let begin = recorded_beginning(&MetaTable::load(tx)?)?;
     let entries = query!(
         "SELECT it.seq, it.case_id, it.at, it.doc, it.hash, previous.hash FROM journal AS it
          LEFT JOIN journal AS previous ON previous.cluster = it.cluster AND previous.seq = it.seq - 1
@@ -92,60 +91,60 @@ pub fn lines(
         limit,
         case.map(|case| case.0),
     );
-    let line = |row: &Row| {
-        let (entry, hash) = entry(row)?;
-        let before = match row.maybe_bytes(5)? {
-            Some(before) => hex(before),
+    let line = |row: &SqlRow| {
+        let (entry, hash) = parse_journal_row(row)?;
+        let before = match row.get_optional_bytes(5)? {
+            Some(before) => to_hex(before),
             None if entry.seq == begin.seq + 1 => begin.hash.clone(),
             None => String::new(),
         };
-        Ok((entry.seq, entry.line(&before, &hex(&hash))))
+        Ok((entry.seq, entry.to_json_line(&before, &to_hex(&hash))))
     };
-    tx.rows(entries)?.iter().map(line).collect()
+    tx.query_rows(entries)?.iter().map(line).collect()
 }
 
-/// Walks the whole chain; `each` sees every entry.
+/// Verifies the whole hash chain and calls `each` for every entry.
 ///
 /// # Errors
-/// [`StoreError::Journal`] names the first entry that does not fit.
-pub fn verify(
-    tx: &mut dyn Transaction,
-    mut each: impl FnMut(&Entry) -> Result<(), StoreError>,
-) -> Result<Head, StoreError> {
-    let meta = Meta::of(tx)?;
-    let (mut walk, mut after) = (Walk::from(begin(&meta)?), 0);
+/// [`StoreError::Journal`] names the first entry that breaks the chain.
+pub fn verify_chain(
+    tx: &mut dyn SqlTransaction,
+    mut each: impl FnMut(&JournalRow) -> Result<(), StoreError>,
+) -> Result<JournalHead, StoreError> {
+    let meta = MetaTable::load(tx)?;
+    let (mut verifier, mut after) = (ChainVerifier::starting_after(recorded_beginning(&meta)?), 0);
     loop {
-        let page = tx.rows(query!(
+        let page = tx.query_rows(query!(
             "SELECT seq, case_id, at, doc, hash FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3",
             after,
-            PAGE,
+            PAGE_SIZE,
         ))?;
         for row in &page {
-            let (entry, hash) = entry(row)?;
-            walk.next(&entry, &hash)?;
+            let (entry, hash) = parse_journal_row(row)?;
+            verifier.verify_next(&entry, &hash)?;
             each(&entry)?;
         }
         match page.last() {
-            Some(last) => after = last.number(0)?,
-            None => return walk.end(&end(&meta)?),
+            Some(last) => after = last.get_i64(0)?,
+            None => return verifier.verify_end(&recorded_head(&meta)?),
         }
     }
 }
 
-/// Finds the oldest entries that may go: those from before `horizon`, up to the first that is younger or of an open case, and at
-/// most so many. Notes the new beginning in `meta`, which has to be written before the entries go. The answer is the last entry
-/// that goes, and how many go.
+/// Finds up to `at_most` of the oldest entries that may be deleted, stopping at the first that is not older than
+/// `horizon` or belongs to an open case. Returns the last one's number and their count. Records the new beginning in
+/// `meta`, which must be written before the entries are deleted.
 ///
 /// # Errors
-/// [`StoreError::Journal`]: entries that do not fit the chain are evidence, and stay.
-pub fn old(
-    tx: &mut dyn Transaction,
-    meta: &mut Meta,
+/// [`StoreError::Journal`] if the entries break the chain; they are kept as evidence.
+pub fn mark_expired_entries(
+    tx: &mut dyn SqlTransaction,
+    meta: &mut MetaTable,
     horizon: &str,
     at_most: usize,
 ) -> Result<Option<(u64, usize)>, StoreError> {
-    let begin = begin(meta)?;
-    let answers = tx.ask(vec![
+    let begin = recorded_beginning(meta)?;
+    let answers = tx.query_batch(vec![
         query!("SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL"),
         query!(
             "SELECT seq, case_id, at, doc, hash FROM journal WHERE cluster = ?1 AND at < ?2 ORDER BY seq LIMIT ?3",
@@ -153,42 +152,42 @@ pub fn old(
             at_most,
         ),
     ])?;
-    let open: BTreeSet<u64> = answers[0].iter().map(|row| row.count(0)).collect::<Result<_, _>>()?;
-    let (mut walk, mut went) = (Walk::from(begin.clone()), 0);
+    let open: BTreeSet<u64> = answers[0].iter().map(|row| row.get_u64(0)).collect::<Result<_, _>>()?;
+    let (mut verifier, mut expired_count) = (ChainVerifier::starting_after(begin.clone()), 0);
     for row in &answers[1] {
-        let (entry, hash) = entry(row)?;
-        // A younger entry lies before it: what follows that one stays.
-        let follows = entry.seq == walk.last().seq + 1;
-        if went > 0 && !follows || entry.case.is_some_and(|case| open.contains(&case)) {
+        let (entry, hash) = parse_journal_row(row)?;
+        // A gap in the numbers means that the query skipped a younger entry; keep everything from there on.
+        let follows = entry.seq == verifier.last_verified().seq + 1;
+        if expired_count > 0 && !follows || entry.case.is_some_and(|case| open.contains(&case)) {
             break;
         }
-        walk.next(&entry, &hash)?;
-        went += 1;
+        verifier.verify_next(&entry, &hash)?;
+        expired_count += 1;
     }
-    let last = walk.last();
+    let last = verifier.last_verified();
     if *last == begin {
         return Ok(None);
     }
-    meta.set(BEGIN, Some(to_json("the journal's beginning", last)?));
-    Ok(Some((last.seq, went)))
+    meta.set(BEGIN_KEY, Some(to_json("the journal's beginning", last)?));
+    Ok(Some((last.seq, expired_count)))
 }
 
-fn end(meta: &Meta) -> Result<Head, StoreError> {
-    match meta.get(HEAD) {
+fn recorded_head(meta: &MetaTable) -> Result<JournalHead, StoreError> {
+    match meta.get(HEAD_KEY) {
         Some(text) => from_json("the journal's head", text),
-        None => Ok(Head::before_the_first()),
+        None => Ok(JournalHead::for_empty_journal()),
     }
 }
 
-fn begin(meta: &Meta) -> Result<Head, StoreError> {
-    match meta.get(BEGIN) {
+fn recorded_beginning(meta: &MetaTable) -> Result<JournalHead, StoreError> {
+    match meta.get(BEGIN_KEY) {
         Some(text) => from_json("the journal's beginning", text),
-        None => Ok(Head::before_the_first()),
+        None => Ok(JournalHead::for_empty_journal()),
     }
 }
 
-/// With its hash, as it stands there.
-fn entry(row: &Row) -> Result<(Entry, Vec<u8>), StoreError> {
-    let (at, doc) = (row.text(2)?.to_owned(), row.text(3)?.to_owned());
-    Ok((Entry { seq: row.count(0)?, case: row.maybe_count(1)?, at, doc }, row.bytes(4)?.to_vec()))
+/// Parses a row into the entry and its stored hash.
+fn parse_journal_row(row: &SqlRow) -> Result<(JournalRow, Vec<u8>), StoreError> {
+    let (at, doc) = (row.get_text(2)?.to_owned(), row.get_text(3)?.to_owned());
+    Ok((JournalRow { seq: row.get_u64(0)?, case: row.get_optional_u64(1)?, at, doc }, row.get_bytes(4)?.to_vec()))
 }

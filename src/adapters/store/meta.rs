@@ -1,51 +1,52 @@
-//! What there is one of: the pause, the next case's number, the ends of the journal.
+//! The `meta` table of single values, such as the pause, the next case number and both ends of the journal.
 //!
-//! One seal for all entries together: a pause whose name was spoilt would be a pause that nobody sees.
+//! One checksum covers all entries together, because a pause with a corrupt key would otherwise go unnoticed.
 
 use std::collections::BTreeMap;
 
+use super::checksum::{checksum_columns, to_hex};
 use super::error::StoreError;
-use super::seal::{hex, seal};
-use super::sql::{Query, Row, Transaction, query};
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-const SEAL: &str = "seal";
-const NEXT_CASE: &str = "next_case";
+const CHECKSUM_KEY: &str = "seal";
+const NEXT_CASE_KEY: &str = "next_case";
 
-/// The entries, as they are and as they are to be.
+/// The entries of the `meta` table, and the keys whose changes are not yet written.
 #[derive(Debug, Default)]
-pub struct Meta {
+pub struct MetaTable {
     entries: BTreeMap<String, String>,
     changed: Vec<String>,
 }
 
-impl Meta {
-    pub fn query() -> Query {
+impl MetaTable {
+    pub fn select_all() -> SqlQuery {
         query!("SELECT key, value FROM meta WHERE cluster = ?1")
     }
 
     /// # Errors
-    /// The entries are not what was written; they are not sealed anew over that either.
-    pub fn read(rows: &[Row]) -> Result<Self, StoreError> {
+    /// The checksum does not match. Failing here keeps a new checksum from being written over corrupt entries.
+    pub fn from_rows(rows: &[SqlRow]) -> Result<Self, StoreError> {
         let mut entries = BTreeMap::new();
         for row in rows {
-            entries.insert(row.text(0)?.to_owned(), row.text(1)?.to_owned());
+            entries.insert(row.get_text(0)?.to_owned(), row.get_text(1)?.to_owned());
         }
-        let sealed = entries.remove(SEAL);
+        let stored_checksum = entries.remove(CHECKSUM_KEY);
         let meta = Self { entries, changed: Vec::new() };
-        // The first seal is written with the first entry.
-        let whole = sealed.map_or(meta.entries.is_empty(), |sealed| sealed == meta.seal());
-        if whole { Ok(meta) } else { Err(StoreError::spoilt("the store's own record")) }
+        // The checksum is written with the first entry, so only an empty table may lack it.
+        let is_intact = stored_checksum
+            .map_or(meta.entries.is_empty(), |stored_checksum| stored_checksum == meta.compute_checksum());
+        if is_intact { Ok(meta) } else { Err(StoreError::corrupt_row("the store's own record")) }
     }
 
-    pub fn of(tx: &mut dyn Transaction) -> Result<Self, StoreError> {
-        Self::read(&tx.rows(Self::query())?)
+    pub fn load(tx: &mut dyn SqlTransaction) -> Result<Self, StoreError> {
+        Self::from_rows(&tx.query_rows(Self::select_all())?)
     }
 
     pub fn get(&self, key: &str) -> Option<&str> {
         self.entries.get(key).map(String::as_str)
     }
 
-    /// `None` takes the entry away.
+    /// Sets an entry, or removes it if `value` is `None`.
     pub fn set(&mut self, key: &str, value: Option<String>) {
         match value {
             Some(value) => self.entries.insert(key.to_owned(), value),
@@ -54,38 +55,37 @@ impl Meta {
         self.changed.push(key.to_owned());
     }
 
-    /// Writes what was changed.
-    pub fn write(&mut self, tx: &mut dyn Transaction) -> Result<(), StoreError> {
+    pub fn save_changes(&mut self, tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
         let changed = std::mem::take(&mut self.changed);
         for key in &changed {
             match self.get(key) {
-                Some(value) => tx.write(put(key, value))?,
-                None => tx.write(query!("DELETE FROM meta WHERE cluster = ?1 AND key = ?2", key))?,
+                Some(value) => tx.execute(upsert_entry(key, value))?,
+                None => tx.execute(query!("DELETE FROM meta WHERE cluster = ?1 AND key = ?2", key))?,
             }
         }
-        if changed.is_empty() { Ok(()) } else { tx.write(put(SEAL, &self.seal())) }
+        if changed.is_empty() { Ok(()) } else { tx.execute(upsert_entry(CHECKSUM_KEY, &self.compute_checksum())) }
     }
 
     /// The number that the next case gets; numbers begin at 1.
     pub fn next_case(&self) -> Result<u64, StoreError> {
-        match self.get(NEXT_CASE) {
-            Some(text) => text.parse().map_err(|e| StoreError::document("the next case's number", e)),
+        match self.get(NEXT_CASE_KEY) {
+            Some(text) => text.parse().map_err(|e| StoreError::invalid_document("the next case's number", e)),
             None => Ok(1),
         }
     }
 
     pub fn set_next_case(&mut self, number: u64) {
-        self.set(NEXT_CASE, Some(number.to_string()));
+        self.set(NEXT_CASE_KEY, Some(number.to_string()));
     }
 
-    fn seal(&self) -> String {
+    fn compute_checksum(&self) -> String {
         let parts: Vec<Option<&str>> =
             self.entries.iter().flat_map(|(key, value)| [Some(key.as_str()), Some(value.as_str())]).collect();
-        hex(&seal(&parts))
+        to_hex(&checksum_columns(&parts))
     }
 }
 
-fn put(key: &str, value: &str) -> Query {
+fn upsert_entry(key: &str, value: &str) -> SqlQuery {
     query!(
         "INSERT INTO meta (cluster, key, value) VALUES (?1, ?2, ?3)
          ON CONFLICT (cluster, key) DO UPDATE SET value = excluded.value",

@@ -1,27 +1,28 @@
-//! What pitlane remembers, behind the store's ports.
+//! pitlane's persistent state, behind the store's ports.
 //!
-//! What each thing means stands once, for every database: [`state`] is what a decision reads and writes, and each table has a file
-//! of its own. [`sql`] is what a database has to offer: [`sqlite`] is one file beside the process, for one instance; [`postgres`]
-//! serves several instances. A store must never decide anything, and never begin anew over what it cannot read.
+//! The queries are written once for all databases: [`state`] is what a decision reads and writes, and each table has
+//! its own file. [`sql`] defines what a database must provide. [`sqlite`] is a local file for a single instance;
+//! [`postgres`] serves several instances. A store never makes decisions, and never starts afresh over data that it
+//! cannot read.
 
+mod budget_slots;
 mod cases;
-mod chain;
+mod checksum;
+mod clock_jump_guard;
 mod documents;
 mod episodes;
 mod error;
-mod forget;
+mod hash_chain;
 mod inspect;
 mod journal;
-mod measured;
+mod measurements;
 mod meta;
 mod notices;
-mod patience;
-mod places;
 mod postgres;
+mod pruning;
 mod rates;
 mod records;
 mod requests;
-mod seal;
 mod sql;
 mod sql_store;
 mod sqlite;
@@ -30,17 +31,18 @@ mod steps;
 mod unreadable;
 mod work_orders;
 
-pub use chain::Head;
 pub use error::StoreError;
-pub use forget::Keep;
-pub use inspect::Inspected;
+pub use hash_chain::JournalHead;
+pub use inspect::InspectionReport;
 pub use postgres::{
-    LEASE, Moved, PostgresBudgets, PostgresFleet, PostgresLeases, PostgresSettings, PostgresStore,
-    postgres_url,
+    ImportedCluster, LEASE_DURATION, PostgresBudgets, PostgresFleet, PostgresLeases, PostgresOptions, PostgresStore,
+    validate_postgres_url,
 };
+pub use pruning::RetentionPeriods;
 pub use sql_store::SqlStore;
 pub use sqlite::{
-    Copied, Copies, MemoryStore, SqliteFleet, SqliteStore, backup, fit, inspect, inspect_state, keep_copying,
-    nothing_left, open, open_to_read, restore,
+    BackupDirectory, BackupStatus, MemoryStore, SqliteFleet, SqliteStore, check_state_dir, create_backup,
+    ensure_no_unmoved_store, inspect_file, inspect_state_dir, open_store, open_store_read_only, restore_backup,
+    run_periodic_backups,
 };
-pub use work_orders::{Board, Comment, Sheet};
+pub use work_orders::{TicketBoard, WorkOrderComment, WorkOrderSheet};

@@ -1,31 +1,31 @@
-//! How fast guests move, as long as it is known.
+//! A cache of the migration rates.
 
 use std::sync::{Mutex, PoisonError};
 
-use pitlane_model::rates::{Measured, Rates};
+use pitlane_model::rates::{MeasuredMigration, MigrationRates};
 use pitlane_model::time::Time;
 
-/// What follows from the measurements, so that a turn does not go through all of them again.
+/// The rates computed from the measurements and the hour in which that was done, so that each turn need not recompute
+/// them.
 #[derive(Default)]
-pub(super) struct RatesCache(Mutex<Option<(i64, Rates)>>);
+pub(super) struct RatesCache(Mutex<Option<(i64, MigrationRates)>>);
 
-/// Measurements age by the week: figures an hour old are new.
+/// The cache's lifetime in seconds. Measurements age over weeks, so rates from an hour ago are current enough.
 const HOUR: i64 = 3600;
 
 impl RatesCache {
-    pub(super) fn at(&self, now: Time) -> Option<Rates> {
+    pub(super) fn cached_rates(&self, now: Time) -> Option<MigrationRates> {
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.as_ref().filter(|(hour, _)| *hour == now.as_second() / HOUR).map(|(_, rates)| rates.clone())
     }
 
-    pub(super) fn learn(&self, all: &[Measured], now: Time) -> Rates {
-        let rates = Rates::of(all, now);
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some((now.as_second() / HOUR, rates.clone()));
+    pub(super) fn recompute_rates(&self, all: &[MeasuredMigration], now: Time) -> MigrationRates {
+        let rates = MigrationRates::from_measurements(all, now);
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((now.as_second() / HOUR, rates.clone()));
         rates
     }
 
-    pub(super) fn forget(&self) {
+    pub(super) fn invalidate(&self) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
     }
 }

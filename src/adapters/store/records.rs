@@ -1,13 +1,13 @@
 //! [Records](pitlane_model::record) of all kinds, in one table.
 
-use pitlane_model::record::{Record, RecordWrite, Select};
+use pitlane_model::record::{Record, RecordFilter, RecordWrite};
 
+use super::checksum::{RowChecksum, checksum_columns};
 use super::documents::from_json;
 use super::error::StoreError;
-use super::seal::{Seal, seal};
-use super::sql::{Query, Row, Transaction, query};
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-/// A question whose rows [`document`] reads.
+/// Builds a query whose rows [`verified_document`] can read.
 macro_rules! select {
     ($which:literal $(, $value:expr)*) => {
         query!(
@@ -17,9 +17,9 @@ macro_rules! select {
     };
 }
 
-pub fn write(tx: &mut dyn Transaction, writes: &[RecordWrite]) -> Result<(), StoreError> {
+pub fn save_records(tx: &mut dyn SqlTransaction, writes: &[RecordWrite]) -> Result<(), StoreError> {
     writes.iter().try_for_each(|RecordWrite { kind, key, case, pending, doc }| {
-        tx.write(match doc {
+        tx.execute(match doc {
             None => query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key = ?3", kind, key),
             Some(doc) => query!(
                 "INSERT INTO records (cluster, kind, key, case_id, pending, doc, seal) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
@@ -30,69 +30,72 @@ pub fn write(tx: &mut dyn Transaction, writes: &[RecordWrite]) -> Result<(), Sto
                 case.map(|case| case.0),
                 i64::from(*pending),
                 doc,
-                sealed(kind, key, doc),
+                record_checksum(kind, key, doc),
             ),
         })
     })
 }
 
-pub fn documents(tx: &mut dyn Transaction, kind: &str, select: &Select) -> Result<Vec<String>, StoreError> {
-    let rows = tx.rows(match select {
-        Select::All => select!("AND kind = ?2", kind),
-        Select::Key(key) => select!("AND kind = ?2 AND key = ?3", kind, key),
-        Select::Prefix(first) => {
+pub fn load_documents(
+    tx: &mut dyn SqlTransaction,
+    kind: &str,
+    select: &RecordFilter,
+) -> Result<Vec<String>, StoreError> {
+    let rows = tx.query_rows(match select {
+        RecordFilter::All => select!("AND kind = ?2", kind),
+        RecordFilter::Key(key) => select!("AND kind = ?2 AND key = ?3", kind, key),
+        RecordFilter::Prefix(first) => {
             select!("AND kind = ?2 AND key >= ?3 AND key < ?4", kind, first, format!("{first}{}", char::MAX))
         }
-        Select::OfCase(case) => select!("AND kind = ?2 AND case_id = ?3", kind, case.0),
-        Select::Pending => pending(kind),
+        RecordFilter::OfCase(case) => select!("AND kind = ?2 AND case_id = ?3", kind, case.0),
+        RecordFilter::Pending => select_pending(kind),
     })?;
-    rows.iter().map(|row| document(row).map(str::to_owned)).collect()
+    rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
 }
 
-pub fn of_open_cases() -> Query {
+pub fn select_for_open_cases() -> SqlQuery {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
 }
 
-pub fn of_kinds([first, second, third]: [&str; 3]) -> Query {
+pub fn select_by_kinds([first, second, third]: [&str; 3]) -> SqlQuery {
     select!("AND kind IN (?2, ?3, ?4)", first, second, third)
 }
 
-pub fn pending(kind: &str) -> Query {
+pub fn select_pending(kind: &str) -> SqlQuery {
     select!("AND kind = ?2 AND pending = 1", kind)
 }
 
-/// The records of one kind among these rows.
-pub fn read<R: Record>(rows: &[Row]) -> Result<Vec<R>, StoreError> {
+/// Parses the rows of kind `R` and skips all others.
+pub fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreError> {
     let mut all = Vec::new();
     for row in rows {
-        if row.text(0)? == R::KIND {
-            all.push(from_json(&format!("{} {}", R::KIND, row.text(1)?), document(row)?)?);
+        if row.get_text(0)? == R::KIND {
+            all.push(from_json(&format!("{} {}", R::KIND, row.get_text(1)?), verified_document(row)?)?);
         }
     }
     Ok(all)
 }
 
-/// Compares every seal.
-pub fn verify(tx: &mut dyn Transaction) -> Result<(), StoreError> {
-    tx.each(select!(""), &mut |row| document(row).map(drop))
+pub fn verify_checksums(tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
+    tx.for_each_row(select!(""), &mut |row| verified_document(row).map(drop))
 }
 
-/// Those of cases that closed before `horizon`.
-pub fn forget(horizon: &str) -> Query {
+/// The statement that deletes the records of cases closed before `horizon`.
+pub fn pruning_query(horizon: &str) -> SqlQuery {
     query!(
         "DELETE FROM records WHERE cluster = ?1 AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at < ?2)",
         horizon,
     )
 }
 
-fn document(row: &Row) -> Result<&str, StoreError> {
-    let (kind, key, doc) = (row.text(0)?, row.text(1)?, row.text(2)?);
-    match row.bytes(3)? == sealed(kind, key, doc) {
+fn verified_document(row: &SqlRow) -> Result<&str, StoreError> {
+    let (kind, key, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);
+    match row.get_bytes(3)? == record_checksum(kind, key, doc) {
         true => Ok(doc),
-        false => Err(StoreError::spoilt(format!("{kind} {key}"))),
+        false => Err(StoreError::corrupt_row(format!("{kind} {key}"))),
     }
 }
 
-fn sealed(kind: &str, key: &str, doc: &str) -> Seal {
-    seal(&[Some(kind), Some(key), Some(doc)])
+fn record_checksum(kind: &str, key: &str, doc: &str) -> RowChecksum {
+    checksum_columns(&[Some(kind), Some(key), Some(doc)])
 }

@@ -1,41 +1,41 @@
-//! What people ask for, and the answers.
+//! The `requests` table: operators' requests and the loop's replies.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::RequestId;
-use pitlane_model::request::{Reply, Request};
+use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::time::Time;
 
-use super::documents::{from_json, stamp, to_json};
+use super::checksum::request_checksum;
+use super::documents::{format_timestamp, from_json, to_json};
 use super::error::StoreError;
-use super::seal::of_request;
-use super::sql::{Query, Row, Transaction, query};
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 use super::work_orders;
 
-/// Requests without an answer. The loop answers within a turn; a thousand waiting mean that it stands still.
+/// The limit on unanswered requests. The loop answers within a turn, so a backlog this large means that it has stalled.
 const WAITING_MAX: usize = 1000;
 
-/// Stores a request, once. The same person may ask the same again under the same id.
-pub fn ask(tx: &mut dyn Transaction, request: &Request) -> Result<(), StoreError> {
+/// Stores a request. Repeating the same request with the same id and author has no effect.
+pub fn save_request(tx: &mut dyn SqlTransaction, request: &OperatorRequest) -> Result<(), StoreError> {
     let what = format!("request {}", request.id);
     if let Some(row) =
-        tx.row(query!("SELECT doc FROM requests WHERE cluster = ?1 AND id = ?2", &request.id.0))?
+        tx.query_first_row(query!("SELECT doc FROM requests WHERE cluster = ?1 AND id = ?2", &request.id.0))?
     {
-        let known: Request = from_json(&what, row.text(0)?)?;
+        let known: OperatorRequest = from_json(&what, row.get_text(0)?)?;
         let same = known.by == request.by && known.ask == request.ask;
-        return if same { Ok(()) } else { Err(StoreError::OtherRequest(request.id.clone())) };
+        return if same { Ok(()) } else { Err(StoreError::RequestIdReused(request.id.clone())) };
     }
-    let waiting = tx.rows(query!(
+    let waiting = tx.query_rows(query!(
         "SELECT id FROM requests WHERE cluster = ?1 AND replied_at IS NULL LIMIT ?2",
         WAITING_MAX,
     ))?;
     if waiting.len() >= WAITING_MAX {
         return Err(StoreError::TooManyRequests(waiting.len()));
     }
-    let (at, doc) = (stamp(request.at), to_json(&what, request)?);
-    let seal = of_request(&request.id.0, &at, &doc);
-    tx.wake();
-    tx.write(query!(
+    let (at, doc) = (format_timestamp(request.at), to_json(&what, request)?);
+    let seal = request_checksum(&request.id.0, &at, &doc);
+    tx.request_wake();
+    tx.execute(query!(
         "INSERT INTO requests (cluster, id, at, doc, seal) VALUES (?1, ?2, ?3, ?4, ?5)",
         &request.id.0,
         at,
@@ -44,53 +44,52 @@ pub fn ask(tx: &mut dyn Transaction, request: &Request) -> Result<(), StoreError
     ))
 }
 
-pub fn reply(tx: &mut dyn Transaction, id: &RequestId) -> Result<Option<Reply>, StoreError> {
-    let row = tx.row(query!("SELECT reply FROM requests WHERE cluster = ?1 AND id = ?2", &id.0))?;
-    let doc = row.as_ref().map(|row| row.maybe_text(0)).transpose()?.flatten();
+pub fn load_reply(tx: &mut dyn SqlTransaction, id: &RequestId) -> Result<Option<RequestReply>, StoreError> {
+    let row = tx.query_first_row(query!("SELECT reply FROM requests WHERE cluster = ?1 AND id = ?2", &id.0))?;
+    let doc = row.as_ref().map(|row| row.get_optional_text(0)).transpose()?.flatten();
     doc.map(|doc| from_json(&format!("the reply to request {id}"), doc)).transpose()
 }
 
-pub fn unanswered() -> Query {
+pub fn select_unanswered() -> SqlQuery {
     query!("SELECT id, at, doc, seal FROM requests WHERE cluster = ?1 AND replied_at IS NULL ORDER BY at, id")
 }
 
-/// From the columns id, at, doc and seal.
-pub fn read(rows: &[Row]) -> Result<Vec<Request>, StoreError> {
-    let one = |row: &Row| {
-        let (id, at, doc) = (row.text(0)?, row.text(1)?, row.text(2)?);
+/// Parses rows with the columns id, at, doc and seal.
+pub fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, StoreError> {
+    let one = |row: &SqlRow| {
+        let (id, at, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);
         let what = format!("request {id}");
-        if row.maybe_bytes(3)?.is_some_and(|seal| seal != of_request(id, at, doc)) {
-            return Err(StoreError::spoilt(what));
+        if row.get_optional_bytes(3)?.is_some_and(|seal| seal != request_checksum(id, at, doc)) {
+            return Err(StoreError::corrupt_row(what));
         }
         from_json(&what, doc)
     };
     rows.iter().map(one).collect()
 }
 
-/// Answers requests, each once.
+/// Stores the replies. Each request can be answered only once.
 ///
 /// # Errors
-/// [`StoreError::Conflict`]: one is answered already, or was never made.
-pub fn answer(
-    tx: &mut dyn Transaction,
-    replies: &BTreeMap<RequestId, Reply>,
+/// [`StoreError::Conflict`] if a request is already answered or does not exist.
+pub fn save_replies(
+    tx: &mut dyn SqlTransaction,
+    replies: &BTreeMap<RequestId, RequestReply>,
     at: Time,
 ) -> Result<(), StoreError> {
-    let find = |id: &RequestId| {
-        query!("SELECT doc FROM requests WHERE cluster = ?1 AND id = ?2 AND reply IS NULL", &id.0)
-    };
-    let waiting = tx.ask(replies.keys().map(find).collect())?;
+    let find =
+        |id: &RequestId| query!("SELECT doc FROM requests WHERE cluster = ?1 AND id = ?2 AND reply IS NULL", &id.0);
+    let waiting = tx.query_batch(replies.keys().map(find).collect())?;
     for ((id, reply), found) in replies.iter().zip(waiting) {
         let request = found.first().ok_or(StoreError::Conflict)?;
-        let request: Request = from_json(&format!("request {id}"), request.text(0)?)?;
-        tx.write(query!(
+        let request: OperatorRequest = from_json(&format!("request {id}"), request.get_text(0)?)?;
+        tx.execute(query!(
             "UPDATE requests SET reply = ?3, replied_at = ?4, seal = NULL WHERE cluster = ?1 AND id = ?2",
             &id.0,
             to_json(&format!("the reply to request {id}"), reply)?,
-            stamp(at),
+            format_timestamp(at),
         ))?;
-        if matches!(reply, Reply::Accepted { .. }) {
-            work_orders::claim_done(tx, &request)?;
+        if matches!(reply, RequestReply::Accepted { .. }) {
+            work_orders::apply_done_request(tx, &request)?;
         }
     }
     Ok(())

@@ -1,235 +1,235 @@
-//! Statements and rows, the same for every database that pitlane remembers in.
+//! Statements, rows and transactions, independent of the database.
 //!
-//! A statement has one text. `?1` is the name of the cluster, which [`Transaction`] puts in; the statement's own values begin with
-//! `?2`. What a database spells otherwise is translated where that database is.
+//! Each statement has one text for all databases. `?1` is the cluster's name, which [`SqlTransaction`] binds; the
+//! statement's own values begin at `?2`. Each backend translates what its SQL dialect spells differently.
 
 use super::error::StoreError;
 
-/// A statement with its values. The text is a constant: what comes from outside is only ever a value.
+/// An SQL statement with its parameters. The text is a constant, so external input can only be a parameter.
 #[derive(Clone, Debug)]
-pub struct Query {
+pub struct SqlQuery {
     pub text: &'static str,
-    pub values: Vec<Value>,
-    /// The rows stay as they are read until the transaction ends. Only where others can write.
+    pub values: Vec<SqlValue>,
+    /// Locks the selected rows until the transaction ends. Has an effect only in databases with concurrent writers.
     pub for_update: bool,
 }
 
-/// A statement and its values in their order.
+/// Builds a statement from its text and its parameters, which are bound from `?2` on.
 macro_rules! query {
     ($text:expr $(, $value:expr)* $(,)?) => {
-        $crate::store::sql::Query {
+        $crate::store::sql::SqlQuery {
             text: $text,
-            values: vec![$($crate::store::sql::Value::from($value)),*],
+            values: vec![$($crate::store::sql::SqlValue::from($value)),*],
             for_update: false,
         }
     };
 }
 pub(super) use query;
 
-impl Query {
+impl SqlQuery {
     pub fn for_update(self) -> Self {
         Self { for_update: true, ..self }
     }
 }
 
-/// What stands in a column.
+/// The value of a column or a parameter.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Value {
+pub enum SqlValue {
     Text(String),
     Number(i64),
     Flag(bool),
     Bytes(Vec<u8>),
-    Null(Kind),
+    Null(NullType),
 }
 
-/// Some databases want to know of what kind it is that is missing.
+/// The column type of a NULL, which some databases require.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum NullType {
     Text,
     Number,
     Bytes,
 }
 
-impl From<&str> for Value {
+impl From<&str> for SqlValue {
     fn from(text: &str) -> Self {
         Self::Text(text.to_owned())
     }
 }
 
-impl From<&String> for Value {
+impl From<&String> for SqlValue {
     fn from(text: &String) -> Self {
         Self::Text(text.clone())
     }
 }
 
-impl From<String> for Value {
+impl From<String> for SqlValue {
     fn from(text: String) -> Self {
         Self::Text(text)
     }
 }
 
-impl From<Option<String>> for Value {
+impl From<Option<String>> for SqlValue {
     fn from(text: Option<String>) -> Self {
-        text.map_or(Self::Null(Kind::Text), Self::Text)
+        text.map_or(Self::Null(NullType::Text), Self::Text)
     }
 }
 
-impl From<i64> for Value {
+impl From<i64> for SqlValue {
     fn from(number: i64) -> Self {
         Self::Number(number)
     }
 }
 
-/// A number that the database cannot count to is in no row of it.
-impl From<u64> for Value {
+/// Saturates at `i64::MAX`: no stored row has a larger number.
+impl From<u64> for SqlValue {
     fn from(number: u64) -> Self {
         Self::Number(i64::try_from(number).unwrap_or(i64::MAX))
     }
 }
 
-impl From<usize> for Value {
+impl From<usize> for SqlValue {
     fn from(number: usize) -> Self {
         Self::from(number as u64)
     }
 }
 
-impl From<Option<u64>> for Value {
+impl From<Option<u64>> for SqlValue {
     fn from(number: Option<u64>) -> Self {
-        number.map_or(Self::Null(Kind::Number), Self::from)
+        number.map_or(Self::Null(NullType::Number), Self::from)
     }
 }
 
-impl From<bool> for Value {
+impl From<bool> for SqlValue {
     fn from(flag: bool) -> Self {
         Self::Flag(flag)
     }
 }
 
-impl From<&[u8]> for Value {
+impl From<&[u8]> for SqlValue {
     fn from(bytes: &[u8]) -> Self {
         Self::Bytes(bytes.to_vec())
     }
 }
 
-impl From<[u8; 32]> for Value {
+impl From<[u8; 32]> for SqlValue {
     fn from(hash: [u8; 32]) -> Self {
         Self::Bytes(hash.to_vec())
     }
 }
 
-/// What a statement found: its columns by their place.
+/// A result row, with its columns accessed by index.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Row(pub Vec<Value>);
+pub struct SqlRow(pub Vec<SqlValue>);
 
-impl Row {
-    pub fn text(&self, column: usize) -> Result<&str, StoreError> {
-        self.maybe_text(column)?.ok_or_else(|| unlike(column))
+impl SqlRow {
+    pub fn get_text(&self, column: usize) -> Result<&str, StoreError> {
+        self.get_optional_text(column)?.ok_or_else(|| column_type_error(column))
     }
 
-    pub fn maybe_text(&self, column: usize) -> Result<Option<&str>, StoreError> {
+    pub fn get_optional_text(&self, column: usize) -> Result<Option<&str>, StoreError> {
         match self.0.get(column) {
-            Some(Value::Text(text)) => Ok(Some(text)),
-            Some(Value::Null(_)) => Ok(None),
-            _ => Err(unlike(column)),
+            Some(SqlValue::Text(text)) => Ok(Some(text)),
+            Some(SqlValue::Null(_)) => Ok(None),
+            _ => Err(column_type_error(column)),
         }
     }
 
-    pub fn number(&self, column: usize) -> Result<i64, StoreError> {
+    pub fn get_i64(&self, column: usize) -> Result<i64, StoreError> {
         match self.0.get(column) {
-            Some(Value::Number(number)) => Ok(*number),
-            _ => Err(unlike(column)),
+            Some(SqlValue::Number(number)) => Ok(*number),
+            _ => Err(column_type_error(column)),
         }
     }
 
-    /// A number that is never written below zero. One that is was changed, and zero would be a guess.
-    pub fn count(&self, column: usize) -> Result<u64, StoreError> {
-        u64::try_from(self.number(column)?).map_err(|_| unlike(column))
+    /// Reads a number that is never written as negative. A negative value means corruption, and is an error.
+    pub fn get_u64(&self, column: usize) -> Result<u64, StoreError> {
+        u64::try_from(self.get_i64(column)?).map_err(|_| column_type_error(column))
     }
 
-    pub fn maybe_count(&self, column: usize) -> Result<Option<u64>, StoreError> {
+    pub fn get_optional_u64(&self, column: usize) -> Result<Option<u64>, StoreError> {
         match self.0.get(column) {
-            Some(Value::Null(_)) => Ok(None),
-            _ => self.count(column).map(Some),
+            Some(SqlValue::Null(_)) => Ok(None),
+            _ => self.get_u64(column).map(Some),
         }
     }
 
-    pub fn bytes(&self, column: usize) -> Result<&[u8], StoreError> {
-        self.maybe_bytes(column)?.ok_or_else(|| unlike(column))
+    pub fn get_bytes(&self, column: usize) -> Result<&[u8], StoreError> {
+        self.get_optional_bytes(column)?.ok_or_else(|| column_type_error(column))
     }
 
-    pub fn maybe_bytes(&self, column: usize) -> Result<Option<&[u8]>, StoreError> {
+    pub fn get_optional_bytes(&self, column: usize) -> Result<Option<&[u8]>, StoreError> {
         match self.0.get(column) {
-            Some(Value::Bytes(bytes)) => Ok(Some(bytes)),
-            Some(Value::Null(_)) => Ok(None),
-            _ => Err(unlike(column)),
+            Some(SqlValue::Bytes(bytes)) => Ok(Some(bytes)),
+            Some(SqlValue::Null(_)) => Ok(None),
+            _ => Err(column_type_error(column)),
         }
     }
 }
 
-fn unlike(column: usize) -> StoreError {
-    StoreError::document("a stored row", format!("its column {column} holds what was never written there"))
+fn column_type_error(column: usize) -> StoreError {
+    StoreError::invalid_document("a stored row", format!("its column {column} holds what was never written there"))
 }
 
-/// A transaction that has begun. It stays only if the work that it was given to ends well.
-pub trait Transaction {
-    /// The answers, in the order of the questions. What was written before is in them.
-    fn ask(&mut self, queries: Vec<Query>) -> Result<Vec<Vec<Row>>, StoreError>;
+/// An open transaction. It is committed only if the closure that receives it returns `Ok`.
+pub trait SqlTransaction {
+    /// Runs the queries and returns their rows in the same order. They see this transaction's earlier writes.
+    fn query_batch(&mut self, queries: Vec<SqlQuery>) -> Result<Vec<Vec<SqlRow>>, StoreError>;
 
-    /// As [`Transaction::ask`], one row after the other, for answers that are too long to be held whole.
-    fn each(
+    /// Calls `row` for each result row, for results that are too large to hold in memory.
+    fn for_each_row(
         &mut self,
-        query: Query,
-        row: &mut dyn FnMut(&Row) -> Result<(), StoreError>,
+        query: SqlQuery,
+        row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        self.rows(query)?.iter().try_for_each(row)
+        self.query_rows(query)?.iter().try_for_each(row)
     }
 
-    /// Done at the latest when the transaction ends.
-    fn write(&mut self, query: Query) -> Result<(), StoreError>;
+    /// Executes a statement without a result. It may be deferred until the next query or the commit.
+    fn execute(&mut self, query: SqlQuery) -> Result<(), StoreError>;
 
-    /// Something came in that a decision is to be made from. Other instances hear of it when it is stored.
-    fn wake(&mut self) {}
+    /// Signals that this transaction stores input for a decision. Other instances see the signal after the commit.
+    fn request_wake(&mut self) {}
 
-    /// The answer to one question.
-    fn rows(&mut self, query: Query) -> Result<Vec<Row>, StoreError> {
-        Ok(self.ask(vec![query])?.pop().unwrap_or_default())
+    /// Runs one query and returns its rows.
+    fn query_rows(&mut self, query: SqlQuery) -> Result<Vec<SqlRow>, StoreError> {
+        Ok(self.query_batch(vec![query])?.pop().unwrap_or_default())
     }
 
-    /// Its first row, where one is enough.
-    fn row(&mut self, query: Query) -> Result<Option<Row>, StoreError> {
-        Ok(self.rows(query)?.into_iter().next())
+    /// Runs one query and returns its first row.
+    fn query_first_row(&mut self, query: SqlQuery) -> Result<Option<SqlRow>, StoreError> {
+        Ok(self.query_rows(query)?.into_iter().next())
     }
 }
 
-/// For what a transaction is.
+/// The purpose of a transaction, which determines its isolation, its timeout and whether it needs the lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Access {
-    /// One snapshot: what is read was true together.
+pub enum TransactionMode {
+    /// Reads one consistent snapshot.
     Read,
-    /// The same, for a person who waits while everything is read.
+    /// Like `Read`, with a long timeout for operator commands that read everything.
     ReadAll,
-    /// What comes from outside: any instance takes it in.
-    TakeIn,
-    /// Everything of a cluster that is moved in, for a person who waits.
-    TakeAllIn,
-    /// Only by the instance that holds the cluster.
+    /// Stores external input. Any instance may do this.
+    Ingest,
+    /// Imports a whole cluster, with a long timeout.
+    Import,
+    /// A write that only the instance that holds the cluster's lease may make.
     Decide,
 }
 
-/// Where one cluster's rows are.
-pub trait Database: Send + Sync + 'static {
-    /// Runs `work` in a transaction, and returns when that has ended for good. It may be run again where another transaction
-    /// came in between: only what is in the database may tell it what to do.
-    fn run<T, F>(
+/// A database that holds one cluster's rows.
+pub trait SqlDatabase: Send + Sync + 'static {
+    /// Runs `work` in a transaction and returns after the commit or rollback. `work` is rerun after a conflict with
+    /// another transaction, so it must keep no state outside the database.
+    fn run_transaction<T, F>(
         &self,
-        access: Access,
+        access: TransactionMode,
         doing: &'static str,
         work: F,
     ) -> impl Future<Output = Result<T, StoreError>> + Send
     where
         T: Send + 'static,
-        F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static;
+        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static;
 
-    /// As [`pitlane_ports::Store::written`].
-    fn written(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
+    /// As [`pitlane_ports::Store::write_counter`].
+    fn write_count(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
 }

@@ -1,43 +1,44 @@
-//! One cluster's memory behind the ports, wherever its rows are. Every promise of [`Store`] is kept here, once.
+//! Implements the store's ports for one cluster on top of any database, so that the guarantees of [`StorePort`] are
+//! implemented only once.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
-use pitlane_model::alert::{Episode, EpisodeKey, Episodes, Listed};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
 use pitlane_model::note::Note;
-use pitlane_model::notice::{ChannelName, NoticeId, Undelivered};
-use pitlane_model::rates::{Measured, Rates};
-use pitlane_model::record::{RecordWrite, Select};
-use pitlane_model::request::{Reply, Request};
-use pitlane_model::seen::Trouble;
-use pitlane_model::shown::Unreadable;
-use pitlane_model::state::{Decision, State};
-use pitlane_model::step::{Attempt, Outcome, StepId};
+use pitlane_model::notice::{ChannelName, NoticeId, UndeliveredNotice};
+use pitlane_model::rates::{MeasuredMigration, MigrationRates};
+use pitlane_model::record::{RecordFilter, RecordWrite};
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::seen::PortError;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_ports::{Archive, Clock, Ingested, Outbox, Records, Store, Uncommitted};
+use pitlane_model::views::UnreadableDeliveries;
+use pitlane_ports::{ArchivePort, Clock, CommitError, IngestCounts, NoticeOutbox, RecordPort, StorePort};
 
-use super::chain::Head;
 use super::error::StoreError;
-use super::forget::{self, Keep};
-use super::inspect::{self, Inspected};
+use super::hash_chain::JournalHead;
+use super::inspect::{self, InspectionReport};
+use super::pruning::{self, RetentionPeriods};
 use super::rates::RatesCache;
-use super::sql::{Access, Database, Transaction};
-use super::work_orders::Board;
-use super::{episodes, journal, measured, notices, records, requests, state, steps, unreadable};
+use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
+use super::work_orders::TicketBoard;
+use super::{episodes, journal, measurements, notices, records, requests, state, steps, unreadable};
 
-/// Cheap to clone.
+/// One cluster's store in the database `D`. Cheap to clone.
 pub struct SqlStore<D> {
-    shared: Arc<Shared<D>>,
+    shared: Arc<SqlStoreInner<D>>,
 }
 
-struct Shared<D> {
+struct SqlStoreInner<D> {
     database: Arc<D>,
     clock: Arc<dyn Clock>,
     rates: RatesCache,
-    keep: Mutex<Keep>,
+    retention: Mutex<RetentionPeriods>,
 }
 
 impl<D> Clone for SqlStore<D> {
@@ -46,10 +47,10 @@ impl<D> Clone for SqlStore<D> {
     }
 }
 
-impl<D: Database> SqlStore<D> {
+impl<D: SqlDatabase> SqlStore<D> {
     pub(super) fn new(database: D, clock: Arc<dyn Clock>) -> Self {
-        let (rates, keep) = Default::default();
-        Self { shared: Arc::new(Shared { database: Arc::new(database), clock, rates, keep }) }
+        let (rates, retention) = Default::default();
+        Self { shared: Arc::new(SqlStoreInner { database: Arc::new(database), clock, rates, retention }) }
     }
 
     #[cfg(test)]
@@ -57,121 +58,131 @@ impl<D: Database> SqlStore<D> {
         &self.shared.database
     }
 
-    /// The built-in ticket system in the same database.
-    pub fn board(&self) -> Board<D> {
-        Board { database: Arc::clone(&self.shared.database), clock: Arc::clone(&self.shared.clock) }
+    /// Returns the built-in ticket system, which uses the same database.
+    pub fn ticket_board(&self) -> TicketBoard<D> {
+        TicketBoard { database: Arc::clone(&self.shared.database), clock: Arc::clone(&self.shared.clock) }
     }
 
-    /// How long closed cases and the journal are kept; for ever if this is never called.
-    pub fn keep(&self, keep: Keep) {
-        *self.shared.keep.lock().unwrap_or_else(PoisonError::into_inner) = keep;
+    /// Sets how long closed cases and the journal are kept. The default is forever.
+    pub fn set_retention(&self, keep: RetentionPeriods) {
+        *self.shared.retention.lock().unwrap_or_else(PoisonError::into_inner) = keep;
     }
 
-    /// Walks the journal's hash chain; the head it returns may be noted elsewhere.
+    /// Verifies the journal's hash chain and returns its head, which can be recorded elsewhere for later comparison.
     ///
     /// # Errors
-    /// [`StoreError::Journal`] names the first entry that does not fit.
-    pub async fn verify(&self) -> Result<Head, StoreError> {
-        self.run(Access::ReadAll, "verifying the journal", |tx| journal::verify(tx, |_| Ok(()))).await
+    /// [`StoreError::Journal`] names the first entry that breaks the chain.
+    pub async fn verify_journal(&self) -> Result<JournalHead, StoreError> {
+        self.run_transaction(TransactionMode::ReadAll, "verifying the journal", |tx| {
+            journal::verify_chain(tx, |_| Ok(()))
+        })
+        .await
     }
 
-    /// The journal as lines of JSON with their hashes, of one case or all, after a number: at most so many.
+    /// Exports up to `limit` journal entries numbered above `after` as JSON lines with their hashes, for one case or
+    /// for all.
     ///
     /// # Errors
     /// The database could not be read.
-    pub async fn lines(
+    pub async fn export_journal_lines(
         &self,
         case: Option<CaseId>,
         after: u64,
         limit: usize,
     ) -> Result<Vec<(u64, String)>, StoreError> {
-        let read = move |tx: &mut dyn Transaction| journal::lines(tx, case, after, limit);
-        self.run(Access::Read, "reading the journal", read).await
+        let read = move |tx: &mut dyn SqlTransaction| journal::export_json_lines(tx, case, after, limit);
+        self.run_transaction(TransactionMode::Read, "reading the journal", read).await
     }
 
-    /// Reads everything that is stored of the cluster, without changing it.
+    /// Reads and verifies everything that is stored for the cluster, without changing it.
     ///
     /// # Errors
-    /// The first thing that is wrong.
-    pub async fn inspect(&self) -> Result<Inspected, StoreError> {
-        self.run(Access::ReadAll, "inspecting the store", inspect::inspect).await
+    /// The first problem found.
+    pub async fn inspect_contents(&self) -> Result<InspectionReport, StoreError> {
+        self.run_transaction(TransactionMode::ReadAll, "inspecting the store", inspect::inspect_store).await
     }
 
-    async fn run<T, F>(&self, access: Access, doing: &'static str, work: F) -> Result<T, StoreError>
+    async fn run_transaction<T, F>(
+        &self,
+        access: TransactionMode,
+        doing: &'static str,
+        work: F,
+    ) -> Result<T, StoreError>
     where
         T: Send + 'static,
-        F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static,
+        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
-        self.shared.database.run(access, doing, work).await
+        self.shared.database.run_transaction(access, doing, work).await
     }
 
-    /// What is remembered, and whether some of it is to be forgotten.
-    async fn read(&self, now: Time) -> Result<(State, bool), StoreError> {
-        let load = move |tx: &mut dyn Transaction| {
-            let (state, meta) = state::load(tx, now)?;
-            Ok((state, forget::due(&meta, now)))
+    /// Returns the stored state, and whether pruning is due.
+    async fn read_state(&self, now: Time) -> Result<(StoredState, bool), StoreError> {
+        let load = move |tx: &mut dyn SqlTransaction| {
+            let (state, meta) = state::load_state(tx, now)?;
+            Ok((state, pruning::is_pruning_due(&meta, now)))
         };
-        self.run(Access::Read, "loading", load).await
+        self.run_transaction(TransactionMode::Read, "loading", load).await
     }
 
-    /// Old rows cost room, not truth: where they cannot be forgotten, the turn goes on.
-    async fn forget(&self, now: Time) {
-        let keep = *self.shared.keep.lock().unwrap_or_else(PoisonError::into_inner);
-        let forget = move |tx: &mut dyn Transaction| forget::forget(tx, keep, now);
-        match self.run(Access::Decide, "forgetting what is old", forget).await {
-            // The instance that decides forgets, too.
+    /// Prunes expired rows. A failure is only logged: old rows take space but do not affect decisions.
+    async fn prune_expired(&self, now: Time) {
+        let keep = *self.shared.retention.lock().unwrap_or_else(PoisonError::into_inner);
+        let forget = move |tx: &mut dyn SqlTransaction| pruning::prune_expired(tx, keep, now);
+        match self.run_transaction(TransactionMode::Decide, "forgetting what is old", forget).await {
+            // Without the lease there is nothing to do: its holder prunes.
             Ok(()) | Err(StoreError::Fenced(_)) => {}
-            Err(error) => tracing::warn!("old entries could not be forgotten: {}", error.chain()),
+            Err(error) => tracing::warn!("old entries could not be forgotten: {}", error.full_message()),
         }
     }
 
-    /// How fast guests move. A forecast is never worth a turn: what cannot be read was never measured.
-    async fn rates(&self, now: Time) -> Rates {
-        if let Some(known) = self.shared.rates.at(now) {
+    /// The migration rates. Unreadable measurements count as absent, because a forecast must never fail a turn.
+    async fn load_migration_rates(&self, now: Time) -> MigrationRates {
+        if let Some(known) = self.shared.rates.cached_rates(now) {
             return known;
         }
-        match self.run(Access::Read, "reading measurements", measured::read).await {
-            Ok(all) => self.shared.rates.learn(&all, now),
+        match self.run_transaction(TransactionMode::Read, "reading measurements", measurements::load_measurements).await
+        {
+            Ok(all) => self.shared.rates.recompute_rates(&all, now),
             Err(error) => {
-                tracing::warn!("measurements could not be read: {}", error.chain());
-                Rates::default()
+                tracing::warn!("measurements could not be read: {}", error.full_message());
+                MigrationRates::default()
             }
         }
     }
 }
 
 #[async_trait]
-impl<D: Database> Store for SqlStore<D> {
-    async fn load(&self) -> Result<State, Trouble> {
+impl<D: SqlDatabase> StorePort for SqlStore<D> {
+    async fn load_state(&self) -> Result<StoredState, PortError> {
         let now = self.shared.clock.now();
-        // Nothing is decided while the disk refuses what would be decided.
-        self.shared.database.written().await?;
-        let (mut state, old) = self.read(now).await?;
-        if old {
-            self.forget(now).await;
-            // What was just forgotten must not be decided from.
-            state = self.read(now).await?.0;
+        // This fails while the disk refuses writes, so that no decision is made that could not be saved.
+        self.shared.database.write_count().await?;
+        let (mut state, pruning_due) = self.read_state(now).await?;
+        if pruning_due {
+            self.prune_expired(now).await;
+            // Read again, so that the decision does not use rows that were just deleted.
+            state = self.read_state(now).await?.0;
         }
-        Ok(State { rates: self.rates(now).await, ..state })
+        Ok(StoredState { rates: self.load_migration_rates(now).await, ..state })
     }
 
-    async fn snapshot(&self) -> Result<State, Trouble> {
+    async fn load_state_read_only(&self) -> Result<StoredState, PortError> {
         let now = self.shared.clock.now();
-        let (state, _) = self.read(now).await?;
-        Ok(State { rates: self.rates(now).await, ..state })
+        let (state, _) = self.read_state(now).await?;
+        Ok(StoredState { rates: self.load_migration_rates(now).await, ..state })
     }
 
-    async fn written(&self) -> Result<Option<u64>, Trouble> {
-        Ok(self.shared.database.written().await?)
+    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
+        Ok(self.shared.database.write_count().await?)
     }
 
-    async fn episodes(&self, since: Time) -> Result<Episodes, Trouble> {
-        let read = move |tx: &mut dyn Transaction| episodes::since(tx, since);
-        Ok(self.run(Access::Read, "reading the episodes", read).await?.into())
+    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
+        let read = move |tx: &mut dyn SqlTransaction| episodes::load_episodes_since(tx, since);
+        Ok(self.run_transaction(TransactionMode::Read, "reading the episodes", read).await?.into())
     }
 
-    async fn commit(&self, decision: &Decision, at: Time) -> Result<(), Uncommitted> {
-        let decision = Decision {
+    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
+        let decision = TurnDecision {
             cases: decision.cases.clone(),
             notes: decision.notes.clone(),
             notices: decision.notices.clone(),
@@ -179,135 +190,141 @@ impl<D: Database> Store for SqlStore<D> {
             steps: decision.steps.clone(),
             replies: decision.replies.clone(),
             pause: decision.pause.clone(),
-            ..Decision::default()
+            ..TurnDecision::default()
         };
-        // Nothing to write costs no wait for the disk.
-        if decision == Decision::default() {
+        // Skip the transaction and its disk sync if there is nothing to write.
+        if decision == TurnDecision::default() {
             return Ok(());
         }
-        let write = move |tx: &mut dyn Transaction| state::commit(tx, &decision, at);
-        Ok(self.run(Access::Decide, "committing a decision", write).await?)
+        let write = move |tx: &mut dyn SqlTransaction| state::save_decision(tx, &decision, at);
+        Ok(self.run_transaction(TransactionMode::Decide, "committing a decision", write).await?)
     }
 
-    async fn record(&self, step: &StepId, at: Time, outcome: &Outcome) -> Result<(), Trouble> {
+    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
         let (step, outcome) = (step.clone(), outcome.clone());
-        let write = move |tx: &mut dyn Transaction| steps::record(tx, &step, at, &outcome);
-        Ok(self.run(Access::Decide, "recording a step", write).await?)
+        let write = move |tx: &mut dyn SqlTransaction| steps::record_outcome(tx, &step, at, &outcome);
+        Ok(self.run_transaction(TransactionMode::Decide, "recording a step", write).await?)
     }
 
-    async fn ingest(&self, alerts: Vec<Episode>) -> Result<Ingested, Trouble> {
+    async fn ingest_alerts(&self, alerts: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
         if alerts.is_empty() {
-            return Ok(Ingested::default());
+            return Ok(IngestCounts::default());
         }
-        let write = move |tx: &mut dyn Transaction| episodes::deliver(tx, &alerts);
-        Ok(self.run(Access::TakeIn, "storing alerts", write).await?)
+        let write = move |tx: &mut dyn SqlTransaction| episodes::ingest_alerts(tx, &alerts);
+        Ok(self.run_transaction(TransactionMode::Ingest, "storing alerts", write).await?)
     }
 
-    async fn level(&self, listed: Vec<Listed>, gone: Vec<EpisodeKey>, at: Time) -> Result<Ingested, Trouble> {
+    async fn sync_active_alerts(
+        &self,
+        listed: Vec<ListedAlert>,
+        gone: Vec<EpisodeKey>,
+        at: Time,
+    ) -> Result<IngestCounts, PortError> {
         if listed.is_empty() && gone.is_empty() {
-            return Ok(Ingested::default());
+            return Ok(IngestCounts::default());
         }
-        // By the instance that decides: a list of long ago must not come after a newer one.
-        let write = move |tx: &mut dyn Transaction| episodes::level(tx, &listed, &gone, at);
-        Ok(self.run(Access::Decide, "storing what fires", write).await?)
+        // Requires the lease, so that a former holder's outdated list cannot overwrite a newer one.
+        let write = move |tx: &mut dyn SqlTransaction| episodes::sync_active_alerts(tx, &listed, &gone, at);
+        Ok(self.run_transaction(TransactionMode::Decide, "storing what fires", write).await?)
     }
 
-    async fn poison(&self, body: &[u8], why: &str, at: Time) -> Result<(), Trouble> {
-        let (stored, size, why) = (unreadable::beginning(body).to_vec(), body.len(), why.to_owned());
-        let write = move |tx: &mut dyn Transaction| unreadable::keep(tx, &stored, size, &why, at);
-        Ok(self.run(Access::TakeIn, "storing an unreadable delivery", write).await?)
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        let (stored, size, why) = (unreadable::truncate_body(body).to_vec(), body.len(), why.to_owned());
+        let write = move |tx: &mut dyn SqlTransaction| unreadable::save_unreadable(tx, &stored, size, &why, at);
+        Ok(self.run_transaction(TransactionMode::Ingest, "storing an unreadable delivery", write).await?)
     }
 
-    async fn learn(&self, measured: Vec<Measured>) -> Result<(), Trouble> {
+    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {
         if measured.is_empty() {
             return Ok(());
         }
-        let write = move |tx: &mut dyn Transaction| measured::keep(tx, &measured);
-        let stored = self.run(Access::TakeIn, "keeping measurements", write).await;
-        self.shared.rates.forget();
+        let write = move |tx: &mut dyn SqlTransaction| measurements::save_measurements(tx, &measured);
+        let stored = self.run_transaction(TransactionMode::Ingest, "keeping measurements", write).await;
+        self.shared.rates.invalidate();
         Ok(stored?)
     }
 
-    async fn learned(&self) -> Result<Vec<Measured>, Trouble> {
-        Ok(self.run(Access::Read, "reading measurements", measured::read).await?)
+    async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError> {
+        Ok(self.run_transaction(TransactionMode::Read, "reading measurements", measurements::load_measurements).await?)
     }
 
-    async fn request(&self, request: &Request) -> Result<(), Trouble> {
+    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError> {
         let request = request.clone();
-        let write = move |tx: &mut dyn Transaction| requests::ask(tx, &request);
-        Ok(self.run(Access::TakeIn, "storing a request", write).await?)
+        let write = move |tx: &mut dyn SqlTransaction| requests::save_request(tx, &request);
+        Ok(self.run_transaction(TransactionMode::Ingest, "storing a request", write).await?)
     }
 
-    async fn reply(&self, id: &RequestId) -> Result<Option<Reply>, Trouble> {
+    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
         let id = id.clone();
-        let read = move |tx: &mut dyn Transaction| requests::reply(tx, &id);
-        Ok(self.run(Access::Read, "reading a reply", read).await?)
+        let read = move |tx: &mut dyn SqlTransaction| requests::load_reply(tx, &id);
+        Ok(self.run_transaction(TransactionMode::Read, "reading a reply", read).await?)
     }
 }
 
 #[async_trait]
-impl<D: Database> Outbox for SqlStore<D> {
-    async fn undelivered(&self) -> Result<Vec<Undelivered>, Trouble> {
-        Ok(self.run(Access::Read, "reading the outbox", notices::undelivered).await?)
+impl<D: SqlDatabase> NoticeOutbox for SqlStore<D> {
+    async fn list_undelivered(&self) -> Result<Vec<UndeliveredNotice>, PortError> {
+        Ok(self.run_transaction(TransactionMode::Read, "reading the outbox", notices::load_undelivered).await?)
     }
 
-    async fn delivered(
+    async fn record_delivery(
         &self,
         id: &NoticeId,
         channel: &ChannelName,
         at: Time,
-        sent: &Result<(), Trouble>,
-    ) -> Result<(), Trouble> {
+        sent: &Result<(), PortError>,
+    ) -> Result<(), PortError> {
         let (id, channel, sent) = (id.clone(), channel.clone(), sent.clone());
-        let write = move |tx: &mut dyn Transaction| notices::delivered(tx, &id, &channel, at, &sent);
-        Ok(self.run(Access::Decide, "recording a delivery", write).await?)
+        let write = move |tx: &mut dyn SqlTransaction| notices::record_delivery_attempt(tx, &id, &channel, at, &sent);
+        Ok(self.run_transaction(TransactionMode::Decide, "recording a delivery", write).await?)
     }
 }
 
 #[async_trait]
-impl<D: Database> Records for SqlStore<D> {
-    async fn documents(&self, kind: &'static str, select: Select) -> Result<Vec<String>, Trouble> {
-        let read = move |tx: &mut dyn Transaction| records::documents(tx, kind, &select);
-        Ok(self.run(Access::Read, "reading records", read).await?)
+impl<D: SqlDatabase> RecordPort for SqlStore<D> {
+    async fn read_documents(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
+        let read = move |tx: &mut dyn SqlTransaction| records::load_documents(tx, kind, &select);
+        Ok(self.run_transaction(TransactionMode::Read, "reading records", read).await?)
     }
 
-    async fn write(&self, writes: Vec<RecordWrite>) -> Result<(), Trouble> {
-        let write = move |tx: &mut dyn Transaction| records::write(tx, &writes);
-        Ok(self.run(Access::TakeIn, "writing records", write).await?)
+    async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {
+        let write = move |tx: &mut dyn SqlTransaction| records::save_records(tx, &writes);
+        Ok(self.run_transaction(TransactionMode::Ingest, "writing records", write).await?)
     }
 }
 
 #[async_trait]
-impl<D: Database> Archive for SqlStore<D> {
-    async fn cases(&self, limit: usize) -> Result<Vec<Case>, Trouble> {
-        Ok(self.run(Access::Read, "listing cases", move |tx| state::list(tx, limit)).await?)
+impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
+    async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
+        Ok(self.run_transaction(TransactionMode::Read, "listing cases", move |tx| state::list_cases(tx, limit)).await?)
     }
 
-    async fn case(&self, id: CaseId) -> Result<Option<Case>, Trouble> {
-        Ok(self.run(Access::Read, "reading a case", move |tx| state::case(tx, id)).await?)
+    async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError> {
+        Ok(self.run_transaction(TransactionMode::Read, "reading a case", move |tx| state::load_case(tx, id)).await?)
     }
 
-    async fn journal(
+    async fn read_journal(
         &self,
         case: Option<CaseId>,
         after: u64,
         limit: usize,
-    ) -> Result<Vec<(u64, Note)>, Trouble> {
-        let read = move |tx: &mut dyn Transaction| journal::read(tx, case, after, limit);
-        Ok(self.run(Access::Read, "reading the journal", read).await?)
+    ) -> Result<Vec<(u64, Note)>, PortError> {
+        let read = move |tx: &mut dyn SqlTransaction| journal::read_entries(tx, case, after, limit);
+        Ok(self.run_transaction(TransactionMode::Read, "reading the journal", read).await?)
     }
 
-    async fn newest_entry(&self) -> Result<u64, Trouble> {
-        Ok(self.run(Access::Read, "reading the journal's end", journal::newest).await?)
+    async fn last_journal_sequence(&self) -> Result<u64, PortError> {
+        Ok(self.run_transaction(TransactionMode::Read, "reading the journal's end", journal::read_last_seq).await?)
     }
 
-    async fn ledger(&self, case: CaseId) -> Result<BTreeMap<StepId, Attempt>, Trouble> {
-        let read = move |tx: &mut dyn Transaction| steps::read(&tx.rows(steps::of_case(case))?);
-        Ok(self.run(Access::Read, "reading the ledger", read).await?)
+    async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError> {
+        let read =
+            move |tx: &mut dyn SqlTransaction| steps::parse_attempts(&tx.query_rows(steps::select_for_case(case))?);
+        Ok(self.run_transaction(TransactionMode::Read, "reading the ledger", read).await?)
     }
 
-    async fn unreadable(&self, newest: usize) -> Result<Unreadable, Trouble> {
-        let read = move |tx: &mut dyn Transaction| unreadable::read(tx, newest);
-        Ok(self.run(Access::Read, "listing unreadable deliveries", read).await?)
+    async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
+        let read = move |tx: &mut dyn SqlTransaction| unreadable::load_unreadable(tx, newest);
+        Ok(self.run_transaction(TransactionMode::Read, "listing unreadable deliveries", read).await?)
     }
 }

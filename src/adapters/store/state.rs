@@ -1,115 +1,114 @@
-//! What a decision needs, and what it adds. A document that does not parse, fails its proofs or contradicts its row stops the load
-//! and is named: what pitlane owes stands in it, so it is never skipped.
+//! Loads the state that a decision needs, and saves the decision. A document that cannot be parsed, fails validation or
+//! contradicts its row fails the load with an error that names it. It is never skipped, because it may record a debt.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
-use pitlane_model::rates::Rates;
+use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{CardCounts, Outage, Trial};
+use pitlane_model::recovery::{CardCounts, Outage, RestoreTest};
 use pitlane_model::round::Round;
-use pitlane_model::state::{ArchivedCase, ClosedCase, Decision, EARLIER_COUNT_MAX, EARLIER_MAX, State};
+use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
 use pitlane_model::time::Time;
 use serde::Deserialize;
 
-use super::documents::{MEMORY, before, from_json, instant, to_json};
+use super::documents::{DECISION_HISTORY, from_json, parse_timestamp, timestamp_before, to_json};
 use super::error::StoreError;
-use super::meta::Meta;
-use super::sql::{Row, Transaction, query};
+use super::meta::MetaTable;
+use super::sql::{SqlRow, SqlTransaction, query};
 use super::{cases, journal, notices, records, requests, steps};
 
-const PAUSE: &str = "pause";
+const PAUSE_KEY: &str = "pause";
 
-/// Writes a decision whole, or nothing of it.
+/// Writes all parts of a decision in the given transaction.
 ///
 /// # Errors
-/// [`StoreError::Conflict`]: it does not fit what is stored.
-pub fn commit(tx: &mut dyn Transaction, decision: &Decision, at: Time) -> Result<(), StoreError> {
-    let mut meta = Meta::of(tx)?;
-    cases::put(tx, &mut meta, decision)?;
-    steps::owe(tx, &decision.steps, at)?;
-    journal::append(tx, &mut meta, &decision.notes)?;
-    notices::write(tx, &decision.notices)?;
-    records::write(tx, &decision.records)?;
-    requests::answer(tx, &decision.replies, at)?;
+/// [`StoreError::Conflict`] if the stored state has changed since the decision read it.
+pub fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision, at: Time) -> Result<(), StoreError> {
+    let mut meta = MetaTable::load(tx)?;
+    cases::save_cases(tx, &mut meta, decision)?;
+    steps::save_as_owed(tx, &decision.steps, at)?;
+    journal::append_entries(tx, &mut meta, &decision.notes)?;
+    notices::save_notices(tx, &decision.notices)?;
+    records::save_records(tx, &decision.records)?;
+    requests::save_replies(tx, &decision.replies, at)?;
     if let Some(pause) = &decision.pause {
-        meta.set(PAUSE, pause.as_ref().map(|pause| to_json("the pause", pause)).transpose()?);
+        meta.set(PAUSE_KEY, pause.as_ref().map(|pause| to_json("the pause", pause)).transpose()?);
     }
-    meta.write(tx)
+    meta.save_changes(tx)
 }
 
-/// All of it asked at once. How fast guests move is not in it.
-pub fn load(tx: &mut dyn Transaction, now: Time) -> Result<(State, Meta), StoreError> {
-    let memory = before(now, MEMORY);
-    let answers = tx.ask(vec![
-        Meta::query(),
-        cases::open(),
-        cases::closed_since(&memory),
-        // Only of machines with an open case: a quiet turn reads none.
+/// Loads the state with one batch of queries. The migration rates are left at their default.
+pub fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(StoredState, MetaTable), StoreError> {
+    let horizon = timestamp_before(now, DECISION_HISTORY);
+    let answers = tx.query_batch(vec![
+        MetaTable::select_all(),
+        cases::select_open(),
+        cases::select_closed_since(&horizon),
+        // Older cases are read only for nodes with an open case, so an idle turn reads none.
         query!(
             "SELECT id, node, closed_at, drained_at, doc FROM cases
              WHERE cluster = ?1 AND closed_at >= ?2
                AND node IN (SELECT node FROM cases WHERE cluster = ?1 AND closed_at IS NULL)
              ORDER BY closed_at DESC, id DESC LIMIT ?3",
-            before(now, EARLIER_MAX.0),
-            EARLIER_COUNT_MAX,
+            timestamp_before(now, ARCHIVED_AGE_MAX.0),
+            ARCHIVED_COUNT_MAX,
         ),
-        requests::unanswered(),
-        steps::of_open_cases(),
-        notices::known_since(&memory),
-        notices::failing(),
-        records::of_open_cases(),
-        records::pending(Round::KIND),
-        records::of_kinds([Outage::KIND, Trial::KIND, CardCounts::KIND]),
+        requests::select_unanswered(),
+        steps::select_for_open_cases(),
+        notices::select_known_ids(&horizon),
+        notices::select_failing_deliveries(),
+        records::select_for_open_cases(),
+        records::select_pending(Round::KIND),
+        records::select_by_kinds([Outage::KIND, RestoreTest::KIND, CardCounts::KIND]),
     ])?;
-    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] =
-        &answers[..]
+    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] = &answers[..]
     else {
-        return Err(StoreError::Gone);
+        return Err(StoreError::ThreadEnded);
     };
-    let meta = Meta::read(meta)?;
-    let state = State {
-        cases: cases::read(open)?.into_iter().map(|(case, _)| case).collect(),
-        past: past(closed)?,
-        earlier: read_earlier(earlier)?,
-        requests: requests::read(unanswered)?,
-        paused: meta.get(PAUSE).map(|doc| from_json("the pause", doc)).transpose()?,
-        ledger: steps::read(steps)?,
+    let meta = MetaTable::from_rows(meta)?;
+    let state = StoredState {
+        cases: cases::parse_cases(open)?.into_iter().map(|(case, _)| case).collect(),
+        past: parse_closed_cases(closed)?,
+        earlier: parse_archived_cases(earlier)?,
+        requests: requests::parse_requests(unanswered)?,
+        paused: meta.get(PAUSE_KEY).map(|doc| from_json("the pause", doc)).transpose()?,
+        ledger: steps::parse_attempts(steps)?,
         next_case: meta.next_case()?,
-        told: notices::read_known(known)?,
-        silent: notices::read_failing(failing)?,
-        rates: Rates::default(),
-        maintenances: records::read(records)?,
-        letters: records::read(records)?,
-        answers: records::read(records)?,
-        round: records::read(round)?.pop(),
-        outages: records::read(recovery)?,
-        trials: records::read(recovery)?,
-        card_counts: records::read(recovery)?.pop().unwrap_or_default(),
-        vendors: records::read(records)?,
+        told: notices::parse_known_ids(known)?,
+        silent: notices::parse_failing_deliveries(failing)?,
+        rates: MigrationRates::default(),
+        maintenances: records::parse_records(records)?,
+        letters: records::parse_records(records)?,
+        answers: records::parse_records(records)?,
+        round: records::parse_records(round)?.pop(),
+        outages: records::parse_records(recovery)?,
+        trials: records::parse_records(recovery)?,
+        card_counts: records::parse_records(recovery)?.pop().unwrap_or_default(),
+        vendors: records::parse_records(records)?,
     };
     Ok((state, meta))
 }
 
-/// Newest first, open ones before closed ones.
-pub fn list(tx: &mut dyn Transaction, limit: usize) -> Result<Vec<Case>, StoreError> {
-    let rows = tx.rows(cases::newest(limit))?;
-    Ok(cases::read(&rows)?.into_iter().map(|(case, _)| case).collect())
+/// Lists open cases before closed ones, newest first within each group.
+pub fn list_cases(tx: &mut dyn SqlTransaction, limit: usize) -> Result<Vec<Case>, StoreError> {
+    let rows = tx.query_rows(cases::select_newest(limit))?;
+    Ok(cases::parse_cases(&rows)?.into_iter().map(|(case, _)| case).collect())
 }
 
-pub fn case(tx: &mut dyn Transaction, id: CaseId) -> Result<Option<Case>, StoreError> {
-    let rows = tx.rows(cases::one(id))?;
-    Ok(cases::read(&rows)?.pop().map(|(case, _)| case))
+pub fn load_case(tx: &mut dyn SqlTransaction, id: CaseId) -> Result<Option<Case>, StoreError> {
+    let rows = tx.query_rows(cases::select_by_id(id))?;
+    Ok(cases::parse_cases(&rows)?.pop().map(|(case, _)| case))
 }
 
-fn past(rows: &[Row]) -> Result<Vec<ClosedCase>, StoreError> {
+fn parse_closed_cases(rows: &[SqlRow]) -> Result<Vec<ClosedCase>, StoreError> {
     let mut past = Vec::with_capacity(rows.len());
-    for (case, drained_at) in cases::read(rows)? {
+    for (case, drained_at) in cases::parse_cases(rows)? {
         if let Phase::Closed { at, ref ending, .. } = case.phase {
-            let called_off = matches!(ending, case::Ending::Aborted { .. });
-            // A round does not use up the drains of a day: a sick node needs them.
+            let called_off = matches!(ending, case::CaseEnding::Aborted { .. });
+            // A round's drains do not count against the daily limit, which is reserved for faulty nodes.
             let drained_at = drained_at.filter(|_| case.work.is_none());
             let Case { id, node, faults, .. } = case;
             past.push(ClosedCase { case: id, node, faults, closed_at: at, drained_at, called_off });
@@ -118,43 +117,43 @@ fn past(rows: &[Row]) -> Result<Vec<ClosedCase>, StoreError> {
     Ok(past)
 }
 
-/// What a machine's history needs of a closed case. Nothing is owed there, so the rest of the document may be anything.
-/// Seals of cases that closed more than 30 days ago are not compared here; `pitlane store verify` compares them.
+/// The parts of a closed case's document that a node's history needs. The rest is not validated, since a closed case
+/// owes nothing. Checksums of cases closed over 30 days ago are checked only by `pitlane store verify`.
 #[derive(Deserialize)]
-struct History {
-    /// A document without them was not written so: how often a machine failed is counted from this.
+struct ArchivedCaseDoc {
+    /// Required: a document without faults is corrupt, and would make a node's failure count too low.
     faults: BTreeSet<FaultKey>,
-    phase: Over,
-    origin: Origin,
+    phase: ArchivedPhaseDoc,
+    origin: ArchivedOriginDoc,
 }
 
 #[derive(Deserialize)]
-struct Over {
-    ending: Option<Ending>,
+struct ArchivedPhaseDoc {
+    ending: Option<ArchivedEndingDoc>,
 }
 
 #[derive(Deserialize)]
-struct Ending {
+struct ArchivedEndingDoc {
     ending: Option<String>,
 }
 
 #[derive(Deserialize)]
-struct Origin {
+struct ArchivedOriginDoc {
     origin: Option<String>,
 }
 
-fn read_earlier(rows: &[Row]) -> Result<Vec<ArchivedCase>, StoreError> {
-    let one = |row: &Row| {
-        let (id, node) = (row.count(0)?, row.text(1)?);
+fn parse_archived_cases(rows: &[SqlRow]) -> Result<Vec<ArchivedCase>, StoreError> {
+    let one = |row: &SqlRow| {
+        let (id, node) = (row.get_u64(0)?, row.get_text(1)?);
         let what = format!("case {id} ({node})");
-        let History { faults, phase, origin } = from_json(&what, row.text(4)?)?;
+        let ArchivedCaseDoc { faults, phase, origin } = from_json(&what, row.get_text(4)?)?;
         let ending = phase.ending.and_then(|ending| ending.ending);
         Ok(ArchivedCase {
             case: CaseId(id),
             node: node.into(),
             faults,
-            closed_at: instant(&what, row.text(2)?)?,
-            drained_at: row.maybe_text(3)?.map(|text| instant(&what, text)).transpose()?,
+            closed_at: parse_timestamp(&what, row.get_text(2)?)?,
+            drained_at: row.get_optional_text(3)?.map(|text| parse_timestamp(&what, text)).transpose()?,
             served: matches!(ending.as_deref(), Some("returned" | "served")),
             by_alarm: origin.origin.as_deref() == Some("alarm"),
         })

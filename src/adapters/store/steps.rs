@@ -1,41 +1,47 @@
-//! Steps: what was planned for a case, how often, and what became of it. A step is stored as owed before it is taken.
+//! The `steps` table: each step planned for a case, its number of attempts and its outcome. A step is stored as owed
+//! before it is executed.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::CaseId;
-use pitlane_model::step::{Attempt, Ledger, Outcome, Step, StepId};
+use pitlane_model::step::{AttemptLog, Step, StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
 
-use super::documents::{from_json, instant, stamp, to_json};
+use super::checksum::step_checksum;
+use super::documents::{format_timestamp, from_json, parse_timestamp, to_json};
 use super::error::StoreError;
-use super::seal::of_step;
-use super::sql::{Query, Row, Transaction, query};
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-pub fn owe(tx: &mut dyn Transaction, steps: &[Step], at: Time) -> Result<(), StoreError> {
+pub fn save_as_owed(tx: &mut dyn SqlTransaction, steps: &[Step], at: Time) -> Result<(), StoreError> {
     let mut tries: BTreeMap<&StepId, u32> = BTreeMap::new();
-    let known = tx.ask(steps.iter().map(|step| find(&step.id)).collect())?;
+    let known = tx.query_batch(steps.iter().map(|step| select_by_id(&step.id)).collect())?;
     for (step, row) in steps.iter().zip(known) {
         let before = row.first().map_or(Ok(0), |row| read_tries(row, 0))?;
         let tries = tries.entry(&step.id).or_insert(before);
         *tries = tries.saturating_add(1);
-        tx.write(put(&step.id, step.case.0, *tries, at, &Outcome::Owed)?)?;
+        tx.execute(upsert_step(&step.id, step.case.0, *tries, at, &StepOutcome::Owed)?)?;
     }
     Ok(())
 }
 
-/// What became of a step that was planned.
-pub fn record(tx: &mut dyn Transaction, id: &StepId, at: Time, outcome: &Outcome) -> Result<(), StoreError> {
-    let known = tx.row(find(id))?.ok_or_else(|| StoreError::NeverPlanned(id.clone()))?;
-    tx.write(put(id, known.count(1)?, read_tries(&known, 0)?, at, outcome)?)
+/// Records the outcome of a step that was saved as owed.
+pub fn record_outcome(
+    tx: &mut dyn SqlTransaction,
+    id: &StepId,
+    at: Time,
+    outcome: &StepOutcome,
+) -> Result<(), StoreError> {
+    let known = tx.query_first_row(select_by_id(id))?.ok_or_else(|| StoreError::NeverPlanned(id.clone()))?;
+    tx.execute(upsert_step(id, known.get_u64(1)?, read_tries(&known, 0)?, at, outcome)?)
 }
 
-fn find(id: &StepId) -> Query {
+fn select_by_id(id: &StepId) -> SqlQuery {
     query!("SELECT tries, case_id FROM steps WHERE cluster = ?1 AND id = ?2", &id.0)
 }
 
-fn put(id: &StepId, case: u64, tries: u32, at: Time, outcome: &Outcome) -> Result<Query, StoreError> {
-    let (at, outcome) = (stamp(at), to_json(&format!("step {id}"), outcome)?);
-    let seal = of_step(&id.0, case, tries, &at, &outcome);
+fn upsert_step(id: &StepId, case: u64, tries: u32, at: Time, outcome: &StepOutcome) -> Result<SqlQuery, StoreError> {
+    let (at, outcome) = (format_timestamp(at), to_json(&format!("step {id}"), outcome)?);
+    let seal = step_checksum(&id.0, case, tries, &at, &outcome);
     Ok(query!(
         "INSERT INTO steps (cluster, id, case_id, tries, at, outcome, seal) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
          ON CONFLICT (cluster, id) DO UPDATE SET tries = excluded.tries, at = excluded.at, outcome = excluded.outcome,
@@ -49,11 +55,11 @@ fn put(id: &StepId, case: u64, tries: u32, at: Time, outcome: &Outcome) -> Resul
     ))
 }
 
-pub fn all() -> Query {
+pub fn select_all() -> SqlQuery {
     query!("SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1")
 }
 
-pub fn of_open_cases() -> Query {
+pub fn select_for_open_cases() -> SqlQuery {
     query!(
         "SELECT steps.id, tries, at, outcome, case_id, steps.seal FROM steps
          JOIN cases ON cases.cluster = steps.cluster AND cases.id = case_id
@@ -61,29 +67,26 @@ pub fn of_open_cases() -> Query {
     )
 }
 
-pub fn of_case(case: CaseId) -> Query {
-    query!(
-        "SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1 AND case_id = ?2",
-        case.0
-    )
+pub fn select_for_case(case: CaseId) -> SqlQuery {
+    query!("SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1 AND case_id = ?2", case.0)
 }
 
-/// The steps that one of these questions found.
-pub fn read(rows: &[Row]) -> Result<Ledger, StoreError> {
+/// Parses the rows of `select_all`, `select_for_open_cases` or `select_for_case`, and verifies their checksums.
+pub fn parse_attempts(rows: &[SqlRow]) -> Result<AttemptLog, StoreError> {
     let mut ledger = BTreeMap::new();
     for row in rows {
-        let (id, tries, at, outcome) = (row.text(0)?, read_tries(row, 1)?, row.text(2)?, row.text(3)?);
+        let (id, tries, at, outcome) = (row.get_text(0)?, read_tries(row, 1)?, row.get_text(2)?, row.get_text(3)?);
         let what = format!("step {id}");
-        let written = of_step(id, row.count(4)?, tries, at, outcome);
-        if row.maybe_bytes(5)?.is_some_and(|seal| seal != written) {
-            return Err(StoreError::spoilt(what));
+        let written = step_checksum(id, row.get_u64(4)?, tries, at, outcome);
+        if row.get_optional_bytes(5)?.is_some_and(|seal| seal != written) {
+            return Err(StoreError::corrupt_row(what));
         }
-        let attempt = Attempt { tries, at: instant(&what, at)?, outcome: from_json(&what, outcome)? };
+        let attempt = StepAttempt { tries, at: parse_timestamp(&what, at)?, outcome: from_json(&what, outcome)? };
         ledger.insert(StepId(id.to_owned()), attempt);
     }
     Ok(ledger)
 }
 
-fn read_tries(row: &Row, column: usize) -> Result<u32, StoreError> {
-    Ok(u32::try_from(row.count(column)?).unwrap_or(u32::MAX))
+fn read_tries(row: &SqlRow, column: usize) -> Result<u32, StoreError> {
+    Ok(u32::try_from(row.get_u64(column)?).unwrap_or(u32::MAX))
 }

@@ -1,65 +1,65 @@
-//! Deliveries of alerts that could not be read: kept for people, the beginning of the newest ones.
+//! Alert deliveries that could not be parsed. The beginnings of the newest ones are kept for operators to inspect.
 
-use pitlane_model::shown::{Unread, Unreadable};
 use pitlane_model::time::Time;
+use pitlane_model::views::{UnreadableDeliveries, UnreadableDelivery};
 
-use super::documents::{instant, stamp};
+use super::documents::{format_timestamp, parse_timestamp};
 use super::error::StoreError;
-use super::sql::{Row, Transaction, query};
+use super::sql::{SqlRow, SqlTransaction, query};
 
-/// Of one delivery so much is kept: enough to see what it was.
+/// How much of one delivery is stored: enough to recognise what it was.
 const BYTES_MAX: usize = 64 * 1024;
 
-/// The newest of them are kept; together at most 64 MiB.
+/// How many of the newest deliveries are kept; at most 64 MiB in total.
 const ROWS_MAX: i64 = 1000;
 
-/// How much of a body people are shown.
+/// How much of a body is displayed.
 const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
-/// What is kept of a body.
-pub fn beginning(body: &[u8]) -> &[u8] {
+/// The part of a body that is stored.
+pub fn truncate_body(body: &[u8]) -> &[u8] {
     &body[..body.len().min(BYTES_MAX)]
 }
 
-/// `size`: of the whole body.
-pub fn keep(
-    tx: &mut dyn Transaction,
+/// Stores the beginning of a delivery. `size` is the length of the whole body.
+pub fn save_unreadable(
+    tx: &mut dyn SqlTransaction,
     beginning: &[u8],
     size: usize,
     why: &str,
     at: Time,
 ) -> Result<(), StoreError> {
-    let last = tx.row(query!("SELECT id FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT 1"))?;
-    // Two instances may want the same number: one of them runs again.
-    let id = last.map_or(Ok(0), |row| row.number(0))?.saturating_add(1);
-    tx.write(query!(
+    let last = tx.query_first_row(query!("SELECT id FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT 1"))?;
+    // If two instances pick the same id, one transaction conflicts and is retried.
+    let id = last.map_or(Ok(0), |row| row.get_i64(0))?.saturating_add(1);
+    tx.execute(query!(
         "INSERT INTO poison (cluster, id, at, why, size, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
         id,
-        stamp(at),
+        format_timestamp(at),
         why,
         size,
         beginning,
     ))?;
-    tx.write(query!("DELETE FROM poison WHERE cluster = ?1 AND id <= ?2", id.saturating_sub(ROWS_MAX)))
+    tx.execute(query!("DELETE FROM poison WHERE cluster = ?1 AND id <= ?2", id.saturating_sub(ROWS_MAX)))
 }
 
-/// How many there are, and the newest.
-pub fn read(tx: &mut dyn Transaction, newest: usize) -> Result<Unreadable, StoreError> {
-    let answers = tx.ask(vec![
+/// Loads the number of stored deliveries and the `newest` most recent ones.
+pub fn load_unreadable(tx: &mut dyn SqlTransaction, newest: usize) -> Result<UnreadableDeliveries, StoreError> {
+    let answers = tx.query_batch(vec![
         query!("SELECT count(*) FROM poison WHERE cluster = ?1"),
         query!("SELECT at, why, size, body FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT ?2", newest),
     ])?;
-    let one = |row: &Row| {
-        let body = row.bytes(3)?;
-        Ok(Unread {
-            at: instant("an unreadable delivery", row.text(0)?)?,
-            why: row.text(1)?.to_owned(),
-            size: row.count(2)?,
+    let one = |row: &SqlRow| {
+        let body = row.get_bytes(3)?;
+        Ok(UnreadableDelivery {
+            at: parse_timestamp("an unreadable delivery", row.get_text(0)?)?,
+            why: row.get_text(1)?.to_owned(),
+            size: row.get_u64(2)?,
             beginning: String::from_utf8_lossy(&body[..body.len().min(SHOWN_BYTES_MAX)]).into_owned(),
         })
     };
-    Ok(Unreadable {
-        count: answers[0].first().map_or(Ok(0), |row| row.count(0))?,
+    Ok(UnreadableDeliveries {
+        count: answers[0].first().map_or(Ok(0), |row| row.get_u64(0))?,
         newest: answers[1].iter().map(one).collect::<Result<_, StoreError>>()?,
     })
 }

@@ -1,53 +1,58 @@
-//! One call to a ticket system, and what HTTP itself can say of it.
+//! One HTTP call to a ticket system, and the errors that its status code alone reveals.
 
 use std::time::Duration;
 
-use pitlane_net::http::{Client, Settings};
-use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_net::http::{HttpClient, HttpClientSettings};
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::header::{ETAG, HeaderMap};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
-use super::error::{TicketError, short};
+use super::error::{TicketError, sanitize_message};
 
-/// From the first packet to the last byte. Request Tracker takes up to a second for a call; the loop gives a look 11 s.
-const LIMIT: Duration = Duration::from_secs(9);
+/// The timeout of a whole call. Request Tracker takes up to a second, and the loop allows 11 s for a read.
+const CALL_TIMEOUT: Duration = Duration::from_secs(9);
 
-pub struct Caller {
-    client: Client,
+pub struct TicketHttpClient {
+    client: HttpClient,
     pub system: String,
 }
 
-/// An answer, whatever its status.
-pub struct Answer {
+/// A ticket system's response, with any status.
+pub struct TicketResponse {
     pub status: StatusCode,
     pub etag: Option<String>,
-    /// Null when it was empty; `None` when it was no JSON.
+    /// `Some(Null)` if the body was empty; `None` if it was not JSON.
     pub json: Option<Value>,
 }
 
-impl Caller {
-    /// `certificate`: our own.
+impl TicketHttpClient {
+    /// `certificate` is the client certificate.
     ///
     /// # Errors
     /// The certificates cannot be read.
-    pub fn new(system: &str, trust: Trust, certificate: Option<OwnCertificate>) -> Result<Self, TicketError> {
-        let client = Client::new(Settings { trust, certificate, deadline: LIMIT, ..Settings::default() });
+    pub fn new(system: &str, trust: TlsTrust, certificate: Option<ClientCertificate>) -> Result<Self, TicketError> {
+        let client = HttpClient::new(HttpClientSettings {
+            trust,
+            certificate,
+            deadline: CALL_TIMEOUT,
+            ..HttpClientSettings::default()
+        });
         let client = client.map_err(|why| TicketError::Setup(format!("{system}: {why}")))?;
         Ok(Self { client, system: system.to_owned() })
     }
 
     /// # Errors
-    /// No answer, or one that says that nobody is at work or that we are strangers. Every other answer is returned.
-    pub async fn send(
+    /// There was no response, or its status is 401, 429 or 5xx. Every other response is returned as `Ok`.
+    pub async fn send_request(
         &self,
         doing: &'static str,
         method: Method,
         url: Url,
         headers: HeaderMap,
         body: Option<String>,
-    ) -> Result<Answer, TicketError> {
-        let mut request = self.client.request(method, url).headers(headers);
+    ) -> Result<TicketResponse, TicketError> {
+        let mut request = self.client.build_request(method, url).headers(headers);
         if let Some(body) = body {
             request = request.body(body);
         }
@@ -60,41 +65,38 @@ impl Caller {
             body if body.is_empty() => Some(Value::Null),
             body => serde_json::from_slice(body).ok(),
         };
-        let answer = Answer { status: answer.status(), etag, json };
+        let answer = TicketResponse { status: answer.status(), etag, json };
         let (system, status) = (self.system.clone(), answer.status);
         match status {
             StatusCode::UNAUTHORIZED => Err(TicketError::Unauthorised { system, status }),
-            StatusCode::TOO_MANY_REQUESTS => Err(TicketError::NotAtWork { system, doing, status }),
-            _ if status.is_server_error() => Err(TicketError::NotAtWork { system, doing, status }),
+            StatusCode::TOO_MANY_REQUESTS => Err(TicketError::Unavailable { system, doing, status }),
+            _ if status.is_server_error() => Err(TicketError::Unavailable { system, doing, status }),
             _ => Ok(answer),
         }
     }
 
-    pub fn nonsense(&self, why: impl Into<String>) -> TicketError {
-        TicketError::Nonsense { system: self.system.clone(), why: why.into() }
+    pub fn bad_response(&self, why: impl Into<String>) -> TicketError {
+        TicketError::BadResponse { system: self.system.clone(), why: why.into() }
     }
 }
 
-impl Answer {
-    /// The body of a yes.
+impl TicketResponse {
+    /// Returns the JSON body of a successful response.
     ///
     /// # Errors
-    /// It was a no, or no JSON. `words`: what the system says of a no, where that may be shown.
-    pub fn yes(
+    /// The status is not 2xx, or the body is not JSON. `extract_reason` picks the displayable reason out of an error
+    /// body.
+    pub fn into_success_body(
         self,
-        caller: &Caller,
+        caller: &TicketHttpClient,
         doing: &'static str,
-        words: impl FnOnce(&Value) -> Option<String>,
+        extract_reason: impl FnOnce(&Value) -> Option<String>,
     ) -> Result<Value, TicketError> {
         if !self.status.is_success() {
-            let why = self.json.as_ref().and_then(words).map(|text| short(&text)).unwrap_or_default();
-            return Err(TicketError::Refused {
-                system: caller.system.clone(),
-                doing,
-                status: self.status,
-                why,
-            });
+            let why =
+                self.json.as_ref().and_then(extract_reason).map(|text| sanitize_message(&text)).unwrap_or_default();
+            return Err(TicketError::Refused { system: caller.system.clone(), doing, status: self.status, why });
         }
-        self.json.ok_or_else(|| caller.nonsense(format!("the answer to {doing} is no JSON")))
+        self.json.ok_or_else(|| caller.bad_response(format!("the answer to {doing} is no JSON")))
     }
 }

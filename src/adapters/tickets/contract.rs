@@ -1,13 +1,14 @@
-//! What every ticket system is held to, whatever its manners: one ticket a case, found again after any crash.
+//! The logic shared by all ticket systems: exactly one ticket per case, found again after any crash.
 //!
-//! Find (in all statuses) → create → read back → settle duplicates → converge. No system that we know can refuse a second
-//! create, so the lowest ticket that carries the case's id counts, and ours that do not are cancelled with a word. A call
-//! whose answer is lost is "unknown": the next try searches first. Nothing said is believed without reading it back.
+//! Opening a ticket searches all statuses, creates one if needed, reads it back, resolves duplicates and then corrects
+//! its status and title. No known system can reject a duplicate, so the lowest-numbered ticket with the case's
+//! correlation id counts, and pitlane's other ones are cancelled with a comment. A call whose response is lost has an
+//! unknown outcome, so the next attempt searches first. Changes are confirmed by reading them back.
 //!
-//! A search may be minutes old, and may show an empty list to an account that the system does not know any more. So what a
-//! ticket is, its own page says; and a ticket that was opened and is not found is unknown, neither closed nor never written.
+//! Search results may be minutes old, and may be empty for an account that is not valid. A ticket's state is therefore
+//! read by its number, and a ticket that was opened but cannot be found is unknown rather than closed or absent.
 //!
-//! It must never close, cancel or reopen a ticket that does not carry the case's id.
+//! A ticket without the case's id is never closed, cancelled or reopened.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,38 +17,38 @@ use std::time::Duration;
 use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
-use pitlane_model::tickets::correlation;
-use pitlane_model::time::{Time, age};
-use pitlane_ports::{Clock, Tickets};
+use pitlane_model::tickets::correlation_id;
+use pitlane_model::time::{Time, age_at};
+use pitlane_ports::{Clock, TicketPort};
 
 use super::error::TicketError;
 
-/// One ticket as its system shows it.
+/// A ticket as the external system reports it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ticket {
-    /// What the system's own requests call it.
+pub struct ExternalTicket {
+    /// The identifier that the system's API uses.
     pub number: String,
-    /// What people call it.
+    /// The identifier that users see.
     pub name: String,
-    pub carries: Carries,
+    pub case_link: CaseLink,
     pub status: WorkOrderStatus,
     pub title: String,
     pub owner: Option<String>,
     pub url: Option<String>,
 }
 
-/// How a ticket belongs to a case.
+/// Where a ticket carries its case's correlation id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Carries {
-    /// By the system's own field: this is how it counts.
+pub enum CaseLink {
+    /// In the system's correlation field. Only such a ticket counts as the case's ticket.
     Id,
-    /// In its title only: we wrote it, and the system did not keep the field.
+    /// Only in the title: pitlane created the ticket, but the system did not store the field.
     TitleOnly,
 }
 
-/// What is written on a new ticket.
+/// The contents of a ticket to create.
 pub struct NewTicket<'a> {
     /// The correlation id.
     pub id: &'a str,
@@ -57,362 +58,380 @@ pub struct NewTicket<'a> {
     pub order: &'a WorkOrder,
 }
 
-/// Where to search for the id.
+/// Where to search for the correlation id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Depth {
-    /// Where it counts: cheap enough for every look.
+pub enum SearchScope {
+    /// Only in the correlation field, which is cheap enough for every poll.
     Field,
-    /// In titles as well, for those that lost the field: before something is done.
-    Titles,
+    /// In titles too, to find tickets that lost the field. Used before any change.
+    FieldAndTitle,
 }
 
-/// What a ticket is to become.
+/// The status to give a ticket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Become {
+pub enum TargetStatus {
     Open,
     Closed,
     Cancelled,
 }
 
-/// What a look around brought.
+/// The result of a read-only check of a ticket system's setup.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Survey {
-    /// What is there, in words.
-    pub saw: Vec<String>,
+pub struct TicketSetupReport {
+    /// Messages about what works.
+    pub confirmed: Vec<String>,
     /// What is missing or wrong, and what to do.
-    pub lacks: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// The API of one ticket system. Each call may be repeated.
 #[async_trait]
 pub trait TicketSystem: Send + Sync {
-    /// Every ticket with this id, in all statuses.
-    async fn find(&self, id: &str, depth: Depth) -> Result<Vec<Ticket>, TicketError>;
-    /// The ticket's number. `Err` may mean that it exists all the same.
-    async fn create(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError>;
-    /// As it is now, read by its number; the search may lag.
-    async fn read(&self, number: &str, id: &str) -> Result<Ticket, TicketError>;
-    /// Gives a ticket of ours the field that it lacks.
-    async fn adopt(&self, number: &str, id: &str) -> Result<(), TicketError>;
-    async fn become_(&self, number: &str, to: Become, text: &str) -> Result<(), TicketError>;
-    async fn comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError>;
-    /// A comment with this receipt is there.
+    /// Finds all tickets with this correlation id, in any status.
+    async fn find_tickets(&self, id: &str, scope: SearchScope) -> Result<Vec<ExternalTicket>, TicketError>;
+    /// Creates a ticket and returns its number. The ticket may exist even after an error.
+    async fn create_ticket(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError>;
+    /// Reads a ticket's current state by its number; unlike search results, it is never outdated.
+    async fn read_ticket(&self, number: &str, id: &str) -> Result<ExternalTicket, TicketError>;
+    /// Writes the correlation id into the field of a ticket that has it only in its title.
+    async fn set_correlation_id(&self, number: &str, id: &str) -> Result<(), TicketError>;
+    async fn set_status(&self, number: &str, to: TargetStatus, text: &str) -> Result<(), TicketError>;
+    async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError>;
+    /// Whether the ticket has a comment with this receipt.
     async fn has_comment(&self, number: &str, receipt: &str) -> Result<bool, TicketError>;
-    /// The title, where it differs.
-    async fn retitle(&self, number: &str, title: &str) -> Result<(), TicketError>;
-    /// Whether everything that the configuration names exists there. A line for each thing that does not.
-    async fn preflight(&self) -> Vec<String>;
-    /// Beyond `preflight`, for a person who tests: which of our words the system does not know. Reads only.
-    async fn words(&self, _survey: &mut Survey) -> Result<(), TicketError> {
+    /// Changes the ticket's title.
+    async fn set_title(&self, number: &str, title: &str) -> Result<(), TicketError>;
+    /// Checks that everything the configuration names exists in the system. Returns one message per problem.
+    async fn check_configuration(&self) -> Vec<String>;
+    /// An additional read-only check for an operator's test: reports configured terms that the system does not know.
+    async fn check_vocabulary(&self, _survey: &mut TicketSetupReport) -> Result<(), TicketError> {
         Ok(())
     }
-    /// An error where the system does not know who asks. To a stranger some of them show an empty list instead of a no.
-    async fn knows_us(&self) -> Result<(), TicketError> {
+    /// Fails if the system does not accept the credentials. Needed because some systems answer an unauthenticated
+    /// search with an empty list.
+    async fn check_authentication(&self) -> Result<(), TicketError> {
         Ok(())
     }
-    /// The number of the ticket that people call so, where one follows from the other.
-    fn number_of(&self, name: &str) -> Option<String>;
-    /// The word that says "done" in this system.
-    fn done(&self) -> Option<&str>;
-    /// So long may the search hide what was created. Zero where it never does.
-    fn lag(&self) -> Duration;
+    /// Derives a ticket's API number from its display name, if the system allows that.
+    fn number_from_name(&self, name: &str) -> Option<String>;
+    /// The name of the status that means "done" in this system.
+    fn done_status(&self) -> Option<&str>;
+    /// How long a new ticket may be missing from search results; zero if the search is always current.
+    fn search_lag(&self) -> Duration;
 }
 
 /// A ticket that was opened for a case.
 #[derive(Clone)]
-struct Opened {
+struct OpenedTicket {
     name: String,
-    /// `None`: its name does not tell it, and no search has shown it since this process began.
+    /// `None` if the number cannot be derived from the name and no search has returned the ticket since this process
+    /// started.
     number: Option<String>,
 }
 
-/// The tickets port, for any ticket system.
+/// Implements the ticket port on top of any `TicketSystem`.
 pub struct TeamTickets {
     api: Box<dyn TicketSystem>,
     system: String,
     cluster: String,
     clock: Arc<dyn Clock>,
-    began: Time,
-    /// Creates whose outcome is not known, while this process lives.
-    unclear: Mutex<BTreeMap<CaseId, Time>>,
+    started_at: Time,
+    /// When each case last had a create call with an unknown outcome. Not kept across restarts.
+    uncertain_creates: Mutex<BTreeMap<CaseId, Time>>,
     /// The cases whose ticket was opened, by this process or by an earlier one.
-    opened: Mutex<BTreeMap<CaseId, Opened>>,
+    opened: Mutex<BTreeMap<CaseId, OpenedTicket>>,
 }
 
 impl TeamTickets {
-    /// `cluster`: fit for a correlation id; the configuration sees to that.
+    /// `cluster` must be valid within a correlation id, which the configuration ensures.
     pub fn new(api: Box<dyn TicketSystem>, system: &str, cluster: &str, clock: Arc<dyn Clock>) -> Self {
-        let began = clock.now();
+        let started_at = clock.now();
         Self {
             api,
             system: system.to_owned(),
             cluster: cluster.to_owned(),
             clock,
-            began,
-            unclear: Mutex::default(),
+            started_at,
+            uncertain_creates: Mutex::default(),
             opened: Mutex::default(),
         }
     }
 
-    /// What the configuration names and the system does not have, in words.
-    pub async fn preflight(&self) -> Vec<String> {
-        self.api.preflight().await
+    /// Returns a message for each configured item that the ticket system lacks.
+    pub async fn check_configuration(&self) -> Vec<String> {
+        self.api.check_configuration().await
     }
 
-    /// A look around for a person who tests: everything that can be read is read, and nothing is written.
-    pub async fn survey(&self) -> Survey {
-        let mut survey = Survey { lacks: self.preflight().await, ..Survey::default() };
-        if !survey.lacks.is_empty() {
+    /// Checks the setup as far as possible without writing anything, for an operator's test.
+    pub async fn check_setup(&self) -> TicketSetupReport {
+        let mut survey =
+            TicketSetupReport { problems: self.check_configuration().await, ..TicketSetupReport::default() };
+        if !survey.problems.is_empty() {
             return survey;
         }
-        survey.saw.push(format!("{} answers; what the configuration names is there", self.system));
+        survey.confirmed.push(format!("{} answers; what the configuration names is there", self.system));
         let looked = async {
-            // Cases begin at 1. What is found for this one is a search that does not search.
-            let found = self.api.find(&self.id(CaseId(0)), Depth::Titles).await?;
+            // Case numbers begin at 1, so any result for case 0 means that the search ignores its filter.
+            let found = self.api.find_tickets(&self.correlation_id(CaseId(0)), SearchScope::FieldAndTitle).await?;
             if !found.is_empty() {
-                survey
-                    .lacks
-                    .push(format!("its search finds {} tickets of a case that never was", found.len()));
+                survey.problems.push(format!("its search finds {} tickets of a case that never was", found.len()));
                 return Ok(());
             }
-            survey.saw.push("its search answers, and finds nothing of a case that never was".to_owned());
-            self.api.words(&mut survey).await
+            survey.confirmed.push("its search answers, and finds nothing of a case that never was".to_owned());
+            self.api.check_vocabulary(&mut survey).await
         };
         if let Err(error) = looked.await {
-            survey.lacks.push(error.to_string());
+            survey.problems.push(error.to_string());
         }
         survey
     }
 
-    fn id(&self, case: CaseId) -> String {
-        correlation(&self.cluster, case)
+    fn correlation_id(&self, case: CaseId) -> String {
+        correlation_id(&self.cluster, case)
     }
 
-    fn opened(&self, case: CaseId) -> Option<Opened> {
-        lock(&self.opened).get(&case).cloned()
+    fn opened_ticket(&self, case: CaseId) -> Option<OpenedTicket> {
+        lock_ignoring_poison(&self.opened).get(&case).cloned()
     }
 
-    /// All of the case's tickets: those that carry its id first, the lowest first.
+    /// Finds all of the case's tickets: those with the id in the correlation field first, each group by ascending
+    /// number.
     ///
     /// # Errors
-    /// One was opened, and there is none: nobody can tell what became of it.
-    async fn all(&self, case: CaseId, depth: Depth) -> Result<Vec<Ticket>, TicketError> {
-        let id = self.id(case);
-        let mut found = self.api.find(&id, depth).await?;
-        let opened = self.opened(case);
+    /// A call failed, or a ticket was opened earlier and none can be found.
+    async fn find_case_tickets(&self, case: CaseId, scope: SearchScope) -> Result<Vec<ExternalTicket>, TicketError> {
+        let id = self.correlation_id(case);
+        let mut found = self.api.find_tickets(&id, scope).await?;
+        let opened = self.opened_ticket(case);
         if let Some(number) = opened.as_ref().and_then(|opened| opened.number.as_ref())
             && !found.iter().any(|ticket| ticket.number == *number)
         {
-            // Not (yet) in the search, or no longer: its own page says.
-            match self.api.read(number, &id).await {
+            // The search does not show the known ticket, so read it by its number.
+            match self.api.read_ticket(number, &id).await {
                 Ok(ticket) => found.push(ticket),
                 Err(TicketError::NoTicket(_)) => {}
                 Err(other) => return Err(other),
             }
         }
-        if let Some(Opened { name, .. }) = opened.filter(|_| found.is_empty()) {
+        if let Some(OpenedTicket { name, .. }) = opened.filter(|_| found.is_empty()) {
             return Err(TicketError::Vanished { name, id });
         }
-        found.sort_by_key(|ticket| (ticket.carries == Carries::TitleOnly, rank(&ticket.name)));
-        if let Some(first) = found.first_mut().filter(|ticket| ticket.carries == Carries::Id) {
-            *first = self.as_it_is(first, &id).await?;
-            let opened = Opened { name: first.name.clone(), number: Some(first.number.clone()) };
-            lock(&self.opened).insert(case, opened);
+        found.sort_by_key(|ticket| (ticket.case_link == CaseLink::TitleOnly, ticket_sort_key(&ticket.name)));
+        if let Some(first) = found.first_mut().filter(|ticket| ticket.case_link == CaseLink::Id) {
+            *first = self.refresh_ticket(first, &id).await?;
+            let opened = OpenedTicket { name: first.name.clone(), number: Some(first.number.clone()) };
+            lock_ignoring_poison(&self.opened).insert(case, opened);
         }
         Ok(found)
     }
 
-    /// The ticket's own page, which is newer than the search that found it.
-    async fn as_it_is(&self, found: &Ticket, id: &str) -> Result<Ticket, TicketError> {
-        let now = self.api.read(&found.number, id).await?;
-        Ok(Ticket { name: found.name.clone(), ..now })
+    /// Reads the ticket by its number, because the search result may be outdated.
+    async fn refresh_ticket(&self, found: &ExternalTicket, id: &str) -> Result<ExternalTicket, TicketError> {
+        let now = self.api.read_ticket(&found.number, id).await?;
+        Ok(ExternalTicket { name: found.name.clone(), ..now })
     }
 
-    /// The ticket that counts. Our duplicates are cancelled; a ticket that lost its field gets it back.
-    async fn settled(&self, case: CaseId) -> Result<Option<Ticket>, TicketError> {
-        let id = self.id(case);
-        let mut all = self.all(case, Depth::Titles).await?;
+    /// Returns the case's ticket, after restoring a lost correlation field and cancelling the duplicates that pitlane
+    /// created.
+    async fn resolve_case_ticket(&self, case: CaseId) -> Result<Option<ExternalTicket>, TicketError> {
+        let id = self.correlation_id(case);
+        let mut all = self.find_case_tickets(case, SearchScope::FieldAndTitle).await?;
         let Some(first) = all.first() else { return Ok(None) };
-        if first.carries == Carries::TitleOnly {
-            self.api.adopt(&first.number, &id).await?;
-            all = self.all(case, Depth::Titles).await?;
+        if first.case_link == CaseLink::TitleOnly {
+            self.api.set_correlation_id(&first.number, &id).await?;
+            all = self.find_case_tickets(case, SearchScope::FieldAndTitle).await?;
         }
-        let Some(first) = all.first().filter(|ticket| ticket.carries == Carries::Id).cloned() else {
+        let Some(first) = all.first().filter(|ticket| ticket.case_link == CaseLink::Id).cloned() else {
             let (system, doing) = (self.system.clone(), "writing the correlation id on our ticket");
-            let why =
-                "it has none afterwards; does the robot have the right to change that field?".to_owned();
-            return Err(TicketError::NotDone { system, doing, why });
+            let why = "it has none afterwards; does the robot have the right to change that field?".to_owned();
+            return Err(TicketError::NotApplied { system, doing, why });
         };
-        // A person's copy has a title of its own, and stays.
-        let duplicate = |t: &&Ticket| t.number != first.number && t.title == first.title;
-        for extra in all.iter().filter(duplicate).filter(|t| !over(t.status)) {
-            if over(self.as_it_is(extra, &id).await?.status) {
+        // A copy made by a person has a different title, and is left alone.
+        let duplicate = |t: &&ExternalTicket| t.number != first.number && t.title == first.title;
+        for extra in all.iter().filter(duplicate).filter(|t| !is_finished(t.status)) {
+            if is_finished(self.refresh_ticket(extra, &id).await?.status) {
                 continue;
             }
             let text = format!("A duplicate of {}, which counts. There is nothing to do here.", first.name);
-            self.api.comment(&extra.number, "", &text).await?;
-            self.make(&extra.number, &id, Become::Cancelled, &text).await?;
+            self.api.add_comment(&extra.number, "", &text).await?;
+            self.set_status_and_verify(&extra.number, &id, TargetStatus::Cancelled, &text).await?;
         }
         Ok(Some(first))
     }
 
-    /// Changes its status and looks whether it did: a yes alone proves nothing.
-    async fn make(&self, number: &str, id: &str, to: Become, text: &str) -> Result<(), TicketError> {
-        self.api.become_(number, to, text).await?;
-        let now = self.api.read(number, id).await?;
-        let so = match to {
-            Become::Open => !over(now.status),
-            Become::Closed | Become::Cancelled => over(now.status),
+    /// Changes the ticket's status and reads it back, because a successful response does not prove the change.
+    async fn set_status_and_verify(
+        &self,
+        number: &str,
+        id: &str,
+        to: TargetStatus,
+        text: &str,
+    ) -> Result<(), TicketError> {
+        self.api.set_status(number, to, text).await?;
+        let now = self.api.read_ticket(number, id).await?;
+        let applied = match to {
+            TargetStatus::Open => !is_finished(now.status),
+            TargetStatus::Closed | TargetStatus::Cancelled => is_finished(now.status),
         };
-        if so {
+        if applied {
             return Ok(());
         }
-        let why = format!("{} is {}", now.name, word(now.status));
-        Err(TicketError::NotDone { system: self.system.clone(), doing: "changing the ticket's status", why })
+        let why = format!("{} is {}", now.name, status_label(now.status));
+        Err(TicketError::NotApplied { system: self.system.clone(), doing: "changing the ticket's status", why })
     }
 
-    async fn ensure(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, TicketError> {
-        let id = self.id(case);
+    async fn ensure_open_ticket(
+        &self,
+        key: &StepId,
+        case: CaseId,
+        order: &WorkOrder,
+    ) -> Result<TicketRef, TicketError> {
+        let id = self.correlation_id(case);
         let title = format!("{} [{id}]", order.title);
-        let ticket = NewTicket { id: &id, case, title, body: body(&id, order, self.api.done()), order };
-        let mut first = self.settled(case).await?;
+        let ticket =
+            NewTicket { id: &id, case, title, body: render_ticket_body(&id, order, self.api.done_status()), order };
+        let mut first = self.resolve_case_ticket(case).await?;
         if first.is_none() {
-            self.surely_none(case).await?;
-            match self.api.create(&ticket).await {
+            self.confirm_no_ticket(case).await?;
+            match self.api.create_ticket(&ticket).await {
                 Ok(number) => {
-                    lock(&self.opened).insert(case, Opened { name: number.clone(), number: Some(number) });
+                    lock_ignoring_poison(&self.opened)
+                        .insert(case, OpenedTicket { name: number.clone(), number: Some(number) });
                 }
                 Err(error) => {
-                    if error.unclear() {
-                        lock(&self.unclear).insert(case, self.clock.now());
+                    if error.may_have_taken_effect() {
+                        lock_ignoring_poison(&self.uncertain_creates).insert(case, self.clock.now());
                     }
                     return Err(error);
                 }
             }
-            first = self.settled(case).await?;
+            first = self.resolve_case_ticket(case).await?;
         }
         let first = first.ok_or_else(|| TicketError::NoTicket(id.clone()))?;
-        if over(first.status) {
-            // Over before it was known to be open: of an earlier life of this cluster's memory, or somebody was quick.
-            // Either way this work has to be claimed anew.
-            self.make(&first.number, &id, Become::Open, "").await?;
-            self.once(&first.number, key, &ticket.body).await?;
+        if is_finished(first.status) {
+            // The ticket is already closed: it dates from before the store was reset, or somebody closed it at once.
+            // Either way, reopen it so that the work must be reported done again.
+            self.set_status_and_verify(&first.number, &id, TargetStatus::Open, "").await?;
+            self.comment_once(&first.number, key, &ticket.body).await?;
         }
         if first.title != ticket.title {
-            self.api.retitle(&first.number, &ticket.title).await?;
+            self.api.set_title(&first.number, &ticket.title).await?;
         }
-        lock(&self.unclear).remove(&case);
+        lock_ignoring_poison(&self.uncertain_creates).remove(&case);
         Ok(TicketRef(first.name))
     }
 
-    /// What an empty search proves. A create that nobody remembers may be newer than the search, and a stranger may be shown
-    /// nothing.
-    async fn surely_none(&self, case: CaseId) -> Result<(), TicketError> {
-        let lag = self.api.lag();
-        let unclear = lock(&self.unclear).get(&case).copied();
-        let since = unclear.map_or(self.began, |at| at.max(self.began));
-        if age(self.clock.now(), since) < lag {
+    /// Checks that an empty search really means that no ticket exists. It does not while an unrecorded create may be
+    /// newer than the search index, or if the credentials are rejected.
+    async fn confirm_no_ticket(&self, case: CaseId) -> Result<(), TicketError> {
+        let lag = self.api.search_lag();
+        let unclear = lock_ignoring_poison(&self.uncertain_creates).get(&case).copied();
+        let since = unclear.map_or(self.started_at, |at| at.max(self.started_at));
+        if age_at(self.clock.now(), since) < lag {
             return Err(TicketError::Lagging { system: self.system.clone(), lag });
         }
-        self.api.knows_us().await
+        self.api.check_authentication().await
     }
 
-    /// Says it, unless its receipt is there.
-    async fn once(&self, number: &str, key: &StepId, text: &str) -> Result<(), TicketError> {
-        let receipt = receipt(key);
+    /// Adds the comment unless it is empty or the ticket already has one with this step's receipt.
+    async fn comment_once(&self, number: &str, key: &StepId, text: &str) -> Result<(), TicketError> {
+        let receipt = step_receipt(key);
         if text.trim().is_empty() || self.api.has_comment(number, &receipt).await? {
             return Ok(());
         }
-        self.api.comment(number, &receipt, text).await
+        self.api.add_comment(number, &receipt, text).await
     }
 
-    async fn must_have(&self, case: CaseId) -> Result<Ticket, TicketError> {
-        self.settled(case).await?.ok_or_else(|| TicketError::NoTicket(self.id(case)))
+    async fn require_case_ticket(&self, case: CaseId) -> Result<ExternalTicket, TicketError> {
+        self.resolve_case_ticket(case).await?.ok_or_else(|| TicketError::NoTicket(self.correlation_id(case)))
     }
 
-    async fn try_look(&self, case: CaseId) -> Result<WorkOrderView, TicketError> {
-        let id = self.id(case);
-        if let Some(Opened { name, number: Some(number) }) = self.opened(case) {
-            match self.api.read(&number, &id).await {
-                Ok(ticket) if ticket.carries == Carries::Id => return Ok(view(Ticket { name, ..ticket })),
-                // Deleted, or out of our sight; or it lost its field. Another one may carry the id.
+    async fn fetch_work_order_view(&self, case: CaseId) -> Result<WorkOrderView, TicketError> {
+        let id = self.correlation_id(case);
+        if let Some(OpenedTicket { name, number: Some(number) }) = self.opened_ticket(case) {
+            match self.api.read_ticket(&number, &id).await {
+                Ok(ticket) if ticket.case_link == CaseLink::Id => {
+                    return Ok(to_work_order_view(ExternalTicket { name, ..ticket }));
+                }
+                // The ticket is deleted, inaccessible or has lost its field. Search for another with the id.
                 Ok(_) | Err(TicketError::NoTicket(_)) => {}
                 Err(other) => return Err(other),
             }
         }
-        let all = self.all(case, Depth::Field).await?;
-        let found = all.into_iter().find(|ticket| ticket.carries == Carries::Id);
-        found.map(view).ok_or(TicketError::NoTicket(id))
+        let all = self.find_case_tickets(case, SearchScope::Field).await?;
+        let found = all.into_iter().find(|ticket| ticket.case_link == CaseLink::Id);
+        found.map(to_work_order_view).ok_or(TicketError::NoTicket(id))
     }
 }
 
-fn view(ticket: Ticket) -> WorkOrderView {
-    let Ticket { name, status, owner, url, .. } = ticket;
+fn to_work_order_view(ticket: ExternalTicket) -> WorkOrderView {
+    let ExternalTicket { name, status, owner, url, .. } = ticket;
     WorkOrderView { ticket: TicketRef(name), status, owner, url }
 }
 
 #[async_trait]
-impl Tickets for TeamTickets {
-    async fn open(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, Trouble> {
-        Ok(self.ensure(key, case, order).await?)
+impl TicketPort for TeamTickets {
+    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
+        Ok(self.ensure_open_ticket(key, case, order).await?)
     }
 
-    async fn reopen(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble> {
-        let ticket = self.must_have(case).await?;
-        // The comment is the receipt, so it comes last: where it is, what was done since is the technician's.
-        if self.api.has_comment(&ticket.number, &receipt(key)).await? {
+    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        let ticket = self.require_case_ticket(case).await?;
+        // The comment is written last and serves as the receipt. If it exists, any later status change is the
+        // technician's and must stay.
+        if self.api.has_comment(&ticket.number, &step_receipt(key)).await? {
             return Ok(());
         }
-        if over(ticket.status) {
-            self.make(&ticket.number, &self.id(case), Become::Open, text).await?;
+        if is_finished(ticket.status) {
+            self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Open, text).await?;
         }
-        Ok(self.api.comment(&ticket.number, &receipt(key), text).await?)
+        Ok(self.api.add_comment(&ticket.number, &step_receipt(key), text).await?)
     }
 
-    async fn comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble> {
-        let ticket = self.must_have(case).await?;
-        Ok(self.once(&ticket.number, key, text).await?)
+    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        let ticket = self.require_case_ticket(case).await?;
+        Ok(self.comment_once(&ticket.number, key, text).await?)
     }
 
-    async fn close(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble> {
-        let Some(ticket) = self.settled(case).await? else {
-            // Called off before it was written: closed is what it is.
-            return Ok(self.surely_none(case).await?);
+    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        let Some(ticket) = self.resolve_case_ticket(case).await? else {
+            // The case was aborted before its ticket was created, so there is nothing to close.
+            return Ok(self.confirm_no_ticket(case).await?);
         };
-        self.once(&ticket.number, key, text).await?;
-        if !over(ticket.status) {
-            self.make(&ticket.number, &self.id(case), Become::Closed, text).await?;
+        self.comment_once(&ticket.number, key, text).await?;
+        if !is_finished(ticket.status) {
+            self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Closed, text).await?;
         }
-        lock(&self.opened).remove(&case);
+        lock_ignoring_poison(&self.opened).remove(&case);
         Ok(())
     }
 
-    async fn remember(&self, case: CaseId, ticket: &TicketRef) {
+    async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
         let name = ticket.0.clone();
-        let number = self.api.number_of(&name);
-        lock(&self.opened).entry(case).or_insert(Opened { name, number });
+        let number = self.api.number_from_name(&name);
+        lock_ignoring_poison(&self.opened).entry(case).or_insert(OpenedTicket { name, number });
     }
 
-    async fn look(&self, case: CaseId) -> Seen<WorkOrderView> {
-        // Asked before the call: what is read was true then at the earliest.
+    async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
+        // Take the time before the call, so that the result never looks fresher than it is.
         let at = self.clock.now();
-        match self.try_look(case).await {
+        match self.fetch_work_order_view(case).await {
             Ok(view) => Seen::known(view, at),
-            Err(error) => Trouble::from(error).into(),
+            Err(error) => PortError::from(error).into(),
         }
     }
 }
 
-/// A panic elsewhere does not make a map of numbers wrong.
-fn lock<T>(shared: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+/// Locks the mutex and ignores poisoning: a panic in another thread leaves these maps valid.
+fn lock_ignoring_poison<T>(shared: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn over(status: WorkOrderStatus) -> bool {
+fn is_finished(status: WorkOrderStatus) -> bool {
     matches!(status, WorkOrderStatus::Done | WorkOrderStatus::Cancelled)
 }
 
-fn word(status: WorkOrderStatus) -> &'static str {
+fn status_label(status: WorkOrderStatus) -> &'static str {
     match status {
         WorkOrderStatus::Open => "open",
         WorkOrderStatus::InProgress => "in progress",
@@ -421,26 +440,28 @@ fn word(status: WorkOrderStatus) -> &'static str {
     }
 }
 
-/// What shows that a step was said: it stands in the comment.
-fn receipt(key: &StepId) -> String {
+/// The marker in a comment which shows that this step has already posted it.
+fn step_receipt(key: &StepId) -> String {
     format!("pitlane {key}")
 }
 
-/// The lowest counts: `9` before `10`, `OPS-9` before `OPS-10`.
-fn rank(number: &str) -> (usize, String, usize, String) {
+/// A key that sorts ticket numbers numerically: `9` before `10`, `OPS-9` before `OPS-10`.
+fn ticket_sort_key(number: &str) -> (usize, String, usize, String) {
     let digits = number.trim_start_matches(|c: char| !c.is_ascii_digit());
     let digits = if digits.chars().all(|c| c.is_ascii_digit()) { digits } else { "" };
     let words = &number[..number.len() - digits.len()];
     (words.len(), words.to_owned(), digits.len(), digits.to_owned())
 }
 
-/// The work order as text, with the id in a line of its own, so that a person and a text search find it. And how to say
-/// "done" here: a person who reads the ticket may have no access to pitlane.
-fn body(id: &str, order: &WorkOrder, done: Option<&str>) -> String {
+/// Renders the ticket's text. The id has its own line, so that people and text searches find it. The text also says how
+/// to report "done" in this system, since its reader may have no access to pitlane.
+fn render_ticket_body(id: &str, order: &WorkOrder, done: Option<&str>) -> String {
     let list: String = order.checklist.iter().map(|line| format!("- {line}\n")).collect();
     let done = done.map_or_else(String::new, |word| {
-        format!("\nDone? Say so in pitlane, as above, or set this ticket to \"{word}\": both say the same. The node is \
-                 checked before it goes back to work.\n")
+        format!(
+            "\nDone? Say so in pitlane, as above, or set this ticket to \"{word}\": both say the same. The node is \
+                 checked before it goes back to work.\n"
+        )
     });
     format!("{}\n\n{list}{done}\n{id}\n", order.body.trim_end())
 }

@@ -1,30 +1,30 @@
-//! What can go wrong with a ticket system, each with the words that a person needs.
+//! Errors of ticket systems, with messages for the operator.
 
 use std::time::Duration;
 
-use pitlane_model::seen::Trouble;
-use pitlane_net::http::Failure;
+use pitlane_model::seen::PortError;
+use pitlane_net::http::HttpCallError;
 use reqwest::StatusCode;
 
-use crate::template::FillError;
+use crate::template::TemplateRenderError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum TicketError {
     #[error("{0}")]
     Setup(String),
-    #[error("{system}, while {doing}: {failure}{}", maybe(failure))]
-    Call { system: String, doing: &'static str, failure: Failure },
+    #[error("{system}, while {doing}: {failure}{}", uncertainty_suffix(failure))]
+    Call { system: String, doing: &'static str, failure: HttpCallError },
     #[error("{system} is not at work ({status}) while {doing}")]
-    NotAtWork { system: String, doing: &'static str, status: StatusCode },
+    Unavailable { system: String, doing: &'static str, status: StatusCode },
     #[error("{system} does not know our token ({status})")]
     Unauthorised { system: String, status: StatusCode },
-    #[error("{system} refused {doing} ({status}){}", because(why))]
+    #[error("{system} refused {doing} ({status}){}", reason_suffix(why))]
     Refused { system: String, doing: &'static str, status: StatusCode, why: String },
     #[error("{system}: {why}")]
-    Nonsense { system: String, why: String },
-    /// Said yes, and when we looked again nothing had changed.
+    BadResponse { system: String, why: String },
+    /// The system accepted a change, but reading the ticket back shows that it was not applied.
     #[error("{system} accepted {doing} and did not do it: {why}")]
-    NotDone { system: String, doing: &'static str, why: String },
+    NotApplied { system: String, doing: &'static str, why: String },
     #[error("no ticket carries {0}; was it deleted or moved out of our sight?")]
     NoTicket(String),
     #[error(
@@ -32,55 +32,55 @@ pub enum TicketError {
          account's password or token not count any more?"
     )]
     Vanished { name: String, id: String },
-    /// Its search may not show yet what we created a moment ago.
+    /// The search may not show a recently created ticket yet.
     #[error("{system} shows new tickets up to {} s late; looking once more before a ticket is created", lag.as_secs())]
     Lagging { system: String, lag: Duration },
 }
 
-fn because(why: &str) -> String {
+fn reason_suffix(why: &str) -> String {
     if why.is_empty() { String::new() } else { format!(": {why}") }
 }
 
-fn maybe(failure: &Failure) -> &'static str {
-    if failure.certainly_not_sent() { "" } else { "; it may have happened" }
+fn uncertainty_suffix(failure: &HttpCallError) -> &'static str {
+    if failure.was_certainly_not_sent() { "" } else { "; it may have happened" }
 }
 
 impl TicketError {
-    /// Whether it happened is not known.
-    pub fn unclear(&self) -> bool {
+    /// Whether the failed call may nevertheless have taken effect.
+    pub fn may_have_taken_effect(&self) -> bool {
         match self {
-            Self::Call { failure, .. } => !failure.certainly_not_sent(),
-            Self::NotAtWork { .. } | Self::Nonsense { .. } => true,
+            Self::Call { failure, .. } => !failure.was_certainly_not_sent(),
+            Self::Unavailable { .. } | Self::BadResponse { .. } => true,
             _ => false,
         }
     }
 }
 
-impl From<FillError> for TicketError {
-    fn from(error: FillError) -> Self {
+impl From<TemplateRenderError> for TicketError {
+    fn from(error: TemplateRenderError) -> Self {
         Self::Setup(format!("the ticket {error}"))
     }
 }
 
-impl From<TicketError> for Trouble {
+impl From<TicketError> for PortError {
     fn from(error: TicketError) -> Self {
         let text = error.to_string();
         match error {
             TicketError::Setup(_) => Self::NotConfigured(text),
-            TicketError::NotAtWork { .. } => Self::Unreachable(text),
-            TicketError::Call { failure, .. } => failure.trouble_of_order(text),
+            TicketError::Unavailable { .. } => Self::Unreachable(text),
+            TicketError::Call { failure, .. } => failure.to_write_error(text),
             TicketError::Lagging { .. } => Self::TooSlow(text),
             TicketError::Unauthorised { .. }
             | TicketError::Refused { .. }
-            | TicketError::NotDone { .. }
+            | TicketError::NotApplied { .. }
             | TicketError::NoTicket(_)
             | TicketError::Vanished { .. } => Self::Refused(text),
-            TicketError::Nonsense { .. } => Self::Nonsense(text),
+            TicketError::BadResponse { .. } => Self::BadResponse(text),
         }
     }
 }
 
-/// Words of a stranger, cut and cleaned for a status line.
-pub fn short(text: &str) -> String {
+/// Removes control characters from untrusted text and truncates it for a status line.
+pub fn sanitize_message(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect::<String>().trim().to_owned()
 }

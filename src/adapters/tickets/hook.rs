@@ -1,6 +1,8 @@
-//! Where a ticket system may say "something changed". It wakes the loop and does nothing more: what changed is read through the API.
+//! The webhook by which a ticket system signals a change. It only wakes the loop, which then reads the change through
+//! the API.
 //!
-//! The body is not read. The secret is in the path or in an `Authorization: Bearer` header, whichever the system can do.
+//! The body is ignored. The secret is sent in the path or in an `Authorization: Bearer` header, whichever the system
+//! supports.
 
 use std::sync::Arc;
 
@@ -11,19 +13,19 @@ use axum::routing::post;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
-/// The hook's secret, and what a call does.
+/// The hash of the webhook's secret, and the callback that wakes the loop.
 #[derive(Clone)]
-pub struct Hook {
+pub struct TicketWebhook {
     sha256: [u8; 32],
     wake: Arc<dyn Fn() + Send + Sync>,
 }
 
-impl Hook {
+impl TicketWebhook {
     pub fn new(secret: &str, wake: Arc<dyn Fn() + Send + Sync>) -> Self {
         Self { sha256: Sha256::digest(secret).into(), wake }
     }
 
-    fn call(&self, secret: Option<&str>) -> StatusCode {
+    fn verify_and_wake(&self, secret: Option<&str>) -> StatusCode {
         let given: [u8; 32] = Sha256::digest(secret.unwrap_or_default()).into();
         if secret.is_none() || !bool::from(given.ct_eq(&self.sha256)) {
             return StatusCode::UNAUTHORIZED;
@@ -33,19 +35,19 @@ impl Hook {
     }
 }
 
-/// `POST /tickets/hook/SECRET`, or `POST /tickets/hook` with the secret as bearer.
-pub fn router(hook: Hook) -> Router {
+/// Routes `POST /tickets/hook/SECRET`, and `POST /tickets/hook` with the secret as a bearer token.
+pub fn webhook_router(hook: TicketWebhook) -> Router {
     Router::new()
-        .route("/tickets/hook/{secret}", post(by_path))
-        .route("/tickets/hook", post(by_bearer))
+        .route("/tickets/hook/{secret}", post(handle_path_secret))
+        .route("/tickets/hook", post(handle_bearer_secret))
         .with_state(hook)
 }
 
-async fn by_path(State(hook): State<Hook>, Path(secret): Path<String>) -> StatusCode {
-    hook.call(Some(&secret))
+async fn handle_path_secret(State(hook): State<TicketWebhook>, Path(secret): Path<String>) -> StatusCode {
+    hook.verify_and_wake(Some(&secret))
 }
 
-async fn by_bearer(State(hook): State<Hook>, headers: HeaderMap) -> StatusCode {
+async fn handle_bearer_secret(State(hook): State<TicketWebhook>, headers: HeaderMap) -> StatusCode {
     let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    hook.call(bearer.and_then(|value| value.strip_prefix("Bearer ")))
+    hook.verify_and_wake(bearer.and_then(|value| value.strip_prefix("Bearer ")))
 }

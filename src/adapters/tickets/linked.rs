@@ -1,46 +1,47 @@
-//! Work orders that lead to the technician's job sheet.
+//! Adds a link to the technician's job sheet to work orders.
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
-use pitlane_model::jobs::Jobs;
+use pitlane_model::jobs::JobSheetSettings;
 use pitlane_model::observed::WorkOrderView;
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
-use pitlane_ports::Tickets;
+use pitlane_ports::TicketPort;
 
-/// Writes the link into each order that is opened. Where nobody said how people reach the pages, there is none.
-pub struct Linked {
-    pub tickets: Arc<dyn Tickets>,
-    pub jobs: Jobs,
+/// A ticket port that puts the job sheet's link into each new work order. Without a configured URL for the web pages it
+/// adds nothing.
+pub struct JobLinkTickets {
+    pub tickets: Arc<dyn TicketPort>,
+    pub jobs: JobSheetSettings,
 }
 
 #[async_trait]
-impl Tickets for Linked {
-    async fn open(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, Trouble> {
-        let Some(link) = self.jobs.link(case) else { return self.tickets.open(key, case, order).await };
+impl TicketPort for JobLinkTickets {
+    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
+        let Some(link) = self.jobs.sheet_url(case) else { return self.tickets.open_work_order(key, case, order).await };
         let body = format!("Your job sheet, with what is safe now: {link}\n\n{}", order.body);
-        self.tickets.open(key, case, &WorkOrder { body, ..order.clone() }).await
+        self.tickets.open_work_order(key, case, &WorkOrder { body, ..order.clone() }).await
     }
 
-    async fn reopen(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble> {
-        self.tickets.reopen(key, case, text).await
+    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.tickets.reopen_work_order(key, case, text).await
     }
 
-    async fn comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble> {
-        self.tickets.comment(key, case, text).await
+    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.tickets.add_comment(key, case, text).await
     }
 
-    async fn close(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), Trouble> {
-        self.tickets.close(key, case, text).await
+    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.tickets.close_work_order(key, case, text).await
     }
 
-    async fn remember(&self, case: CaseId, ticket: &TicketRef) {
-        self.tickets.remember(case, ticket).await;
+    async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
+        self.tickets.register_known_ticket(case, ticket).await;
     }
 
-    async fn look(&self, case: CaseId) -> Seen<WorkOrderView> {
-        self.tickets.look(case).await
+    async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
+        self.tickets.observe_work_order(case).await
     }
 }

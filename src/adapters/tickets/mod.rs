@@ -1,9 +1,9 @@
-//! Tickets where teams really work: Request Tracker, and any system that speaks JSON over HTTP, told by a template; and mail.
+//! External ticket systems: Request Tracker, any system with a JSON API that a template describes, and mail.
 //!
-//! `contract.rs` is what all are held to; a system brings its manners only. It must never believe a "done": that a
-//! ticket is done is a technician's claim, and what follows from it is decided elsewhere.
+//! `contract.rs` has the logic that all systems share; each adapter supplies only the API calls. A ticket's "done" is
+//! never trusted here: it is a technician's claim, and its consequences are decided elsewhere.
 
-mod both;
+mod cached;
 mod call;
 mod contract;
 mod error;
@@ -11,29 +11,37 @@ pub mod hook;
 mod http;
 mod linked;
 mod mail;
-mod polled;
+mod mirrored;
 mod rt;
 
-pub use both::Both;
-pub use contract::{Become, Carries, Depth, NewTicket, Survey, TeamTickets, Ticket, TicketSystem};
+pub use cached::CachedTickets;
+pub use contract::{
+    CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TeamTickets, TicketSetupReport, TicketSystem,
+};
 pub use error::TicketError;
-pub use http::{HttpConfig, HttpTickets};
-pub use linked::Linked;
-pub use mail::Mailed;
-use pitlane_model::reach::{Call, Effect, System};
-pub use polled::Polled;
+pub use http::{HttpTicketConfig, HttpTickets};
+pub use linked::JobLinkTickets;
+pub use mail::MailTickets;
+pub use mirrored::MirroredTickets;
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 pub use rt::{RequestTracker, RtConfig};
 
-/// What pitlane can say to ticket systems. What a template says stands in the template, which the operator wrote; the
-/// configuration refuses one that would delete anything but its own session.
-pub fn statement() -> Vec<Call> {
-    let mut all = rt::ApiCall::statement();
+/// Lists the calls that pitlane can make to ticket systems. A template's paths are the operator's own; the
+/// configuration rejects a template that deletes anything but its own session.
+pub fn list_calls() -> Vec<ExternalCall> {
+    let mut all = rt::RtCall::list_calls();
     for method in ["GET", "POST", "PUT", "PATCH"] {
-        let effect = if method == "GET" { Effect::Read } else { Effect::Tell };
-        all.push(Call::new(System::TicketTemplate, method, "PATH", effect, "as the template in use says"));
+        let effect = if method == "GET" { CallEffect::Read } else { CallEffect::Tell };
+        all.push(ExternalCall::new(
+            ExternalSystem::TicketTemplate,
+            method,
+            "PATH",
+            effect,
+            "as the template in use says",
+        ));
     }
     let needs = "session.close of a template that logs in";
-    all.push(Call::new(System::TicketTemplate, "DELETE", "SESSION", Effect::Tell, needs));
+    all.push(ExternalCall::new(ExternalSystem::TicketTemplate, "DELETE", "SESSION", CallEffect::Tell, needs));
     all
 }
 

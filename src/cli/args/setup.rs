@@ -1,4 +1,4 @@
-//! Arguments of the commands that set pitlane up and look after its files.
+//! Arguments of the commands that set pitlane up and manage its files.
 
 use std::path::PathBuf;
 

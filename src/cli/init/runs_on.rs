@@ -1,60 +1,64 @@
-//! Where pitlane itself runs: from `--runs-on`, from the configuration that is there, or from the person at the terminal.
+//! Determines where pitlane itself runs: from `--runs-on`, from the existing configuration, or by asking at the
+//! terminal.
 
 use std::io::{IsTerminal as _, Write as _};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::rules::Declared;
-use pitlane_model::words::list;
+use pitlane_model::rules::DeclaredLocation;
+use pitlane_model::words::format_list;
 
-use super::{Global, InitArgs, usage};
-use crate::exit::Stop;
+use super::{GlobalArgs, InitArgs, usage_error};
+use crate::exit::CliError;
 
-const QUESTION: &str =
-    "pitlane must not drain the node that it runs on. Is this machine outside of the cluster?
+const QUESTION: &str = "pitlane must not drain the node that it runs on. Is this machine outside of the cluster?
 Write y; or its ID if it is a guest of the cluster; or its name if it is a member. Enter leaves it open: ";
 
-pub async fn find(global: &Global, args: &InitArgs, members: &[&NodeName]) -> Result<Declared, Stop> {
+pub async fn determine_own_location(
+    global: &GlobalArgs,
+    args: &InitArgs,
+    members: &[&NodeName],
+) -> Result<DeclaredLocation, CliError> {
     if let Some(text) = &args.runs_on {
-        return parse(text, members).map_err(|why| usage(format!("--runs-on: {why}")));
+        return parse_own_location(text, members).map_err(|why| usage_error(format!("--runs-on: {why}")));
     }
     if global.config.exists() {
-        return Ok(configured(global).unwrap_or_default());
+        return Ok(configured_location(global).unwrap_or_default());
     }
     if args.yes || !std::io::stdin().is_terminal() {
-        return Ok(Declared::Unset);
+        return Ok(DeclaredLocation::Unset);
     }
     let mut question = format!("\n{QUESTION}");
     loop {
         let _ = write!(std::io::stderr(), "{question}");
-        match parse(&typed_line().await, members) {
+        match parse_own_location(&read_stdin_line().await, members) {
             Ok(declared) => return Ok(declared),
             Err(why) => question = format!("{why}: "),
         }
     }
 }
 
-fn configured(global: &Global) -> Option<Declared> {
-    let service = pitlane_config::serve(&global.config).ok()?;
-    Some(service.cluster(global.cluster.as_deref()).ok()?.rules.own.declared.clone())
+fn configured_location(global: &GlobalArgs) -> Option<DeclaredLocation> {
+    let service = pitlane_config::load_service_config(&global.config).ok()?;
+    Some(service.find_cluster(global.cluster.as_deref()).ok()?.rules.own.declared.clone())
 }
 
-/// Empty at the end of the input. Read by a thread of its own, so that Ctrl-C ends the program meanwhile.
-async fn typed_line() -> String {
+/// Returns an empty string at the end of the input. Reads on a separate thread so that Ctrl-C still ends the program.
+async fn read_stdin_line() -> String {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || sender.send(std::io::stdin().lines().next().and_then(Result::ok)));
     receiver.await.ok().flatten().unwrap_or_default()
 }
 
-fn parse(text: &str, members: &[&NodeName]) -> Result<Declared, String> {
+fn parse_own_location(text: &str, members: &[&NodeName]) -> Result<DeclaredLocation, String> {
     let text = text.trim();
     if let Some(&member) = members.iter().find(|member| member.as_str() == text) {
-        return Ok(Declared::Node(member.clone()));
+        return Ok(DeclaredLocation::Node(member.clone()));
     }
     match (text.to_ascii_lowercase().as_str(), text.parse()) {
-        ("", _) => Ok(Declared::Unset),
-        ("outside" | "y" | "yes", _) => Ok(Declared::Outside),
-        (_, Ok(id @ 100..=999_999_999)) => Ok(Declared::Guest(GuestId(id))),
-        _ => Err(format!("write outside, a guest's ID such as 105, or a member's name ({})", list(members))),
+        ("", _) => Ok(DeclaredLocation::Unset),
+        ("outside" | "y" | "yes", _) => Ok(DeclaredLocation::Outside),
+        (_, Ok(id @ 100..=999_999_999)) => Ok(DeclaredLocation::Guest(GuestId(id))),
+        _ => Err(format!("write outside, a guest's ID such as 105, or a member's name ({})", format_list(members))),
     }
 }
 
@@ -66,15 +70,15 @@ mod tests {
     fn the_answer_is_outside_a_guest_or_a_member() {
         let pve1 = NodeName::from("pve1");
         for (text, expected) in [
-            ("Y\r", Some(Declared::Outside)),
-            ("105", Some(Declared::Guest(GuestId(105)))),
-            ("pve1", Some(Declared::Node(pve1.clone()))),
-            ("", Some(Declared::Unset)),
+            ("Y\r", Some(DeclaredLocation::Outside)),
+            ("105", Some(DeclaredLocation::Guest(GuestId(105)))),
+            ("pve1", Some(DeclaredLocation::Node(pve1.clone()))),
+            ("", Some(DeclaredLocation::Unset)),
             ("n", None),
             ("99", None),
             ("pve9", None),
         ] {
-            assert_eq!(parse(text, &[&pve1]).ok(), expected, "{text}");
+            assert_eq!(parse_own_location(text, &[&pve1]).ok(), expected, "{text}");
         }
     }
 }

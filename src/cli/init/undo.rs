@@ -1,19 +1,19 @@
-//! `init --undo`: takes back what `init` made on the members, and removes the secrets here that opened them. Configuration,
-//! policies and state stay.
+//! `init --undo`: removes what `init` created on the members, and the local secrets that gave access to them.
+//! Configuration, policies and state are kept.
 
 use std::io::Write as _;
 
-use pitlane_config::Whereabouts;
-use pitlane_model::shown::OwedView;
+use pitlane_config::StoreLocation;
+use pitlane_model::views::OwedView;
 
-use super::place::Place;
-use super::{agree, on_member, script, usage};
+use super::config_dir::ConfigDir;
+use super::{ask_for_confirmation, assemble_script, run_script_on_member, usage_error};
 use crate::args::InitArgs;
-use crate::exit::{Ended, Exit, Stop};
-use crate::{CASES_MAX, Global, Local, Say, state_dir, unit};
+use crate::exit::{CliError, CliExit, CliResult};
+use crate::{CASES_MAX, GlobalArgs, LocalBackend, Printer, store_location, systemd_unit};
 
 const SCRIPT: &str = include_str!("undo.sh");
-/// Worthless without what they opened; a later `init` makes new ones.
+/// Secret files that are useless once their accounts are removed; a later `init` creates new ones.
 const SECRETS: [&str; 4] =
     ["secrets/proxmox", "secrets/ceph.client.pitlane.keyring", "secrets/hand", "secrets/hand.pub"];
 
@@ -24,65 +24,71 @@ const QUESTION: &str = "as root, pitlane will remove:
 If pitlane also runs on another machine, it loses its access, too.
 Every command of it: pitlane init --undo --print";
 
-pub async fn run(global: &Global, args: &InitArgs, place: &Place, local: &dyn Local, say: Say) -> Ended {
-    let script = script(SCRIPT, "");
+pub async fn run_init_undo(
+    global: &GlobalArgs,
+    args: &InitArgs,
+    place: &ConfigDir,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
+    let script = assemble_script(SCRIPT, "");
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
-        say.hint("When it has run: pitlane init --undo --answer FILE, with what it printed, removes the secrets here.");
-        return Ok(Exit::Done);
+        printer.print_hint(
+            "When it has run: pitlane init --undo --answer FILE, with what it printed, removes the secrets here.",
+        );
+        return Ok(CliExit::Done);
     }
-    nothing_owed(global, local).await?;
+    ensure_nothing_owed(global, local).await?;
     let text = match (&args.answer, &args.member) {
-        (Some(file), _) => crate::input::text(file)?,
+        (Some(file), _) => crate::input::read_text(file)?,
         (None, Some(member)) => {
-            agree(member, QUESTION, args.yes)?;
-            // Whatever of the rest is done, the token is the first to go.
-            place.remove("secrets/proxmox")?;
-            on_member(member, &script).await?
+            ask_for_confirmation(member, QUESTION, args.yes)?;
+            // Remove the local token first: the script revokes it first, even if a later part fails.
+            place.remove_file("secrets/proxmox")?;
+            run_script_on_member(member, &script).await?
         }
         (None, None) => {
-            return Err(usage(
-                "which cluster? Write one of its members: pitlane init --undo root@192.0.2.11",
-            ));
+            return Err(usage_error("which cluster? Write one of its members: pitlane init --undo root@192.0.2.11"));
         }
     };
     if !text.lines().any(|line| line.trim_end() == "--- end") {
-        return Err(usage("the member did not come to the end; run the same command again"));
+        return Err(usage_error("the member did not come to the end; run the same command again"));
     }
     for secret in SECRETS {
-        place.remove(secret)?;
+        place.remove_file(secret)?;
     }
-    say.hint(&format!(
+    printer.print_hint(&format!(
         "pitlane has no access to the cluster any more; pitlane init MEMBER gives it back. The secrets that opened it are removed here; \
          configuration and state are not. \
          To remove them too: {}",
-        unit::how_to_remove()
+        systemd_unit::removal_instructions()
     ));
-    Ok(Exit::Done)
+    Ok(CliExit::Done)
 }
 
-/// Without its rights pitlane could not give back what it took.
-async fn nothing_owed(global: &Global, local: &dyn Local) -> Result<(), Stop> {
+/// Refuses while anything is owed: without its permissions pitlane could not undo its changes to the cluster.
+async fn ensure_nothing_owed(global: &GlobalArgs, local: &dyn LocalBackend) -> Result<(), CliError> {
     let never_ran =
-        |state: &Whereabouts| matches!(state, Whereabouts::Dir(dir) if !dir.join("pitlane.db").exists());
+        |state: &StoreLocation| matches!(state, StoreLocation::Dir(dir) if !dir.join("pitlane.db").exists());
     if !global.config.exists() {
         return Ok(());
     }
-    let state = state_dir(global)?;
+    let state = store_location(global)?;
     if never_ran(&state) {
         return Ok(());
     }
-    let unseen = |trouble: pitlane_model::seen::Trouble| {
-        Stop::new(
-            Exit::Unseen,
-            format!("{trouble}; so it is unknown whether something is still taken from the cluster"),
+    let unknown_error = |error: pitlane_model::seen::PortError| {
+        CliError::new(
+            CliExit::Unseen,
+            format!("{error}; so it is unknown whether something is still taken from the cluster"),
         )
     };
-    let archive = local.archive(&state).await.map_err(unseen)?;
-    let cases = archive.cases(CASES_MAX).await.map_err(unseen)?;
-    if cases.iter().any(|case| OwedView::of(case).is_some()) {
-        return Err(Stop::new(
-            Exit::Refused,
+    let archive = local.open_archive(&state).await.map_err(unknown_error)?;
+    let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
+    if cases.iter().any(|case| OwedView::from_case(case).is_some()) {
+        return Err(CliError::new(
+            CliExit::Refused,
             "pitlane still holds something in the cluster, and needs its rights to give it back. See: pitlane owed",
         ));
     }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use pitlane_model::news::{Draft, Impact, Sentence};
+use pitlane_model::status_page::{Impact, PostDraft, Sentence};
 
 #[derive(Debug, Subcommand)]
 pub enum NewsCommand {
@@ -23,12 +23,12 @@ pub enum NewsCommand {
         #[arg(long, value_name = "DIR")]
         copy: Option<PathBuf>,
         #[command(subcommand)]
-        transfer: Option<Transfer>,
+        transfer: Option<NewsTransfer>,
     },
 }
 
 #[derive(Debug, Subcommand)]
-pub enum Transfer {
+pub enum NewsTransfer {
     /// Write the whole status page as static files. Posts that are in the directory already stay.
     Export { dir: PathBuf },
     /// Give the service the posts that were written into a copy.
@@ -76,11 +76,10 @@ pub struct PostArgs {
 }
 
 impl PostArgs {
-    pub fn draft(&self) -> Draft {
-        let Self {
-            text, say, next, eta, title, impact, services, incident, corrects, lead, allow_names, ..
-        } = self.clone();
-        Draft {
+    pub fn to_draft(&self) -> PostDraft {
+        let Self { text, say, next, eta, title, impact, services, incident, corrects, lead, allow_names, .. } =
+            self.clone();
+        PostDraft {
             text: text.unwrap_or_default(),
             say,
             next,

@@ -1,7 +1,7 @@
-//! What a calendar file may get wrong, each with its place.
+//! Tests that mistakes in calendar files are reported with their position.
 
 use super::*;
-use crate::tests::each_is_told_once;
+use crate::tests::assert_each_reported_once;
 
 const GOOD: &str = "calendar: staffed-hours
 zone: Europe/Berlin
@@ -14,10 +14,10 @@ also_open:
 ";
 
 fn mistakes_in(text: &str) -> String {
-    let mut mistakes = Mistakes::of("x.calendar.yaml");
-    let calendar = parse(text, &mut mistakes);
+    let mut mistakes = Mistakes::for_file("x.calendar.yaml");
+    let calendar = parse_calendar(text, &mut mistakes);
     mistakes
-        .or(calendar)
+        .into_result(calendar)
         .map(|c| panic!("{} should not be right", c.name))
         .expect_err("panics first")
         .to_string()
@@ -25,19 +25,19 @@ fn mistakes_in(text: &str) -> String {
 
 #[test]
 fn a_good_file_becomes_a_calendar() {
-    let mut mistakes = Mistakes::of("x.calendar.yaml");
-    let calendar = parse(GOOD, &mut mistakes);
-    let calendar = mistakes.or(calendar).expect("a good file");
+    let mut mistakes = Mistakes::for_file("x.calendar.yaml");
+    let calendar = parse_calendar(GOOD, &mut mistakes);
+    let calendar = mistakes.into_result(calendar).expect("a good file");
     assert_eq!(calendar.zone.to_string(), "Europe/Berlin");
-    let opens = calendar.opens_at("2026-12-23T12:00:00Z".parse().expect("an instant"));
-    // A Wednesday, then closed until the new year; the first Monday or Friday after it is the 4th.
+    let opens = calendar.next_opening("2026-12-23T12:00:00Z".parse().expect("an instant"));
+    // The 23rd is a Wednesday, and the calendar is then closed until New Year. The next Monday or Friday is 4 January.
     assert_eq!(opens, Some("2027-01-04T06:00:00Z".parse().expect("an instant")));
 }
 
 #[test]
 fn the_shipped_ones_are_good_and_are_not_named_by_shipped_policies() {
     let mut mistakes = Mistakes::default();
-    let (policies, calendars) = crate::policy::load_all(None, &mut mistakes);
+    let (policies, calendars) = crate::policy::load_policies_and_calendars(None, &mut mistakes);
     assert!(mistakes.is_empty(), "{mistakes}");
     let names: Vec<&str> = calendars.iter().map(|calendar| calendar.name.as_str()).collect();
     assert_eq!(names, ["nights", "staffed-hours"]);
@@ -46,7 +46,7 @@ fn the_shipped_ones_are_good_and_are_not_named_by_shipped_policies() {
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    each_is_told_once(
+    assert_each_reported_once(
         GOOD,
         &[
             (
@@ -54,11 +54,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "Europe/Berlni",
                 "2:7: zone: there is no time zone \"Europe/Berlni\"; did you mean Europe/Berlin?",
             ),
-            (
-                "Europe/Berlin",
-                "Berlin",
-                "2:7: zone: there is no time zone \"Berlin\"; did you mean Europe/Berlin?",
-            ),
+            ("Europe/Berlin", "Berlin", "2:7: zone: there is no time zone \"Berlin\"; did you mean Europe/Berlin?"),
             ("Europe/Berlin", "UTC+1", "2:7: zone: there is no time zone \"UTC+1\"; "),
             ("Europe/Berlin", "localtime", "2:7: zone: there is no time zone \"localtime\"; "),
             ("zone: Europe/Berlin\n", "", "1:1: zone is missing; write for example Europe/Berlin"),
@@ -104,7 +100,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
 }
 
 #[test]
-fn all_mistakes_are_told_at_once() {
+fn all_mistakes_are_reported_at_once() {
     let said = mistakes_in(
         "calendar: x\nzone: Mars\nopen:\n  - {days: [mon], from: 9, to: 10:00}\n  - {days: [mno], from: 09:00, to: 09:00}\n",
     );
@@ -112,29 +108,30 @@ fn all_mistakes_are_told_at_once() {
 }
 
 #[test]
-fn one_that_never_opens_is_told() {
+fn a_calendar_that_never_opens_is_reported() {
     for text in ["calendar: x\nzone: UTC\n", "calendar: x\nzone: UTC\nopen: []\n"] {
         let said = mistakes_in(text);
         assert!(said.contains("this calendar never opens"), "{said}");
     }
-    // A window that is wrong is told alone.
+    // An invalid window does not also cause the "never opens" mistake.
     let said = mistakes_in("calendar: x\nzone: UTC\nopen: 7\n");
     assert!(!said.contains("never opens"), "{said}");
 }
 
-/// A directory with a policy that names `named`, and these files beside it.
-fn beside(named: &str, files: &[(&str, &str)]) -> String {
+/// Loads a policy that refers to the calendar `named`, with `files` in the same directory. Returns the calendar's name
+/// or the mistakes.
+fn load_policy_with_calendars(named: &str, files: &[(&str, &str)]) -> String {
     let dir = tempfile::tempdir().expect("a directory");
-    let fan = crate::shipped::policy("fan").expect("it is shipped");
+    let fan = crate::shipped::shipped_policy_text("fan").expect("it is shipped");
     let fan = fan.replace("mode: approve", &format!("mode: approve, when: {named}"));
     std::fs::write(dir.path().join("fan.yaml"), fan).expect("writable");
     for (name, text) in files {
         std::fs::write(dir.path().join(name), text).expect("writable");
     }
     let mut mistakes = Mistakes::default();
-    let (policies, _) = crate::policy::load_all(Some(dir.path()), &mut mistakes);
+    let (policies, _) = crate::policy::load_policies_and_calendars(Some(dir.path()), &mut mistakes);
     let when = policies.iter().find(|p| p.name.as_str() == "fan").and_then(|p| p.respond.when.clone());
-    match mistakes.or(Some(())) {
+    match mistakes.into_result(Some(())) {
         Ok(()) => when.map_or_else(|| "no calendar".to_owned(), |calendar| calendar.name.to_string()),
         Err(mistakes) => mistakes.to_string().replace(&format!("{}/", dir.path().display()), ""),
     }
@@ -142,47 +139,42 @@ fn beside(named: &str, files: &[(&str, &str)]) -> String {
 
 #[test]
 fn a_policy_gets_the_calendar_that_it_names() {
-    assert_eq!(beside("staffed-hours", &[("staffed-hours.calendar.yaml", GOOD)]), "staffed-hours");
+    assert_eq!(load_policy_with_calendars("staffed-hours", &[("staffed-hours.calendar.yaml", GOOD)]), "staffed-hours");
     let line = "fan.yaml:7:47: respond.when: there is no calendar";
     assert_eq!(
-        beside("nights", &[]),
+        load_policy_with_calendars("nights", &[]),
         format!("{line} nights; put nights.calendar.yaml beside the policies, or take `when` out")
     );
     assert_eq!(
-        beside("stafed-hours", &[("staffed-hours.calendar.yaml", GOOD)]),
+        load_policy_with_calendars("stafed-hours", &[("staffed-hours.calendar.yaml", GOOD)]),
         format!("{line} stafed-hours; did you mean staffed-hours?")
     );
     assert_eq!(
-        beside("weekends", &[("staffed-hours.calendar.yaml", GOOD)]),
-        format!(
-            "{line} weekends; put weekends.calendar.yaml beside the policies, or write one of: staffed-hours"
-        )
+        load_policy_with_calendars("weekends", &[("staffed-hours.calendar.yaml", GOOD)]),
+        format!("{line} weekends; put weekends.calendar.yaml beside the policies, or write one of: staffed-hours")
     );
-    let said = beside("two words", &[]);
+    let said = load_policy_with_calendars("two words", &[]);
     assert!(said.contains("respond.when: \"two words\" is not a calendar's name"), "{said}");
 }
 
 #[test]
-fn a_calendar_that_is_wrong_is_not_said_to_be_missing() {
+fn an_invalid_calendar_is_not_reported_as_missing() {
     let wrong = GOOD.replace("Europe/Berlin", "Europe/Berlni");
-    let said = beside("staffed-hours", &[("staffed-hours.calendar.yaml", &wrong)]);
+    let said = load_policy_with_calendars("staffed-hours", &[("staffed-hours.calendar.yaml", &wrong)]);
     assert_eq!(said.lines().count(), 1, "{said}");
     assert!(said.starts_with("staffed-hours.calendar.yaml:2:7: zone: "), "{said}");
 }
 
 #[test]
-fn the_same_calendar_twice_and_a_calendar_under_a_policys_name_are_told() {
-    let said = beside("staffed-hours", &[("a.calendar.yaml", GOOD), ("b.calendar.yaml", GOOD)]);
-    assert!(
-        said.contains("b.calendar.yaml:1:1: another file already holds the calendar staffed-hours"),
-        "{said}"
-    );
-    let said = beside("staffed-hours", &[("staffed-hours.yaml", GOOD)]);
+fn duplicate_calendars_and_calendars_with_a_policy_suffix_are_reported() {
+    let said = load_policy_with_calendars("staffed-hours", &[("a.calendar.yaml", GOOD), ("b.calendar.yaml", GOOD)]);
+    assert!(said.contains("b.calendar.yaml:1:1: another file already holds the calendar staffed-hours"), "{said}");
+    let said = load_policy_with_calendars("staffed-hours", &[("staffed-hours.yaml", GOOD)]);
     assert!(said.contains("staffed-hours.yaml:1:1: this is a calendar"), "{said}");
 }
 
 proptest::proptest! {
-    /// Whatever somebody leaves in such a file: a calendar that answers, or mistakes with places; never both, never neither.
+    /// Any file yields either a working calendar or mistakes; never both and never neither.
     #[test]
     fn any_file_is_a_calendar_or_a_mistake(
         cut in 0_usize..GOOD.len(),
@@ -191,17 +183,17 @@ proptest::proptest! {
     ) {
         let until = (cut + length).min(GOOD.len());
         let text = format!("{}{put}{}", &GOOD[..cut], &GOOD[until..]);
-        let mut mistakes = Mistakes::of("x.calendar.yaml");
-        let parsed = parse(&text, &mut mistakes);
+        let mut mistakes = Mistakes::for_file("x.calendar.yaml");
+        let parsed = parse_calendar(&text, &mut mistakes);
         proptest::prop_assert_eq!(parsed.is_some(), mistakes.is_empty(), "{}", mistakes);
         let Some(calendar) = parsed else { return Ok(()) };
         for now in ["2026-12-23T12:00:00Z", "9999-12-28T00:00:00Z", "-009999-01-05T00:00:00Z"] {
             let now = now.parse().expect("an instant");
-            if let Some(span) = calendar.first(now, |_| true) {
+            if let Some(span) = calendar.find_open_span(now, |_| true) {
                 proptest::prop_assert!(calendar.is_open(span.opens) && span.opens >= now);
                 proptest::prop_assert!(span.closes.is_none_or(|closes| !calendar.is_open(closes)));
             }
-            let _ = calendar.moment(now);
+            let _ = calendar.local_moment(now);
         }
     }
 }

@@ -1,32 +1,32 @@
-//! The list of customers, as CSV or JSON.
+//! Reads the customer list, as CSV or JSON.
 //!
-//! Other programs write it, so nothing in it stops the service. What cannot be read is noted and left out; the work then waits for
-//! a guest without an owner, or for a customer who was not reached.
+//! Other programs write the list, so no mistake in it stops the service. An unreadable row or cell is noted and
+//! skipped. Work then waits, because a guest has no owner or a customer was not reached.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use csv::StringRecord;
-use pitlane_model::calendar::Zone;
-use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRules, Route, has_holidays};
+use pitlane_model::calendar::NamedTimeZone;
+use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRoute, CustomerRules, has_holidays};
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::ChannelName;
-use pitlane_model::plain::plain;
-use pitlane_model::texts::Texts;
+use pitlane_model::sanitize::sanitize_name;
 use pitlane_model::time::Period;
-use pitlane_model::words::list;
+use pitlane_model::translations::Translations;
+use pitlane_model::words::format_list;
 use serde_json::{Map, Value};
 
 use crate::file::ConfigFile;
-use crate::files::text_within;
-use crate::mistakes::{Mistakes, Place, meant};
-use crate::table::Table;
+use crate::files::read_text_limited;
+use crate::mistakes::{Mistakes, SourcePosition, closest_match};
+use crate::table::CsvTable;
 
-/// Bytes: room for 100,000 customers.
+/// The size limit of the list in bytes; enough for 100,000 customers.
 pub const LIST_MAX: usize = 16 << 20;
 
-/// What people call each column. The first name is ours.
+/// The accepted headers of each column; the first is the canonical name.
 const COLUMNS: [&[&str]; 11] = [
     &["id", "customer id", "customer", "account"],
     &["name", "company"],
@@ -41,26 +41,26 @@ const COLUMNS: [&[&str]; 11] = [
     &["guests", "guest", "vmid", "vmids"],
 ];
 
-/// What the configuration says about the list's contents.
+/// Parses the customer list with the channels, languages and defaults of the configuration.
 #[derive(Clone)]
-pub struct ListReader {
+pub struct CustomerListReader {
     relays: Vec<ChannelName>,
     webhooks: BTreeSet<ChannelName>,
-    zone: Zone,
-    texts: Arc<Texts>,
+    zone: NamedTimeZone,
+    texts: Arc<Translations>,
     rules: CustomerRules,
 }
 
-struct Row<'a> {
+struct CustomerRow<'a> {
     columns: &'a [Option<usize>],
     cells: &'a StringRecord,
-    place: Place,
+    place: SourcePosition,
     mistakes: &'a mut Mistakes,
 }
 
-impl ListReader {
-    /// `None`: no customers are configured.
-    pub fn of(file: &ConfigFile, texts: Arc<Texts>) -> Option<Self> {
+impl CustomerListReader {
+    /// Returns `None` if no customers are configured.
+    pub fn from_config(file: &ConfigFile, texts: Arc<Translations>) -> Option<Self> {
         let (customers, zone) = (file.customers.as_ref()?, file.public.as_ref()?.zone.clone());
         let webhooks = file.notify.channels.iter().filter(|(_, channel)| channel.smtp.is_none());
         let webhooks = webhooks.map(|(name, _)| name.clone()).collect();
@@ -68,64 +68,62 @@ impl ListReader {
     }
 
     /// # Errors
-    /// It cannot be read, or is no list of customers.
-    pub fn file(&self, path: &Path, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
-        let text = text_within(path, LIST_MAX as u64).map_err(|why| why.to_string())?;
+    /// The file cannot be read or is not a customer list.
+    pub fn read_file(&self, path: &Path, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
+        let text = read_text_limited(path, LIST_MAX as u64).map_err(|why| why.to_string())?;
         mistakes
-            .within(path, |mistakes| self.read(&text, mistakes))
+            .with_file(path, |mistakes| self.parse_list(&text, mistakes))
             .map_err(|why| format!("{}: {why}", path.display()))
     }
 
     /// # Errors
-    /// It is no list of customers.
-    pub fn read(&self, text: &str, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
+    /// The text is not a customer list.
+    pub fn parse_list(&self, text: &str, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
         let table = if text.trim_start().starts_with(['[', '{']) {
-            of_json(text)?
+            table_from_json(text)?
         } else {
-            Table::of_csv(text, mistakes)
+            CsvTable::from_csv(text, mistakes)
         };
-        let columns = COLUMNS.map(|names| table.column(names));
+        let columns = COLUMNS.map(|names| table.find_column(names));
         if let [None, ..] | [_, _, None, None, None, ..] = columns {
-            return Err(
-                "its first line must name the columns; write id, name, mail, phone, guests".to_owned()
-            );
+            return Err("its first line must name the columns; write id, name, mail, phone, guests".to_owned());
         }
-        for (_, name) in table.head.iter().enumerate().filter(|(at, _)| !columns.contains(&Some(*at))) {
-            let missing =
-                COLUMNS.iter().zip(columns).filter(|(_, at)| at.is_none()).map(|(names, _)| names[0]);
-            if let Some(near) = meant(name, missing) {
-                mistakes.note(Place::START, format!("the column {name:?} is not read; did you mean {near}?"));
+        for (_, name) in table.headers.iter().enumerate().filter(|(at, _)| !columns.contains(&Some(*at))) {
+            let missing = COLUMNS.iter().zip(columns).filter(|(_, at)| at.is_none()).map(|(names, _)| names[0]);
+            if let Some(near) = closest_match(name, missing) {
+                mistakes
+                    .add_note(SourcePosition::START, format!("the column {name:?} is not read; did you mean {near}?"));
             }
         }
         let mut all = CustomerList::default();
         for (place, cells) in &table.rows {
-            let mut row = Row { columns: &columns, cells, place: *place, mistakes };
-            match row.cell("id").parse() {
-                _ if cells.iter().skip(table.head.len()).any(|cell| !cell.is_empty()) => {
-                    row.note("this row has more cells than the first line, and is left out; put a cell with a comma in quotes");
+            let mut row = CustomerRow { columns: &columns, cells, place: *place, mistakes };
+            match row.cell_text("id").parse() {
+                _ if cells.iter().skip(table.headers.len()).any(|cell| !cell.is_empty()) => {
+                    row.add_note("this row has more cells than the first line, and is left out; put a cell with a comma in quotes");
                 }
-                Ok(id) => self.add(id, &mut row, &mut all),
-                Err(why) => row.note(why),
+                Ok(id) => self.add_row(id, &mut row, &mut all),
+                Err(why) => row.add_note(why),
             }
         }
         Ok(all)
     }
 
-    /// A further row of the same customer adds guests and addresses.
-    fn add(&self, id: CustomerId, row: &mut Row, all: &mut CustomerList) {
-        for guest in row.several("guests", |text| {
+    /// Adds a row to the list. A further row of the same customer adds guests and addresses.
+    fn add_row(&self, id: CustomerId, row: &mut CustomerRow, all: &mut CustomerList) {
+        for guest in row.parse_cell_items("guests", |text| {
             text.parse().map(GuestId).map_err(|_| format!("{text:?} is no guest; write its number"))
         }) {
             let owners = all.guests.entry(guest).or_default();
             if owners.insert(id.clone()) && owners.len() > 1 {
-                row.note(format!(
+                row.add_note(format!(
                     "guest {guest} belongs to another customer, too, and so has no known owner; keep one"
                 ));
             }
         }
-        let mut routes = row.several("mail", |address| self.mail(address)).concat();
-        routes.extend(row.several("channels", |text| self.channel(text)).concat());
-        let customer = all.customers.entry(id.clone()).or_insert_with(|| self.customer(id, row));
+        let mut routes = row.parse_cell_items("mail", |address| self.parse_mail_routes(address)).concat();
+        routes.extend(row.parse_cell_items("channels", |text| self.parse_channel_routes(text)).concat());
+        let customer = all.customers.entry(id.clone()).or_insert_with(|| self.parse_customer(id, row));
         for route in routes {
             if !customer.routes.contains(&route) {
                 customer.routes.push(route);
@@ -133,42 +131,42 @@ impl ListReader {
         }
     }
 
-    fn customer(&self, id: CustomerId, row: &mut Row) -> Customer {
-        let language = row.one("language", |code| {
-            let known = || list(self.texts.languages().map(|language| language.code()));
+    fn parse_customer(&self, id: CustomerId, row: &mut CustomerRow) -> Customer {
+        let language = row.parse_cell("language", |code| {
+            let known = || format_list(self.texts.languages().map(|language| language.language_code()));
             self.texts
-                .find(code)
+                .find_language(code)
                 .ok_or_else(|| format!("there are no texts for {code:?}; write one of {}", known()))
         });
-        let country = row.one("country", |code| match code.to_uppercase() {
+        let country = row.parse_cell("country", |code| match code.to_uppercase() {
             code if has_holidays(&code, &self.rules) => Ok(code),
             _ => Err(format!(
                 "no holidays are known of {code:?}; write a code such as DE, or add it to customers.holidays"
             )),
         });
-        let all_work = row.one("all work", |word| match word.to_lowercase().as_str() {
+        let all_work = row.parse_cell("all work", |word| match word.to_lowercase().as_str() {
             "yes" | "true" | "1" | "x" => Ok(true),
             "no" | "false" | "0" => Ok(false),
             _ => Err(format!("{word:?} is neither yes nor no; write one of them")),
         });
-        let zone = row.one("zone", |name| {
+        let zone = row.parse_cell("zone", |name| {
             name.parse().map_err(|_| format!("{name:?} is no time zone; write one like Europe/Berlin"))
         });
         Customer {
-            name: row.one("name", |name| Ok(plain(name))).unwrap_or_else(|| id.to_string()),
+            name: row.parse_cell("name", |name| Ok(sanitize_name(name))).unwrap_or_else(|| id.to_string()),
             id,
             routes: Vec::new(),
-            phone: row.one("phone", |phone| Ok(plain(phone.trim_start_matches('\'')))),
-            language: language.unwrap_or_else(|| self.texts.language("")).code().to_owned(),
+            phone: row.parse_cell("phone", |phone| Ok(sanitize_name(phone.trim_start_matches('\'')))),
+            language: language.unwrap_or_else(|| self.texts.language_or_default("")).language_code().to_owned(),
             zone: zone.unwrap_or_else(|| self.zone.clone()),
             country,
-            notice: row.one("notice", |span| span.parse::<Period>().map_err(|why| why.to_string())),
+            notice: row.parse_cell("notice", |span| span.parse::<Period>().map_err(|why| why.to_string())),
             all_work: all_work == Some(true),
         }
     }
 
-    /// One route for each mail server.
-    fn mail(&self, address: &str) -> Result<Vec<Route>, String> {
+    /// Returns one route to `address` for each mail server.
+    fn parse_mail_routes(&self, address: &str) -> Result<Vec<CustomerRoute>, String> {
         let address = address.trim_start_matches("mailto:").trim_matches(['<', '>']);
         if !address.is_ascii() || address.parse::<lettre::Address>().is_err() {
             return Err(format!("{address:?} is no mail address; write name@example.org"));
@@ -176,69 +174,68 @@ impl ListReader {
         Ok(self
             .relays
             .iter()
-            .map(|relay| Route { channel: relay.clone(), address: address.to_owned() })
+            .map(|relay| CustomerRoute { channel: relay.clone(), address: address.to_owned() })
             .collect())
     }
 
-    /// `sms:+441632960123`, `acme-hook`, or a mail address.
-    fn channel(&self, text: &str) -> Result<Vec<Route>, String> {
+    /// Parses `sms:+441632960123`, `acme-hook` or a mail address.
+    fn parse_channel_routes(&self, text: &str) -> Result<Vec<CustomerRoute>, String> {
         let (name, address) = text.split_once(':').unwrap_or((text, ""));
         match self.webhooks.get(&name.into()) {
-            Some(channel) => Ok(vec![Route { channel: channel.clone(), address: plain(address) }]),
-            None if text.contains('@') => self.mail(text),
-            None => Err(format!(
-                "{name:?} is no webhook of notify.channels; write NAME or NAME:ADDRESS, without spaces"
-            )),
+            Some(channel) => Ok(vec![CustomerRoute { channel: channel.clone(), address: sanitize_name(address) }]),
+            None if text.contains('@') => self.parse_mail_routes(text),
+            None => {
+                Err(format!("{name:?} is no webhook of notify.channels; write NAME or NAME:ADDRESS, without spaces"))
+            }
         }
     }
 }
 
-impl<'a> Row<'a> {
-    fn cell(&self, name: &str) -> &'a str {
-        let column =
-            COLUMNS.iter().zip(self.columns).find(|(names, _)| names[0] == name).and_then(|(_, at)| *at);
+impl<'a> CustomerRow<'a> {
+    fn cell_text(&self, name: &str) -> &'a str {
+        let column = COLUMNS.iter().zip(self.columns).find(|(names, _)| names[0] == name).and_then(|(_, at)| *at);
         column.and_then(|at| self.cells.get(at)).unwrap_or_default()
     }
 
-    fn one<T>(&mut self, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Option<T> {
-        let cell = Some(self.cell(name)).filter(|cell| !cell.is_empty())?;
-        read(cell).map_err(|why| self.note(format!("{name}: {why}"))).ok()
+    fn parse_cell<T>(&mut self, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Option<T> {
+        let cell = Some(self.cell_text(name)).filter(|cell| !cell.is_empty())?;
+        read(cell).map_err(|why| self.add_note(format!("{name}: {why}"))).ok()
     }
 
-    fn several<T>(&mut self, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Vec<T> {
-        let words = self
-            .cell(name)
-            .split(|c: char| c.is_whitespace() || ",;".contains(c))
-            .filter(|word| !word.is_empty());
-        words.filter_map(|word| read(word).map_err(|why| self.note(format!("{name}: {why}"))).ok()).collect()
+    fn parse_cell_items<T>(&mut self, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Vec<T> {
+        let words =
+            self.cell_text(name).split(|c: char| c.is_whitespace() || ",;".contains(c)).filter(|word| !word.is_empty());
+        words.filter_map(|word| read(word).map_err(|why| self.add_note(format!("{name}: {why}"))).ok()).collect()
     }
 
-    fn note(&mut self, text: impl Into<String>) {
-        self.mistakes.note(self.place, text);
+    fn add_note(&mut self, text: impl Into<String>) {
+        self.mistakes.add_note(self.place, text);
     }
 }
 
-/// A list of objects whose keys are the columns. The place of a row is its number in the list.
-fn of_json(text: &str) -> Result<Table, String> {
-    fn cell(value: &Value) -> String {
+/// Converts a JSON list of objects to a table whose columns are the keys. A row's position is its number in the list.
+fn table_from_json(text: &str) -> Result<CsvTable, String> {
+    fn json_cell_text(value: &Value) -> String {
         match value {
             Value::Null => String::new(),
             Value::String(text) => text.trim().to_owned(),
-            Value::Array(all) => all.iter().map(cell).collect::<Vec<_>>().join(" "),
+            Value::Array(all) => all.iter().map(json_cell_text).collect::<Vec<_>>().join(" "),
             other => other.to_string(),
         }
     }
     let objects: Vec<Map<String, Value>> = serde_json::from_str(text).map_err(|why| {
         let (line, column) = (why.line(), why.column());
-        format!("line {line}, column {column}: this is no JSON list of customers; write [{{\"id\": …, \"mail\": …}}, …]")
+        format!(
+            "line {line}, column {column}: this is no JSON list of customers; write [{{\"id\": …, \"mail\": …}}, …]"
+        )
     })?;
-    let known = |key: &&String| {
-        COLUMNS.iter().any(|names| names.contains(&key.to_lowercase().replace('_', " ").as_str()))
-    };
+    let known =
+        |key: &&String| COLUMNS.iter().any(|names| names.contains(&key.to_lowercase().replace('_', " ").as_str()));
     let keys: BTreeSet<&String> = objects.iter().flat_map(Map::keys).filter(known).collect();
     let row = |object: &Map<String, Value>| {
-        keys.iter().map(|key| object.get(*key).map(cell).unwrap_or_default()).collect()
+        keys.iter().map(|key| object.get(*key).map(json_cell_text).unwrap_or_default()).collect()
     };
-    let rows = objects.iter().zip(1..).map(|(object, number)| (Place::of(number, 0), row(object))).collect();
-    Ok(Table { head: keys.iter().map(|key| key.to_lowercase()).collect(), rows })
+    let rows =
+        objects.iter().zip(1..).map(|(object, number)| (SourcePosition::from_marker(number, 0), row(object))).collect();
+    Ok(CsvTable { headers: keys.iter().map(|key| key.to_lowercase()).collect(), rows })
 }

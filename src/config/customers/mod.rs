@@ -1,4 +1,4 @@
-//! `customers`: where their list is, by which channels they are reached, and what is written to them.
+//! The section `customers`: where the customer list comes from, which channels reach them, and which letters they get.
 
 mod list;
 #[cfg(test)]
@@ -6,15 +6,15 @@ mod tests;
 
 use std::path::PathBuf;
 
-pub use list::{LIST_MAX, ListReader};
+pub use list::{CustomerListReader, LIST_MAX};
 use pitlane_model::customers::{CustomerRules, Holiday};
 use pitlane_model::notice::ChannelName;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::files::{Pem, Secret};
-use super::formats::{MailAddress, Sha256, in_the_clear};
-use super::section::Section;
+use super::formats::{MailAddress, Sha256, is_unencrypted_remote};
+use super::section::SectionChecker;
 
 /// Who owns the guests, and how they learn of work. It needs the section `public`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -46,31 +46,29 @@ pub struct CustomerSettings {
     pub rules: CustomerRules,
 }
 
-/// What the section may not say.
-pub(super) fn check(file: &mut Section) {
-    if file.has("customers") && !file.written("public") {
-        file.wrong("customers", "their letters lead to the public pages; add the section public");
+/// Checks the rules that span several keys of `customers` and the sections that it depends on.
+pub(super) fn check_customers_section(file: &mut SectionChecker) {
+    if file.has_valid("customers") && !file.is_written("public") {
+        file.report_mistake("customers", "their letters lead to the public pages; add the section public");
     }
-    for (i, name) in file.list("customers.mail").iter().enumerate() {
-        if let Some(name) =
-            name.as_str().filter(|name| !file.written(&format!("notify.channels.{name}.smtp")))
-        {
-            file.wrong(
+    for (i, name) in file.get_list("customers.mail").iter().enumerate() {
+        if let Some(name) = name.as_str().filter(|name| !file.is_written(&format!("notify.channels.{name}.smtp"))) {
+            file.report_mistake(
                 &format!("customers.mail.{i}"),
                 format!("{name} is no mail server; name one of notify.channels that has smtp"),
             );
         }
     }
-    let Some(mut customers) = file.within("customers") else { return };
-    customers.one_of(&["file", "url"]);
-    customers.not_both("ca_file", "fingerprint");
-    if customers.text("url").is_some_and(in_the_clear) {
-        customers.wrong("url", "names and addresses would travel in the clear; write https://");
+    let Some(mut customers) = file.subsection("customers") else { return };
+    customers.require_one_of(&["file", "url"]);
+    customers.forbid_both("ca_file", "fingerprint");
+    if customers.get_str("url").is_some_and(is_unencrypted_remote) {
+        customers.report_mistake("url", "names and addresses would travel in the clear; write https://");
     }
-    for country in customers.keys("holidays") {
-        for (i, day) in customers.list(&format!("holidays.{country}")).iter().enumerate() {
+    for country in customers.child_keys("holidays") {
+        for (i, day) in customers.get_list(&format!("holidays.{country}")).iter().enumerate() {
             if let Some(Err(why)) = day.as_str().map(str::parse::<Holiday>) {
-                customers.wrong(&format!("holidays.{country}.{i}"), why);
+                customers.report_mistake(&format!("holidays.{country}.{i}"), why);
             }
         }
     }

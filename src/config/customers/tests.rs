@@ -2,7 +2,7 @@ use pitlane_model::customers::CustomerList;
 
 use super::*;
 use crate::Mistakes;
-use crate::tests::{each_is_told_once, mistakes_beside, notes_beside, read_beside};
+use crate::tests::{assert_each_reported_once, load_with_files, mistakes_with_files, notes_with_files};
 
 const GOOD: &str = "public: {provider: A, url: 'https://a.example', mail: help@a.example}
 notify:
@@ -16,42 +16,44 @@ customers:
   holidays: {IT: [06-02]}
 ";
 
-fn read(text: &str) -> Result<CustomerList, String> {
-    let config = read_beside(GOOD, &[]).expect("good");
+fn parse_customer_list(text: &str) -> Result<CustomerList, String> {
+    let config = load_with_files(GOOD, &[]).expect("good");
     let mut mistakes = Mistakes::default();
-    let list = ListReader::of(&config, config.texts.clone()).expect("configured").read(text, &mut mistakes);
+    let list = CustomerListReader::from_config(&config, config.texts.clone())
+        .expect("configured")
+        .parse_list(text, &mut mistakes);
     assert_eq!(mistakes.notes(), [], "{text}");
     list
 }
 
 #[test]
 fn the_list_reads_the_same_however_it_is_saved() {
-    let expected = read("id,name,mail,channels,language,country,notice,guests\nacme,Äcme,a@a.example,sms:+44,de,IT,7d,101 102\n").expect("a list");
+    let expected = parse_customer_list(
+        "id,name,mail,channels,language,country,notice,guests\nacme,Äcme,a@a.example,sms:+44,de,IT,7d,101 102\n",
+    )
+    .expect("a list");
     let acme = expected.customers.values().next().expect("one");
-    assert_eq!(
-        acme.routes.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        ["a@a.example by relay", "+44 by sms"]
-    );
+    assert_eq!(acme.routes.iter().map(ToString::to_string).collect::<Vec<_>>(), ["a@a.example by relay", "+44 by sms"]);
     assert_eq!((acme.language.as_str(), expected.guests.len()), ("de", 2));
     for text in [
         "sep=;\r\nVMID;Customer;Company;E-Mail;Channels;Language;Country;Notice;Turnover\r\n101;ACME;Äcme;a@a.example;sms:+44;de_CH;it;1w;9\r\n102;acme;;a@a.example\r\n;;;\r\n",
         r#"[{"id": "acme", "name": "Äcme", "channels": ["a@a.example", "sms:+44"], "language": "de", "country": "IT", "notice": "7d", "guests": [101, 102], "phone": null}]"#,
     ] {
-        assert_eq!(read(text).as_ref(), Ok(&expected), "{text}");
+        assert_eq!(parse_customer_list(text).as_ref(), Ok(&expected), "{text}");
     }
 }
 
 #[test]
-fn what_is_no_list_is_not_taken_for_an_empty_one() {
+fn invalid_input_is_not_taken_for_an_empty_list() {
     for text in ["", "<html>Log in</html>", "acme,a@a.example\n", "{\"error\": 1}", "[{\"id\": 1", "[]"] {
-        assert!(read(text).is_err(), "{text}");
+        assert!(parse_customer_list(text).is_err(), "{text}");
     }
 }
 
 #[test]
 fn all_mistakes_in_the_list_are_noted_with_their_line() {
     let list = "id,mail,zone,guests,langauge\r\nacme,nobody,Mars,101\r\nb/c,b@a.example\r\nbeta,b@a.example,,101 x\r\nc,c@a.example,,1,2,3\r\n";
-    let said = notes_beside(GOOD, &[("list.csv", list)]);
+    let said = notes_with_files(GOOD, &[("list.csv", list)]);
     for expected in [
         "list.csv:1:1: the column \"langauge\" is not read; did you mean language?",
         "list.csv:2:1: mail: \"nobody\" is no mail address",
@@ -66,7 +68,7 @@ fn all_mistakes_in_the_list_are_noted_with_their_line() {
 }
 
 #[test]
-fn mistakes_in_the_section_are_told() {
+fn mistakes_in_the_section_are_reported() {
     let changes = [
         ("public:", "#", "add the section public"),
         ("[relay]", "[sms]", "sms is no mail server"),
@@ -75,5 +77,5 @@ fn mistakes_in_the_section_are_told() {
         ("holidays", "holydays", "did you mean holidays"),
         ("go_on", "goon", "go_on"),
     ];
-    each_is_told_once(GOOD, &changes, |config| mistakes_beside(config, &[("list.csv", "id,mail\n")]));
+    assert_each_reported_once(GOOD, &changes, |config| mistakes_with_files(config, &[("list.csv", "id,mail\n")]));
 }

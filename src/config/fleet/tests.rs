@@ -1,12 +1,13 @@
-//! A fleet's files: what each may say, and what a cluster gets from the fleet.
+//! Tests which keys each file of a fleet may contain, and what a cluster inherits from the fleet.
 
 use super::*;
 
 const SHA: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
-const FLEET: &str = "state: state\nkill_file: stop\nhttp: {listen: '127.0.0.1:0', tokens_file: tokens.yaml}\nclusters: clusters\n";
+const FLEET: &str =
+    "state: state\nkill_file: stop\nhttp: {listen: '127.0.0.1:0', tokens_file: tokens.yaml}\nclusters: clusters\n";
 
-/// A fleet's file, a tokens file, and files of clusters.
-fn written(fleet: &str, tokens: &str, clusters: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
+/// Writes a fleet's file, a tokens file and cluster files into a temporary directory.
+fn write_fleet_files(fleet: &str, tokens: &str, clusters: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
     let dir = tempfile::tempdir().expect("a directory");
     let write = |name: &str, text: &str| std::fs::write(dir.path().join(name), text).expect("writable");
     std::fs::create_dir(dir.path().join("clusters")).expect("a directory");
@@ -19,20 +20,20 @@ fn written(fleet: &str, tokens: &str, clusters: &[(&str, &str)]) -> (tempfile::T
     (dir, path)
 }
 
-fn tokens(more: &str) -> String {
+fn tokens_yaml(more: &str) -> String {
     format!("tokens:\n  - {{name: alice, role: operate, sha256: {SHA}{more}}}\n")
 }
 
-fn wrong(fleet: &str, clusters: &[(&str, &str)]) -> String {
-    let (_dir, path) = written(fleet, &tokens(""), clusters);
-    serve(&path).expect_err("must be refused").to_string()
+fn fleet_mistakes(fleet: &str, clusters: &[(&str, &str)]) -> String {
+    let (_dir, path) = write_fleet_files(fleet, &tokens_yaml(""), clusters);
+    load_service_config(&path).expect_err("must be refused").to_string()
 }
 
 #[test]
 fn each_cluster_has_its_own_state_and_what_the_fleet_says() {
-    let (dir, path) = written(
+    let (dir, path) = write_fleet_files(
         FLEET,
-        &tokens(", clusters: [berlin]"),
+        &tokens_yaml(", clusters: [berlin]"),
         &[
             ("berlin.yaml", "mode: approve\nkill_file: own\n"),
             ("paris.yaml", "name: paris\n"),
@@ -40,54 +41,50 @@ fn each_cluster_has_its_own_state_and_what_the_fleet_says() {
             ("paris.yaml.txt", "x"),
         ],
     );
-    let service = serve(&path).unwrap_or_else(|m| panic!("{m}"));
+    let service = load_service_config(&path).unwrap_or_else(|m| panic!("{m}"));
     let names: Vec<_> = service.clusters().iter().filter_map(|config| config.cluster.as_deref()).collect();
     assert_eq!(names, ["berlin", "paris"]);
-    let hints = crate::hints_of(&service);
-    assert_eq!(
-        hints.iter().filter(|hint| hint.contains("paris.yaml.txt is not read")).count(),
-        1,
-        "{hints:?}"
-    );
-    let berlin = service.cluster(Some("berlin")).expect("is there");
+    let hints = crate::service_hints(&service);
+    assert_eq!(hints.iter().filter(|hint| hint.contains("paris.yaml.txt is not read")).count(), 1, "{hints:?}");
+    let berlin = service.find_cluster(Some("berlin")).expect("is there");
     assert_eq!(berlin.state, dir.path().join("state/clusters/berlin"));
     assert_eq!(berlin.kill_files, [dir.path().join("stop"), dir.path().join("clusters/own")]);
-    assert_eq!(berlin.tokens, service.front().tokens);
-    assert_eq!(berlin.rules.mode, pitlane_model::rules::Mode::Approve);
+    assert_eq!(berlin.tokens, service.process_config().tokens);
+    assert_eq!(berlin.rules.mode, pitlane_model::rules::AutomationMode::Approve);
     assert!(berlin.rules.shared.is_none());
-    assert!(service.cluster(None).expect_err("which one?").contains("berlin and paris"));
-    assert!(service.cluster(Some("oslo")).expect_err("no such one").contains("berlin and paris"));
+    assert!(service.find_cluster(None).expect_err("which one?").contains("berlin and paris"));
+    assert!(service.find_cluster(Some("oslo")).expect_err("no such one").contains("berlin and paris"));
 }
 
 #[test]
-fn a_shared_budget_counts_whom_it_names() {
-    let budgets =
-        "shared_budgets:\n  - {name: row-7, nodes_out_max: 1, clusters: [paris], nodes: {berlin: [pve1]}}\n";
-    let (_dir, path) = written(
+fn a_shared_budget_counts_only_the_nodes_it_names() {
+    let budgets = "shared_budgets:\n  - {name: row-7, nodes_out_max: 1, clusters: [paris], nodes: {berlin: [pve1]}}\n";
+    let (_dir, path) = write_fleet_files(
         &format!("{FLEET}{budgets}"),
-        &tokens(""),
+        &tokens_yaml(""),
         &[("berlin.yaml", ""), ("paris.yaml", ""), ("oslo.yaml", "")],
     );
-    let service = serve(&path).unwrap_or_else(|m| panic!("{m}"));
+    let service = load_service_config(&path).unwrap_or_else(|m| panic!("{m}"));
     let counts = |cluster: &str, node: &str| {
-        let shared = service.cluster(Some(cluster)).expect("is there").rules.shared.as_ref();
-        shared.is_some_and(|shared| shared.budgets[0].counts(&node.into()))
+        let shared = service.find_cluster(Some(cluster)).expect("is there").rules.shared.as_ref();
+        shared.is_some_and(|shared| shared.budgets[0].includes_node(&node.into()))
     };
     assert!(counts("paris", "pve9") && counts("berlin", "pve1"));
     assert!(!counts("berlin", "pve2") && !counts("oslo", "pve1"));
 }
 
 #[test]
-fn what_stands_in_the_wrong_file_is_told_with_the_right_one() {
-    let told = wrong(&format!("{FLEET}mode: act\n"), &[("berlin.yaml", "http: {listen: '127.0.0.1:1'}\n")]);
-    assert!(told.contains("pitlane.yaml:5:7: mode: it belongs in each cluster's own file"), "{told}");
-    assert!(told.contains("berlin.yaml:1:7: http: it counts for all clusters"), "{told}");
+fn a_key_in_the_wrong_file_is_reported_with_the_right_file() {
+    let message = fleet_mistakes(&format!("{FLEET}mode: act\n"), &[("berlin.yaml", "http: {listen: '127.0.0.1:1'}\n")]);
+    assert!(message.contains("pitlane.yaml:5:7: mode: it belongs in each cluster's own file"), "{message}");
+    assert!(message.contains("berlin.yaml:1:7: http: it counts for all clusters"), "{message}");
 }
 
 #[test]
-fn all_mistakes_of_all_files_are_told_together() {
-    let budgets = "shared_budgets:\n  - {name: row, nodes_out_max: 1, clusters: [rome]}\n  - {name: row, nodes_out_max: 1}\n";
-    let told = wrong(
+fn all_mistakes_of_all_files_are_reported_together() {
+    let budgets =
+        "shared_budgets:\n  - {name: row, nodes_out_max: 1, clusters: [rome]}\n  - {name: row, nodes_out_max: 1}\n";
+    let message = fleet_mistakes(
         &format!("{FLEET}{budgets}kill_fiel: stop\n"),
         &[("berlin.yaml", "mdoe: act\n"), ("paris.yaml", "name: lutetia\n"), ("a b.yaml", "")],
     );
@@ -100,41 +97,40 @@ fn all_mistakes_of_all_files_are_told_together() {
         "name: it is lutetia, and the file is paris.yaml",
         "the file's name a b.yaml is the cluster's name",
     ] {
-        assert!(told.contains(expected), "{expected} in:\n{told}");
+        assert!(message.contains(expected), "{expected} in:\n{message}");
     }
 }
 
 #[test]
 fn two_files_for_one_cluster_are_a_mistake() {
-    let of =
-        |url: &str| format!("proxmox:\n  endpoints: [{{node: pve1, url: '{url}'}}]\n  token_file: token\n");
+    let of = |url: &str| format!("proxmox:\n  endpoints: [{{node: pve1, url: '{url}'}}]\n  token_file: token\n");
     let (one, other) = (of("https://192.0.2.1:8006"), of("https://192.0.2.2:8006"));
     let token = ("token", "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n");
-    let told = wrong(
+    let message = fleet_mistakes(
         FLEET,
         &[token, ("berlin.yaml", &one), ("paris.yaml", &one), ("oslo.yaml", &other), ("rome.yml", "")],
     );
     let twice = "paris.yaml:1:1: proxmox.endpoints: https://192.0.2.1:8006 is in the file of berlin as well";
-    assert!(told.contains(twice), "{told}");
-    assert_eq!(told.matches("as well").count(), 1, "{told}");
-    assert!(told.contains("rome.yml is not read; call it rome.yaml"), "{told}");
+    assert!(message.contains(twice), "{message}");
+    assert_eq!(message.matches("as well").count(), 1, "{message}");
+    assert!(message.contains("rome.yml is not read; call it rome.yaml"), "{message}");
 }
 
 #[test]
 fn a_token_for_a_cluster_that_is_not_there_is_a_mistake() {
-    let (_dir, path) = written(FLEET, &tokens(", clusters: [rome]"), &[("berlin.yaml", "")]);
-    let told = serve(&path).expect_err("must be refused").to_string();
-    assert!(told.contains("tokens.yaml:1:1: the token of alice is for cluster rome"), "{told}");
-    let (_dir, path) = written(FLEET, &tokens(", clusters: []"), &[("berlin.yaml", "")]);
-    let told = serve(&path).expect_err("must be refused").to_string();
-    assert!(told.contains("tokens.0.clusters needs at least 1 entry"), "{told}");
+    let (_dir, path) = write_fleet_files(FLEET, &tokens_yaml(", clusters: [rome]"), &[("berlin.yaml", "")]);
+    let message = load_service_config(&path).expect_err("must be refused").to_string();
+    assert!(message.contains("tokens.yaml:1:1: the token of alice is for cluster rome"), "{message}");
+    let (_dir, path) = write_fleet_files(FLEET, &tokens_yaml(", clusters: []"), &[("berlin.yaml", "")]);
+    let message = load_service_config(&path).expect_err("must be refused").to_string();
+    assert!(message.contains("tokens.0.clusters needs at least 1 entry"), "{message}");
 }
 
 #[test]
 fn a_fleet_without_clusters_and_a_cluster_with_a_fleets_keys_are_refused() {
-    assert!(wrong(FLEET, &[]).contains("no NAME.yaml is in"));
-    assert!(wrong(&FLEET.replace("clusters: clusters", "clusters: nowhere"), &[]).contains("cannot read"));
-    let (_dir, path) = written(FLEET, &tokens(""), &[("berlin.yaml", "")]);
-    let told = crate::load(&path).expect_err("one cluster was asked for").to_string();
-    assert!(told.contains("--cluster"), "{told}");
+    assert!(fleet_mistakes(FLEET, &[]).contains("no NAME.yaml is in"));
+    assert!(fleet_mistakes(&FLEET.replace("clusters: clusters", "clusters: nowhere"), &[]).contains("cannot read"));
+    let (_dir, path) = write_fleet_files(FLEET, &tokens_yaml(""), &[("berlin.yaml", "")]);
+    let message = crate::load_cluster_config(&path).expect_err("one cluster was asked for").to_string();
+    assert!(message.contains("--cluster"), "{message}");
 }

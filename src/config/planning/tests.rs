@@ -1,5 +1,5 @@
-use pitlane_planner::instance::NPlusOne;
-use pitlane_planner::{Admission, Wishes, check, plan};
+use pitlane_planner::instance::PlannerNPlusOne;
+use pitlane_planner::{MoveAdmission, PlannerOptions, check_plan, plan_moves};
 
 use super::*;
 
@@ -14,27 +14,23 @@ const SMALL: &str = r#"{"format":"pitlane-plan-instance/1","id":"t","kind":"drai
 {"id":"g1","type":"qemu","node":"a","running":true,"cpu":2,"mem_mib":100,"mem_used_mib":80,"cpu_used":1,"dirty_mbps":5,"migrate":"live","ha":true,"disks":[["ceph",10]]}],
 "rules":[]}"#;
 
-fn said(from: &str, to: &str) -> String {
+fn mistakes_after_replacing(from: &str, to: &str) -> String {
     assert!(SMALL.contains(from), "{from} is not in the sample");
     let text = SMALL.replacen(from, to, 1);
-    instance(&text, "x.json").expect_err(to).to_string()
+    parse_instance(&text, "x.json").expect_err(to).to_string()
 }
 
 #[test]
 fn a_good_file_is_read() {
-    let inst = instance(SMALL, "x.json").expect("good");
+    let inst = parse_instance(SMALL, "x.json").expect("good");
     assert_eq!((inst.nodes.len(), inst.guests.len()), (2, 1));
-    assert_eq!(inst.leavers().collect::<Vec<_>>(), [0]);
+    assert_eq!(inst.guests_to_move().collect::<Vec<_>>(), [0]);
 }
 
 #[test]
 fn each_mistake_has_its_place_and_says_what_to_write() {
     for (from, to, expected) in [
-        (
-            "\"node\":\"a\"",
-            "\"node\":\"c\"",
-            "x.json:9:33: guests.0.node: there is no node \"c\" among nodes",
-        ),
+        ("\"node\":\"a\"", "\"node\":\"c\"", "x.json:9:33: guests.0.node: there is no node \"c\" among nodes"),
         ("[[\"ceph\",10]]", "[[\"cehp\",10]]", "there is no storage \"cehp\" among storages"),
         ("\"mem_mib\":100,", "\"mem_mib\":-1,", "guests.0.mem_mib"),
         ("\"mem_mib\":100,", "\"mem_mib\":\"1G\",", "guests.0.mem_mib needs a number, found \"1G\""),
@@ -50,36 +46,35 @@ fn each_mistake_has_its_place_and_says_what_to_write() {
         ("\"slots_in\":2", "\"slots_in\":0", "params.slots_in"),
         ("\"stream_mbps\":8000", "\"stream_mbps\":0", "params.stream_mbps"),
     ] {
-        let said = said(from, to);
+        let said = mistakes_after_replacing(from, to);
         assert!(said.contains(expected), "{to} said {said:?}");
     }
 }
 
 #[test]
-fn a_disk_without_a_size_is_told_where_it_stands() {
-    let said = said("[[\"ceph\",10]]", "[[\"ceph\",\"big\"]]");
+fn a_disk_without_a_size_is_reported_with_its_position() {
+    let said = mistakes_after_replacing("[[\"ceph\",10]]", "[[\"ceph\",\"big\"]]");
     assert!(said.starts_with("x.json:9:"), "{said}");
 }
 
 #[test]
 fn all_mistakes_come_at_once() {
-    let text =
-        SMALL.replacen("\"node\":\"a\"", "\"node\":\"c\"", 1).replace("[[\"ceph\",10]]", "[[\"x\",1.5]]");
-    let said = instance(&text, "x.json").expect_err("three mistakes").to_string();
+    let text = SMALL.replacen("\"node\":\"a\"", "\"node\":\"c\"", 1).replace("[[\"ceph\",10]]", "[[\"x\",1.5]]");
+    let said = parse_instance(&text, "x.json").expect_err("three mistakes").to_string();
     assert_eq!(said.lines().count(), 3, "{said}");
 }
 
 #[test]
-fn of_a_large_file_the_first_mistake_is_told() {
-    let large = "0,".repeat(SLOWLY_MAX / 2);
+fn only_the_first_mistake_of_a_large_file_is_reported() {
+    let large = "0,".repeat(REPARSE_BYTES_MAX / 2);
     let text = SMALL.replacen("\"nodes\":[", &format!("\"nodes\":[{large}"), 1);
-    let said = instance(&text, "x.json").expect_err("numbers are no nodes").to_string();
+    let said = parse_instance(&text, "x.json").expect_err("numbers are no nodes").to_string();
     assert!(said.starts_with("x.json:") && said.lines().count() == 1, "{said}");
     assert!(said.contains("invalid type: integer `0`"), "{said}");
 }
 
-/// The public instances, and how near to the bound a plan has to come.
-const PUBLIC: [(&str, f64); 6] = [
+/// The public instances, each with the highest allowed ratio of makespan to lower bound.
+const PUBLIC_INSTANCES: [(&str, f64); 6] = [
     ("p1-n3-u50", 1.03),
     ("p2-n8-u70", 1.03),
     ("p3-n32-u70", 1.03),
@@ -90,20 +85,21 @@ const PUBLIC: [(&str, f64); 6] = [
 
 #[test]
 fn the_public_instances_are_planned_close_to_the_bound() {
-    for (name, ratio) in PUBLIC {
+    for (name, ratio) in PUBLIC_INSTANCES {
         let path = format!("{}/../../tests/data/planner/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let text = std::fs::read_to_string(&path).expect(&path);
-        let inst = instance(&text, name).unwrap_or_else(|wrong| panic!("{wrong}"));
-        let planned = plan(&inst, &Wishes::default()).unwrap_or_else(|refused| panic!("{name}: {refused}"));
+        let inst = parse_instance(&text, name).unwrap_or_else(|wrong| panic!("{wrong}"));
+        let planned =
+            plan_moves(&inst, &PlannerOptions::default()).unwrap_or_else(|refused| panic!("{name}: {refused}"));
         let f = planned.forecast;
         assert!(planned.left.is_empty() && f.throttled == 0.0, "{name}: {:?}, {f:?}", planned.left);
         assert!(f.makespan <= ratio * f.bound, "{name}: {:.4}", f.makespan / f.bound);
-        if inst.params.n_plus_one == NPlusOne::Required {
+        if inst.params.n_plus_one == PlannerNPlusOne::Required {
             assert_eq!(f.n_plus_one_fails, 0, "{name}");
         }
-        for admission in [Admission::Guarded, Admission::Blind] {
-            assert_eq!(check(&inst, &planned, admission).violations, [], "{name}");
+        for admission in [MoveAdmission::Guarded, MoveAdmission::Unguarded] {
+            assert_eq!(check_plan(&inst, &planned, admission).violations, [], "{name}");
         }
-        assert_eq!(plan(&inst, &Wishes::default()), Ok(planned), "{name}: twice the same");
+        assert_eq!(plan_moves(&inst, &PlannerOptions::default()), Ok(planned), "{name}: twice the same");
     }
 }

@@ -1,8 +1,8 @@
-//! `pitlane-plan-instance/1` as it stands in a file.
+//! The file format `pitlane-plan-instance/1`.
 
 use std::collections::BTreeMap;
 
-use pitlane_planner::instance::{Kind, NPlusOne, RuleKind, Way};
+use pitlane_planner::instance::{PlanKind, PlannerAffinityKind, PlannerMoveMethod, PlannerNPlusOne};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -24,7 +24,7 @@ pub struct InstanceFile {
     #[serde(default)]
     #[expect(dead_code, reason = "for people")]
     description: String,
-    pub kind: Kind,
+    pub kind: PlanKind,
     pub params: ParamsFile,
     pub storages: BTreeMap<String, StorageFile>,
     #[schemars(length(min = 1))]
@@ -46,7 +46,7 @@ pub struct ParamsFile {
     /// vCPUs allowed per core.
     #[schemars(extend("exclusiveMinimum" = 0))]
     pub cpu_overcommit: f64,
-    pub n_plus_one: NPlusOne,
+    pub n_plus_one: PlannerNPlusOne,
     #[schemars(range(min = 1, max = 1000))]
     pub slots_out: u32,
     #[schemars(range(min = 1, max = 1000))]
@@ -125,7 +125,7 @@ pub struct GuestFile {
     #[serde(default)]
     #[schemars(range(min = 0))]
     pub dirty_mbps: f64,
-    pub migrate: Way,
+    pub migrate: PlannerMoveMethod,
     #[serde(default)]
     pub may_stop: bool,
     #[serde(default)]
@@ -155,7 +155,7 @@ enum GuestKindFile {
 pub struct RuleFile {
     pub id: String,
     #[serde(rename = "type")]
-    pub kind: RuleKind,
+    pub kind: PlannerAffinityKind,
     pub guests: Vec<String>,
     pub strict: bool,
 }

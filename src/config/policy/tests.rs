@@ -1,10 +1,10 @@
-//! What a policy file may get wrong, each with its place.
+//! Tests that mistakes in policy files are reported with their position.
 
-use pitlane_model::rules::{ContainerPolicy, Response};
+use pitlane_model::rules::{ContainerPolicy, FaultResponse};
 use pitlane_model::time::Period;
 
 use super::*;
-use crate::tests::each_is_told_once;
+use crate::tests::assert_each_reported_once;
 
 const GOOD: &str = r#"policy: fan
 match: ['alarm_class="fan"']
@@ -18,10 +18,10 @@ prove:
 "#;
 
 fn mistakes_in(text: &str) -> String {
-    let mut mistakes = Mistakes::of("fan.yaml");
-    let policy = parse(text, &mut mistakes);
+    let mut mistakes = Mistakes::for_file("fan.yaml");
+    let policy = parse_policy(text, &mut mistakes);
     mistakes
-        .or(policy)
+        .into_result(policy)
         .map(|p| panic!("{} should not be right", p.name))
         .expect_err("panics first")
         .to_string()
@@ -29,9 +29,9 @@ fn mistakes_in(text: &str) -> String {
 
 #[test]
 fn a_good_file_becomes_a_policy_with_its_defaults() {
-    let mut mistakes = Mistakes::of("fan.yaml");
-    let policy = parse(GOOD, &mut mistakes);
-    let policy = mistakes.or(policy).expect("a good file");
+    let mut mistakes = Mistakes::for_file("fan.yaml");
+    let policy = parse_policy(GOOD, &mut mistakes);
+    let policy = mistakes.into_result(policy).expect("a good file");
     assert_eq!(policy.class, "fan");
     assert_eq!(policy.respond.containers, ContainerPolicy::Ask);
     assert_eq!(policy.component_labels, ["component", "name", "sensor", "fan"]);
@@ -40,44 +40,20 @@ fn a_good_file_becomes_a_policy_with_its_defaults() {
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    each_is_told_once(
+    assert_each_reported_once(
         GOOD,
         &[
-            (
-                "steady_for: 10m",
-                "staedy_for: 10m",
-                "3:11: confirm.staedy_for is not known; did you mean steady_for?",
-            ),
+            ("steady_for: 10m", "staedy_for: 10m", "3:11: confirm.staedy_for is not known; did you mean steady_for?"),
             (
                 "within: 1h",
                 "within: 90",
                 "3:52: confirm.within: \"90\" is not a duration; write whole numbers with units",
             ),
-            (
-                "or_episodes: 3",
-                "or_episodes: three",
-                "3:41: confirm.or_episodes needs a whole number, found \"three\"",
-            ),
-            (
-                "or_episodes: 3",
-                "or_episodes: 0",
-                "3:41: confirm.or_episodes: 0 is out of range; write 1 or more",
-            ),
-            (
-                "action: drain",
-                "action: drian",
-                "4:19: respond.action cannot be \"drian\"; did you mean drain?",
-            ),
-            (
-                "mode: approve",
-                "mode: yolo",
-                "respond.mode cannot be \"yolo\"; write one of: observe, approve, act",
-            ),
-            (
-                "'alarm_class=\"fan\"'",
-                "'alarm_class'",
-                "2:9: match.0: \"alarm_class\" is not a matcher; write label=",
-            ),
+            ("or_episodes: 3", "or_episodes: three", "3:41: confirm.or_episodes needs a whole number, found \"three\""),
+            ("or_episodes: 3", "or_episodes: 0", "3:41: confirm.or_episodes: 0 is out of range; write 1 or more"),
+            ("action: drain", "action: drian", "4:19: respond.action cannot be \"drian\"; did you mean drain?"),
+            ("mode: approve", "mode: yolo", "respond.mode cannot be \"yolo\"; write one of: observe, approve, act"),
+            ("'alarm_class=\"fan\"'", "'alarm_class'", "2:9: match.0: \"alarm_class\" is not a matcher; write label="),
             ("match: [", "match: x #", "2:8: match needs a list, such as [one, two], found a single value"),
             ("[alerts_clear]", "[]", "9:11: prove.checks needs at least 1 entry"),
             (
@@ -96,11 +72,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "{{ compnent }}",
                 "6:10: work_order.title: {{ compnent }} is not known; write {{ component }}",
             ),
-            (
-                "{{ component }}",
-                "{{component}}",
-                "6:10: work_order.title: write {{ component }} with one space",
-            ),
+            ("{{ component }}", "{{component}}", "6:10: work_order.title: write {{ component }} with one space"),
             ("time_box: 4h", "time_box: 0s", "respond.time_box: with 0s every case would be late"),
             (
                 "time_box: 4h",
@@ -114,11 +86,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "memory.within: 2y is out of range; write 400d or less",
             ),
             ("action: drain", "action: in-place", "did you mean in_place?"),
-            (
-                "match: [",
-                "or_match: [[]]\nmatch: [",
-                "2:12: or_match.0: it is empty and would fit every alert",
-            ),
+            ("match: [", "or_match: [[]]\nmatch: [", "2:12: or_match.0: it is empty and would fit every alert"),
             (
                 "prove:\n  soak: 2h\n  checks: [alerts_clear]\n",
                 "",
@@ -135,19 +103,11 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "sensor.promql: == drops the samples for which it is false",
             ),
             ("{{ component }}", "{{ component", "6:10: work_order.title: {{ is never closed"),
-            (
-                "policy: fan",
-                "policy: fan\npolicy: fan2",
-                "2:1: policy is written twice, first in line 1; keep one",
-            ),
+            ("policy: fan", "policy: fan\npolicy: fan2", "2:1: policy is written twice, first in line 1; keep one"),
             ("policy: fan", "policy: a b", "1:9: policy: \"a b\" is not a policy's name"),
             ("policy: fan\n", "", "1:1: policy is missing; write for example fan"),
             ("  soak: 2h\n", "", "prove.soak is missing; write for example 10m"),
-            (
-                "time_box: 4h",
-                "time_box:",
-                "respond.time_box needs a text, found nothing; write for example 10m",
-            ),
+            ("time_box: 4h", "time_box:", "respond.time_box needs a text, found nothing; write for example 10m"),
         ],
         mistakes_in,
     );
@@ -170,19 +130,16 @@ fn all_mistakes_come_at_once() {
 #[test]
 fn the_shipped_policies_are_good_and_manual_is_always_there() {
     let mut mistakes = Mistakes::default();
-    let policies = load(None, &mut mistakes);
+    let policies = load_policies(None, &mut mistakes);
     let names: Vec<&str> = policies.iter().map(|p| p.name.as_str()).collect();
-    let files: Vec<String> = shipped::POLICIES
-        .iter()
-        .map(|(path, _)| path.replace("policies/", "").replace(".yaml", ""))
-        .collect();
+    let files: Vec<String> =
+        shipped::POLICIES.iter().map(|(path, _)| path.replace("policies/", "").replace(".yaml", "")).collect();
     assert_eq!(names, files, "{mistakes}");
     assert!(shipped::POLICIES.is_sorted(), "they are asked in the order of their files");
 
     let dir = tempfile::tempdir().expect("a directory");
-    std::fs::write(dir.path().join("mine.yaml"), GOOD.replace("policy: fan", "policy: mine"))
-        .expect("writable");
-    let policies = load(Some(dir.path()), &mut mistakes);
+    std::fs::write(dir.path().join("mine.yaml"), GOOD.replace("policy: fan", "policy: mine")).expect("writable");
+    let policies = load_policies(Some(dir.path()), &mut mistakes);
     let names: Vec<&str> = policies.iter().map(|p| p.name.as_str()).collect();
     assert_eq!(names, ["mine", "manual"], "{mistakes}");
     assert!(mistakes.is_empty(), "{mistakes}");
@@ -192,42 +149,40 @@ fn the_shipped_policies_are_good_and_manual_is_always_there() {
 fn two_files_with_one_policy_and_an_empty_directory_are_mistakes() {
     let dir = tempfile::tempdir().expect("a directory");
     let mut mistakes = Mistakes::default();
-    load(Some(dir.path()), &mut mistakes);
+    load_policies(Some(dir.path()), &mut mistakes);
     assert!(mistakes.to_string().contains("no policy here"), "{mistakes}");
     for name in ["a.yaml", "b.yaml"] {
         std::fs::write(dir.path().join(name), GOOD).expect("writable");
     }
     let mut mistakes = Mistakes::default();
-    load(Some(dir.path()), &mut mistakes);
-    assert!(
-        mistakes.to_string().contains("b.yaml:1:1: another file already holds the policy fan"),
-        "{mistakes}"
-    );
+    load_policies(Some(dir.path()), &mut mistakes);
+    assert!(mistakes.to_string().contains("b.yaml:1:1: another file already holds the policy fan"), "{mistakes}");
 }
 
 #[test]
-fn the_manual_policy_wants_no_alert() {
+fn the_manual_policy_matches_no_alert() {
     let mut mistakes = Mistakes::default();
-    let policies = load(None, &mut mistakes);
-    let manual = policies.iter().find(|p| p.name.as_str() == MANUAL).expect("always there");
+    let policies = load_policies(None, &mut mistakes);
+    let manual = policies.iter().find(|p| p.name.as_str() == MANUAL_POLICY).expect("always there");
     let labels = [("alarm_class", "fan")].into();
-    assert!(!manual.wants(&labels));
+    assert!(!manual.matches_alert(&labels));
 }
 
 #[test]
 fn a_page_needs_no_work_order_and_no_proof() {
-    let mut mistakes = Mistakes::of("room.yaml");
-    let policy = parse(shipped::policy("room").expect("it is shipped"), &mut mistakes);
-    let policy = mistakes.or(policy).expect("a good file");
-    assert_eq!(policy.respond.action, Response::Page);
+    let mut mistakes = Mistakes::for_file("room.yaml");
+    let policy = parse_policy(shipped::shipped_policy_text("room").expect("it is shipped"), &mut mistakes);
+    let policy = mistakes.into_result(policy).expect("a good file");
+    assert_eq!(policy.respond.action, FaultResponse::Page);
 }
 
 #[test]
-fn either_list_of_matchers_takes_an_alert() {
+fn either_list_of_matchers_can_match_an_alert() {
     let mut mistakes = Mistakes::default();
-    let policy = parse(shipped::policy("psu").expect("it is shipped"), &mut mistakes).expect("a good file");
+    let policy =
+        parse_policy(shipped::shipped_policy_text("psu").expect("it is shipped"), &mut mistakes).expect("a good file");
     let wants = |pairs: &[(&str, &str)]| {
-        policy.wants(&pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect())
+        policy.matches_alert(&pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect())
     };
     assert!(wants(&[("alarm_class", "psu"), ("severity", "critical")]));
     assert!(wants(&[("alarm_class", "ipmi_sensor"), ("type", "Power Supply"), ("severity", "critical")]));
@@ -235,24 +190,24 @@ fn either_list_of_matchers_takes_an_alert() {
     assert!(!wants(&[("alarm_class", "ipmi_sensor"), ("severity", "critical")]));
 }
 
-/// A class that nobody knows has no usual witnesses; one that has them needs no sensor of its own.
+/// An unknown class has no default sensor queries; a known class needs no `sensor` section.
 #[test]
-fn sensors_ok_needs_a_witness() {
+fn sensors_ok_needs_a_sensor_source() {
     let asks = GOOD.replacen("[alerts_clear]", "[sensors_ok]", 1);
     let said = mistakes_in(&asks.replacen("policy: fan", "policy: fan\nclass: tape", 1));
     let expected = "10:11: prove.checks: it asks for sensors_ok and the policy names no sensor";
     assert!(said.contains(expected), "{said}");
-    let mut mistakes = Mistakes::of("fan.yaml");
-    let policy = parse(&asks, &mut mistakes).expect("a fan has its usual witnesses");
+    let mut mistakes = Mistakes::for_file("fan.yaml");
+    let policy = parse_policy(&asks, &mut mistakes).expect("a fan has its usual witnesses");
     assert!(policy.sensor.is_some_and(|sensor| sensor.bmc && sensor.promql.len() > 1));
 }
 
 #[test]
 fn a_sensor_has_one_query_or_a_list_of_them() {
     let sensors = |text: &str| {
-        let mut mistakes = Mistakes::of("fan.yaml");
-        let policy = parse(&format!("{GOOD}sensor: {text}\n"), &mut mistakes);
-        mistakes.or(policy).map(|policy| policy.sensor.expect("a sensor").promql)
+        let mut mistakes = Mistakes::for_file("fan.yaml");
+        let policy = parse_policy(&format!("{GOOD}sensor: {text}\n"), &mut mistakes);
+        mistakes.into_result(policy).map(|policy| policy.sensor.expect("a sensor").promql)
     };
     assert_eq!(sensors("{promql: up}").expect("right"), ["up"]);
     assert_eq!(sensors("{promql: [up, 'x == bool 0']}").expect("right"), ["up", "x == bool 0"]);
@@ -262,20 +217,20 @@ fn a_sensor_has_one_query_or_a_list_of_them() {
     assert!(wrong.to_string().contains("sensor.promql needs a text"), "{wrong}");
 }
 
-/// A question about all fans of a node is answered "good" by those that are left, when the broken one is not listed any
-/// more. Disks alone are asked so: a new disk has another name, and it is asked elsewhere whether the old one is gone.
+/// A query for all fans of a node reports "healthy" once the broken fan is no longer listed. Only disks are queried
+/// that way, because a new disk has another name and a missing disk is detected elsewhere.
 #[test]
 fn every_shipped_sensor_asks_for_the_part_by_its_name() {
     let mut mistakes = Mistakes::default();
-    let policies = load(None, &mut mistakes);
-    mistakes.or(Some(())).expect("the shipped policies are right");
+    let policies = load_policies(None, &mut mistakes);
+    mistakes.into_result(Some(())).expect("the shipped policies are right");
     let of = |policy: &Policy| policy.sensor.as_ref().map(|sensor| sensor.promql.clone()).unwrap_or_default();
     let by_name = |queries: &[String]| queries.iter().any(|query| query.contains("\"{{ component }}\""));
     let unnamed: Vec<&str> =
         policies.iter().filter(|p| !of(p).is_empty() && !by_name(&of(p))).map(|p| p.name.as_str()).collect();
     assert_eq!(unnamed, ["disk"]);
     for class in ["fan", "temperature", "psu", "ecc", "storage-controller", "raid", "nic"] {
-        let usual = exporters::usual(class).expect("a class with usual witnesses").promql;
+        let usual = exporters::default_sensor_query(class).expect("a class with usual witnesses").promql;
         assert!(by_name(&usual), "{class}: {usual:?}");
     }
 }

@@ -1,28 +1,29 @@
-//! What `pitlane.yaml` and the files beside it mean, and what is told when something in them is wrong.
+//! Tests how `pitlane.yaml` and the files that it names are read, and how their mistakes are reported.
 
+mod hand_edited;
 mod notices;
-mod pitlane;
-mod saved;
+mod sections;
 mod tickets;
 
 use std::sync::LazyLock;
 
-use super::{Config, Mistakes, load};
+use super::{ClusterConfig, Mistakes, load_cluster_config};
 
-/// A certificate that is its own authority, and its key.
+/// A self-signed certificate and its key.
 pub static CERTIFICATE: LazyLock<(String, String)> = LazyLock::new(|| {
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("made");
     (made.cert.pem(), made.signing_key.serialize_pem())
 });
 
-/// As ssh-keygen writes one without a passphrase, as far as that can be seen without using it.
-pub const SSH_KEY: &str = "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n-----END OPENSSH PRIVATE KEY-----\n";
+/// Just enough of an OpenSSH key without a passphrase to pass validation.
+pub const SSH_KEY: &str =
+    "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n-----END OPENSSH PRIVATE KEY-----\n";
 
-/// Part of a good file, what somebody wrote in its place, and what is told then.
-pub type Change = (&'static str, &'static str, &'static str);
+/// A part of a valid file, its replacement, and the message expected as a result.
+pub type FileEdit = (&'static str, &'static str, &'static str);
 
-/// Each of these changes is told with its place and what to write, and nothing else is.
-pub fn each_is_told_once(good: &str, changes: &[Change], mistakes_in: impl Fn(&str) -> String) {
+/// Applies each edit to `good`, and asserts that it causes the expected message and no other.
+pub fn assert_each_reported_once(good: &str, changes: &[FileEdit], mistakes_in: impl Fn(&str) -> String) {
     let mut wrong = Vec::new();
     for (from, to, expected) in changes {
         assert!(good.contains(from), "{from:?} is not in the good file");
@@ -34,28 +35,28 @@ pub fn each_is_told_once(good: &str, changes: &[Change], mistakes_in: impl Fn(&s
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Reads this configuration with these files beside it.
-pub fn read_beside(config: &str, files: &[(&str, &str)]) -> Result<Config, Mistakes> {
+/// Loads `config` from a temporary directory that also holds `files`.
+pub fn load_with_files(config: &str, files: &[(&str, &str)]) -> Result<ClusterConfig, Mistakes> {
     let dir = tempfile::tempdir().expect("a directory");
     let (certificate, key) = &*CERTIFICATE;
     let common = [("pitlane.yaml", config), ("ca.pem", certificate), ("ca.key", key), ("ssh", SSH_KEY)];
     for (name, text) in files.iter().chain(&common) {
         std::fs::write(dir.path().join(name), text).expect("writable");
     }
-    load(&dir.path().join("pitlane.yaml"))
+    load_cluster_config(&dir.path().join("pitlane.yaml"))
 }
 
-/// What is noted of it: the service starts with it.
-pub fn notes_beside(config: &str, files: &[(&str, &str)]) -> String {
-    match read_beside(config, files) {
+/// Returns the notes for a configuration that is expected to load.
+pub fn notes_with_files(config: &str, files: &[(&str, &str)]) -> String {
+    match load_with_files(config, files) {
         Ok(config) => config.notes.iter().map(|note| format!("{note}\n")).collect(),
         Err(mistakes) => format!("refused\n{mistakes}"),
     }
 }
 
-/// What is wrong with it, without the name of its directory.
-pub fn mistakes_beside(config: &str, files: &[(&str, &str)]) -> String {
-    match read_beside(config, files) {
+/// Returns the mistakes of a configuration that is expected to be refused.
+pub fn mistakes_with_files(config: &str, files: &[(&str, &str)]) -> String {
+    match load_with_files(config, files) {
         Ok(_) => format!("nothing is wrong with\n{config}"),
         Err(mistakes) => mistakes.to_string(),
     }

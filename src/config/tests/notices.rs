@@ -1,11 +1,11 @@
-//! Channels with a template, and mail without a password.
+//! Tests channels with a template, and mail without a password.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::mail::{MailLogin, MailTls};
-use pitlane_model::notice::ChannelHome;
+use pitlane_model::notice::ChannelHost;
 
-use super::{each_is_told_once, mistakes_beside, read_beside};
-use crate::notice_template::SHIPPED;
+use super::{assert_each_reported_once, load_with_files, mistakes_with_files};
+use crate::notice_template::SHIPPED_NOTICE_TEMPLATES;
 
 const GOOD: &str = "notify:
   channels:
@@ -24,27 +24,19 @@ const FILES: [(&str, &str); 3] = [("token", "abc\n"), ("gateway.yaml", GATEWAY),
 
 #[test]
 fn a_template_is_named_or_a_file() {
-    let config = read_beside(GOOD, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
-    let names = config
-        .notify
-        .channels
-        .values()
-        .map(|channel| channel.template.as_ref().expect("one").service.as_str());
+    let config = load_with_files(GOOD, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let names = config.notify.channels.values().map(|channel| channel.template.as_ref().expect("one").service.as_str());
     assert_eq!(names.collect::<Vec<_>>(), ["ntfy", "the gateway", "PagerDuty"]);
     assert_eq!(config.rules.notify.incidents, ["pager".into()].into());
-    assert_eq!(config.rules.notify.homes[&"ops".into()], ChannelHome::Guest(GuestId(105)));
+    assert_eq!(config.rules.notify.homes[&"ops".into()], ChannelHost::Guest(GuestId(105)));
 }
 
 #[test]
-fn what_is_wrong_with_a_template_is_told_where_it_stands() {
-    each_is_told_once(
+fn template_mistakes_are_reported_with_their_position() {
+    assert_each_reported_once(
         GOOD,
         &[
-            (
-                "template: ntfy",
-                "template: nfty",
-                "ops.template: there is no template nfty; did you mean ntfy?",
-            ),
+            ("template: ntfy", "template: nfty", "ops.template: there is no template nfty; did you mean ntfy?"),
             ("template: ntfy", "template: my.yaml", "my.yaml: No such file"),
             (", values: {topic: pitlane}", "", "ops.template: ntfy needs values.topic beside it"),
             (", token_file: token", "", "pager.template: PagerDuty needs token_file beside it"),
@@ -56,24 +48,24 @@ fn what_is_wrong_with_a_template_is_told_where_it_stands() {
             ),
             (", template: gateway.yaml", ", values: {a: b}", "own.values: only a template uses them"),
         ],
-        |text| mistakes_beside(text, &FILES),
+        |text| mistakes_with_files(text, &FILES),
     );
-    each_is_told_once(
+    assert_each_reported_once(
         GATEWAY,
         &[
             ("title|cut", "titel|cut", "gateway.yaml:3:7: body: it cannot be filled"),
             ("{{ title|cut(160) }}", "{{ title }} x", "it is no JSON when it is filled"),
-            // Good only with a link.
+            // This variant is valid JSON only if the notice has a link.
             ("{% if link %}, ", ", {% if link %}", "it is no JSON when it is filled"),
             ("service: the gateway", "servce: x", "did you mean service?"),
         ],
-        |text| mistakes_beside(GOOD, &[FILES[0], ("gateway.yaml", text)]),
+        |text| mistakes_with_files(GOOD, &[FILES[0], ("gateway.yaml", text)]),
     );
 }
 
 #[test]
 fn all_mistakes_of_all_channels_come_at_once() {
-    let said = mistakes_beside(
+    let said = mistakes_with_files(
         "notify:
   channels:
     a: {template: telegram, webhook: 'https://a.example'}
@@ -92,20 +84,19 @@ fn all_mistakes_of_all_channels_come_at_once() {
 }
 
 #[test]
-fn every_shipped_template_is_good_and_told_in_the_manual() {
+fn every_shipped_template_is_valid_and_documented() {
     let manual = include_str!("../../../docs/NOTICES.md");
-    for (name, _) in SHIPPED {
+    for (name, _) in SHIPPED_NOTICE_TEMPLATES {
         assert!(manual.contains(&format!("(notices/{name}.yaml)")), "docs/NOTICES.md lacks {name}");
-        let text =
-            format!("notify: {{channels: {{it: {{webhook: 'https://a.example', template: {name}}}}}}}");
-        let said = mistakes_beside(&text, &[]);
+        let text = format!("notify: {{channels: {{it: {{webhook: 'https://a.example', template: {name}}}}}}}");
+        let said = mistakes_with_files(&text, &[]);
         let own = said.lines().find(|line| line.contains(".yaml") && !line.contains("pitlane.yaml"));
         assert_eq!(own, None, "{said}");
     }
 }
 
 #[test]
-fn mail_without_a_password() {
+fn mail_works_with_an_oauth_token_or_without_a_login() {
     let good = "notify:
   channels:
     ops:
@@ -117,30 +108,22 @@ fn mail_without_a_password() {
         to: [ann@example.org]
 ";
     let smtp = |text: &str| {
-        let config = read_beside(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        let config = load_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         config.notify.channels[&"ops".into()].smtp.clone().expect("it is mail")
     };
-    assert!(matches!(smtp(good).login(), Some(MailLogin::TokenFile { file, .. }) if file.ends_with("token")));
+    assert!(matches!(smtp(good).to_login(), Some(MailLogin::TokenFile { file, .. }) if file.ends_with("token")));
     let relay = "        user: pitlane@example.org\n        oauth_token_file: token\n";
     let relay = smtp(&good.replace(relay, "        tls: unencrypted\n"));
-    assert_eq!((relay.tls, relay.port(), relay.login().is_none()), (MailTls::Unencrypted, 25, true));
-    each_is_told_once(
+    assert_eq!((relay.tls, relay.port(), relay.to_login().is_none()), (MailTls::Unencrypted, 25, true));
+    assert_each_reported_once(
         good,
         &[
             ("        user: pitlane@example.org\n", "", "oauth_token_file: it needs user beside it"),
-            (
-                "token\n",
-                "token\n        password_file: word\n",
-                "write password_file or oauth_token_file, not both",
-            ),
-            (
-                "token\n",
-                "token\n        tls: unencrypted\n",
-                "oauth_token_file: it would travel in the clear",
-            ),
+            ("token\n", "token\n        password_file: word\n", "write password_file or oauth_token_file, not both"),
+            ("token\n", "token\n        tls: unencrypted\n", "oauth_token_file: it would travel in the clear"),
             ("token\n", "token\n        tls: none\n", "none is for a server on this machine"),
             ("_file: token", "_file: nowhere", "oauth_token_file: cannot read"),
         ],
-        |text| mistakes_beside(text, &FILES),
+        |text| mistakes_with_files(text, &FILES),
     );
 }

@@ -1,12 +1,12 @@
-//! `tickets`, and the template that it may name.
+//! Tests the section `tickets` and its templates.
 
 use pitlane_model::mail::MailTls;
-use pitlane_model::tickets::StatusWords;
+use pitlane_model::tickets::TicketStatusNames;
 use pitlane_model::time::Period;
 
-use super::{each_is_told_once, mistakes_beside, read_beside};
-use crate::ticket_template::SHIPPED;
-use crate::{Config, TicketKind, hints};
+use super::{assert_each_reported_once, load_with_files, mistakes_with_files};
+use crate::ticket_template::SHIPPED_TICKET_TEMPLATES;
+use crate::{ClusterConfig, TicketKind, cluster_hints};
 
 const RT: &str = "name: lab
 tickets:
@@ -56,40 +56,39 @@ statuses: {open: [open], done: [closed], cancelled: [refused]}
 
 const FILES: [(&str, &str); 3] = [("desk.yaml", DESK), ("robot", "1-23-abc\n"), ("bell", "short\n")];
 
-fn good(text: &str) -> Config {
-    read_beside(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"))
+fn load_valid_config(text: &str) -> ClusterConfig {
+    load_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 
 #[test]
-fn good_ones_mean_what_they_say() {
-    let config = good(RT);
+fn valid_ticket_sections_yield_their_settings() {
+    let config = load_valid_config(RT);
     let tickets = config.tickets.as_ref().expect("a ticket system");
     assert_eq!(
         (tickets.kind, tickets.field.as_str(), tickets.poll),
         (TicketKind::Rt, "CorrelationId", Period::secs(60))
     );
-    assert_eq!((&tickets.statuses, tickets.token.0.as_str()), (&StatusWords::request_tracker(), "1-23-abc"));
+    assert_eq!(
+        (&tickets.statuses, tickets.token.0.as_str()),
+        (&TicketStatusNames::request_tracker_defaults(), "1-23-abc")
+    );
     assert!(!format!("{config:?}").contains("1-23-abc"), "a secret shows itself");
-    let tickets = good(HTTP).file.tickets.expect("a ticket system");
+    let tickets = load_valid_config(HTTP).file.tickets.expect("a ticket system");
     assert_eq!((tickets.template.expect("it is read").system.as_str(), tickets.secrets.len()), ("Desk", 1));
-    let smtp = good(MAIL).file.tickets.and_then(|tickets| tickets.smtp).expect("a mail server");
+    let smtp = load_valid_config(MAIL).file.tickets.and_then(|tickets| tickets.smtp).expect("a mail server");
     assert_eq!((smtp.port(), smtp.tls, smtp.to.len()), (25, MailTls::None, 1));
-    assert!(good("tickets: {kind: board}\n").tickets.is_none());
-    good(&RT.replace("https://rt.example.org/", "https://rest.example.org/rt"));
+    assert!(load_valid_config("tickets: {kind: board}\n").tickets.is_none());
+    load_valid_config(&RT.replace("https://rt.example.org/", "https://rest.example.org/rt"));
 }
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    let said = |text: &str| mistakes_beside(text, &FILES);
-    each_is_told_once(
+    let said = |text: &str| mistakes_with_files(text, &FILES);
+    assert_each_reported_once(
         RT,
         &[
             ("name: lab\n", "", "2:3: tickets: name is missing, by which ours are found again"),
-            (
-                "name: lab",
-                "name: my lab",
-                "1:7: name: \"my lab\" cannot stand in a ticket or a silence; write letters",
-            ),
+            ("name: lab", "name: my lab", "1:7: name: \"my lab\" cannot stand in a ticket or a silence; write letters"),
             ("  queue: Hardware\n", "", "tickets.queue: kind rt needs it"),
             (
                 "https://rt",
@@ -103,11 +102,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "tickets.template: it says nothing for kind rt; take it out, or write kind: http",
             ),
             ("  queue", "  fingerprint: AB:CD\n  queue", "tickets.fingerprint: this is no SHA-256"),
-            (
-                "  queue",
-                "  hook_secret_file: bell\n  queue",
-                "the secret stands in a URL; write 16 or more letters",
-            ),
+            ("  queue", "  hook_secret_file: bell\n  queue", "the secret stands in a URL; write 16 or more letters"),
             (
                 "  queue",
                 "  statuses: {open: [new], done: [new]}\n  queue",
@@ -123,7 +118,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
         ],
         said,
     );
-    each_is_told_once(
+    assert_each_reported_once(
         MAIL,
         &[
             (
@@ -141,19 +136,15 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "",
                 "tickets.smtp: kind mail needs it",
             ),
-            (
-                "host: 127.0.0.1",
-                "host: mail.example.org",
-                "tickets.smtp.tls: none is for a server on this machine",
-            ),
+            ("host: 127.0.0.1", "host: mail.example.org", "tickets.smtp.tls: none is for a server on this machine"),
         ],
         said,
     );
 }
 
 #[test]
-fn a_template_that_cannot_be_filled_is_told_when_it_is_read() {
-    each_is_told_once(
+fn a_template_that_cannot_be_rendered_is_reported_on_loading() {
+    assert_each_reported_once(
         DESK,
         &[
             (
@@ -170,10 +161,10 @@ fn a_template_that_cannot_be_filled_is_told_when_it_is_read() {
             ("cancelled: [refused]", "cancelled: [closed]", "statuses: \"closed\" stands there twice"),
             ("method: PUT", "method: DELETE", "reopen.method: pitlane deletes nothing in a ticket system"),
         ],
-        |desk| mistakes_beside(HTTP, &[("desk.yaml", desk), FILES[1]]),
+        |desk| mistakes_with_files(HTTP, &[("desk.yaml", desk), FILES[1]]),
     );
     let misspelt = DESK.replace("reopen:", "reopn:").replace("status: /state, id", "staet: /state, id");
-    let said = mistakes_beside(HTTP, &[("desk.yaml", &misspelt), FILES[1]]);
+    let said = mistakes_with_files(HTTP, &[("desk.yaml", &misspelt), FILES[1]]);
     assert!(said.contains("reopn is not known; did you mean reopen?"), "{said}");
     assert!(said.contains("find.ticket.staet is not known"), "{said}");
 }
@@ -186,21 +177,19 @@ fn secrets_that_everybody_may_read_are_hinted_at() {
     FILES.iter().for_each(|(name, text)| write(name, text));
     std::fs::set_permissions(dir.path().join("robot"), PermissionsExt::from_mode(0o644)).expect("ours");
     let mail = MAIL.replace("tls: none", "tls: tls, user: u, password_file: robot");
-    for (text, key) in [
-        (RT, "tickets.token_file"),
-        (HTTP, "tickets.secret_files.token"),
-        (&mail, "tickets.smtp.password_file"),
-    ] {
+    for (text, key) in
+        [(RT, "tickets.token_file"), (HTTP, "tickets.secret_files.token"), (&mail, "tickets.smtp.password_file")]
+    {
         write("pitlane.yaml", text);
-        let config = crate::load(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
-        let mut hints = hints(&config);
+        let config = crate::load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
+        let mut hints = cluster_hints(&config);
         hints.retain(|hint| hint.contains("(mode 0644)"));
         assert!(hints.len() == 1 && hints[0].starts_with(&format!("{key}: everybody")), "{key}: {hints:?}");
     }
 }
 
 #[test]
-fn a_template_that_comes_with_the_program_is_named() {
+fn a_shipped_template_is_selected_by_name() {
     let good = "name: lab
 tickets:
   kind: http
@@ -209,27 +198,22 @@ tickets:
   values: {user: robot, queue: Hands, customer: robot@example.org}
   secret_files: {password: robot}
 ";
-    let config = read_beside(good, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let config = load_with_files(good, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let template = config.tickets.as_ref().and_then(|tickets| tickets.template.as_ref());
     assert_eq!(template.map(|template| template.system.as_str()), Some("Znuny"));
-    each_is_told_once(
+    assert_each_reported_once(
         good,
         &[
             (": znuny", ": zunny", "5:13: tickets.template: there is no template zunny; did you mean znuny?"),
             (": znuny", ": our.yaml", "there is no such file; the templates that come with pitlane are "),
             ("queue: Hands, ", "", "5:13: tickets.template: znuny needs values.queue beside it"),
-            (
-                "password: robot",
-                "word: robot",
-                "tickets.template: znuny needs secret_files.password beside it",
-            ),
+            ("password: robot", "word: robot", "tickets.template: znuny needs secret_files.password beside it"),
         ],
-        |text| mistakes_beside(text, &FILES),
+        |text| mistakes_with_files(text, &FILES),
     );
-    for (name, _) in SHIPPED {
-        let bare =
-            format!("name: lab\ntickets: {{kind: http, url: 'https://tickets.example', template: {name}}}\n");
-        let said = mistakes_beside(&bare, &FILES);
+    for (name, _) in SHIPPED_TICKET_TEMPLATES {
+        let bare = format!("name: lab\ntickets: {{kind: http, url: 'https://tickets.example', template: {name}}}\n");
+        let said = mistakes_with_files(&bare, &FILES);
         assert!(said.lines().all(|line| line.contains(&format!("{name} needs "))), "{said}");
     }
 }

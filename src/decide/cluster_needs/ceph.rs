@@ -3,19 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
-use pitlane_model::observed::{CephView, NodeRow, Osd, Pool, PoolKind, spreads_over_hosts};
+use pitlane_model::observed::{CephPool, CephView, NodeStatus, Osd, PoolKind, is_host_level_or_above};
 use pitlane_model::wait::Wait;
 
-use crate::view::View;
+use crate::view::DecisionView;
 
-/// What stops in Ceph when a node dies.
+/// The part of Ceph that stops working when a node fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CephStop {
+pub enum CephStoppage {
     Monitors {
         left: usize,
         monitors: usize,
     },
-    /// `heals`: enough hosts and copies are left for Ceph to make new copies.
+    /// A pool falls below `min_size`. `heals` is set if enough hosts and copies remain for Ceph to make new copies.
     Pool {
         name: String,
         left: u32,
@@ -25,97 +25,97 @@ pub enum CephStop {
 }
 
 /// Monitors are counted from the quorum, because Ceph's own `mon ok-to-stop` says yes for a monitor that it does not know.
-pub(super) fn obstacle_to_power_off(node: &NodeName, view: &View) -> Result<Option<Wait>, Wait> {
+pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     if !view.has_ceph() {
         return Ok(None);
     }
-    let (left, monitors) = (view.monitors_without(node)?, view.ceph()?.monitors.len());
+    let (left, monitors) = (view.monitors_left_without(node)?, view.ceph_status()?.monitors.len());
     Ok((left * 2 <= monitors).then_some(Wait::MonsAfter { left, monitors }))
 }
 
-/// The copies of the pool's worst placement group that stay while the host is down.
-pub fn copies_after_leaving(ceph: &CephView, pool: &Pool, host: Option<&HostName>) -> u32 {
-    copies_without(pool, host.map(|host| holding(ceph, pool, ceph.osds_of(host).map(|(id, _)| id))))
+/// How many copies of the pool's worst-affected placement group remain while the host is down.
+pub fn copies_after_leaving(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
+    copies_without(pool, host.map(|host| count_pool_osds(ceph, pool, ceph.osds_on_host(host).map(|(id, _)| id))))
 }
 
-/// `lost`: for each host that is down, its OSDs that hold the pool.
-fn copies_without(pool: &Pool, lost: impl IntoIterator<Item = u32>) -> u32 {
-    lost.into_iter().fold(pool.size, |left, osds| left.saturating_sub(on_one_host(pool, osds)))
+/// The copies that remain. `lost` gives, for each host that is down, the number of its OSDs that hold the pool.
+fn copies_without(pool: &CephPool, lost: impl IntoIterator<Item = u32>) -> u32 {
+    lost.into_iter().fold(pool.size, |left, osds| left.saturating_sub(max_copies_on_host(pool, osds)))
 }
 
-/// Node → what its death stops, with the members and hosts that are down already.
-pub fn stops_by_death<'a>(
+/// For each node, what would stop in Ceph if it failed in addition to the members and hosts that are already down.
+pub fn stoppages_by_failed_node<'a>(
     ceph: &CephView,
-    nodes: &'a BTreeMap<NodeName, NodeRow>,
-) -> BTreeMap<&'a NodeName, Vec<CephStop>> {
+    nodes: &'a BTreeMap<NodeName, NodeStatus>,
+) -> BTreeMap<&'a NodeName, Vec<CephStoppage>> {
     let mut by_host = BTreeMap::<&HostName, Vec<&OsdId>>::new();
     ceph.osds.iter().for_each(|(id, osd)| by_host.entry(&osd.host).or_default().push(id));
-    let offline = nodes.iter().filter(|(_, row)| !row.online).flat_map(|(node, _)| ceph.hosts_of(node));
+    let offline = nodes.iter().filter(|(_, row)| !row.online).flat_map(|(node, _)| ceph.buckets_of_node(node));
     let with_osds_up: BTreeSet<_> = ceph.osds.values().filter(|osd| osd.up).map(|osd| &osd.host).collect();
     let down: BTreeSet<_> =
         by_host.keys().copied().filter(|host| !with_osds_up.contains(host)).chain(offline).collect();
-    let has_inactive_pgs =
-        ceph.unclean_pgs().keys().any(|state| !state.split('+').any(|word| word == "active"));
+    let has_inactive_pgs = ceph.unclean_pgs().keys().any(|state| !state.split('+').any(|word| word == "active"));
 
     let mut stops: BTreeMap<_, Vec<_>> =
-        nodes.keys().map(|node| (node, Vec::from_iter(monitors_stop(ceph, node, nodes)))).collect();
+        nodes.keys().map(|node| (node, Vec::from_iter(monitor_quorum_loss(ceph, node, nodes)))).collect();
     for pool in &ceph.pools {
-        let holders = by_host.iter().map(|(host, osds)| (*host, holding(ceph, pool, osds.iter().copied())));
+        let holders = by_host.iter().map(|(host, osds)| (*host, count_pool_osds(ceph, pool, osds.iter().copied())));
         let holders: Vec<_> = holders.filter(|(_, osds)| *osds > 0).collect();
-        for (node, stops) in stops.iter_mut().filter(|(node, _)| ceph.hosts_of(node).next().is_some()) {
-            let is_lost = |host: &HostName| down.contains(host) || ceph.hosts_of(node).any(|own| own == host);
+        for (node, stops) in stops.iter_mut().filter(|(node, _)| ceph.buckets_of_node(node).next().is_some()) {
+            let is_lost = |host: &HostName| down.contains(host) || ceph.buckets_of_node(node).any(|own| own == host);
             let lost = holders.iter().filter(|(host, _)| is_lost(host)).map(|(_, osds)| *osds);
             let room: u32 = holders
                 .iter()
                 .filter(|(host, _)| !is_lost(host))
-                .map(|(_, osds)| on_one_host(pool, *osds))
+                .map(|(_, osds)| max_copies_on_host(pool, *osds))
                 .sum();
-            // The OSDs of a dead node are out after ten minutes, long before their copies are made anew.
+            // A dead node's OSDs are marked out after ten minutes, long before their copies are rebuilt.
             let rebuilds = has_inactive_pgs && nodes.get(*node).is_some_and(|row| !row.online);
-            let left =
-                copies_without(pool, lost).min(room).min(pool.size.saturating_sub(u32::from(rebuilds)));
+            let left = copies_without(pool, lost).min(room).min(pool.size.saturating_sub(u32::from(rebuilds)));
             if left < pool.min_size {
-                let heals = room >= pool.min_size && left >= last(pool);
-                stops.push(CephStop::Pool { name: pool.name.clone(), left, needed: pool.min_size, heals });
+                let heals = room >= pool.min_size && left >= min_copies_for_data(pool);
+                stops.push(CephStoppage::Pool { name: pool.name.clone(), left, needed: pool.min_size, heals });
             }
         }
     }
     stops
 }
 
-/// A monitor whose machine is unknown counts as staying.
-fn monitors_stop(ceph: &CephView, dead: &NodeName, nodes: &BTreeMap<NodeName, NodeRow>) -> Option<CephStop> {
+/// Reports if the monitors lose their majority when `dead` fails. A monitor whose machine is unknown counts as
+/// surviving.
+fn monitor_quorum_loss(
+    ceph: &CephView,
+    dead: &NodeName,
+    nodes: &BTreeMap<NodeName, NodeStatus>,
+) -> Option<CephStoppage> {
     let is_lost = |monitor: &&String| {
         let machine = ceph.machines.get(&format!("mon.{monitor}")).unwrap_or(monitor);
         let mut members = nodes.iter();
-        let member =
-            members.find(|(name, row)| name.as_str() == machine || row.address.as_ref() == Some(machine));
+        let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_ref() == Some(machine));
         member.is_some_and(|(name, row)| name == dead || !row.online)
     };
-    let (left, monitors) =
-        (ceph.quorum.iter().filter(|monitor| !is_lost(monitor)).count(), ceph.monitors.len());
-    (left * 2 <= monitors).then_some(CephStop::Monitors { left, monitors })
+    let (left, monitors) = (ceph.quorum.iter().filter(|monitor| !is_lost(monitor)).count(), ceph.monitors.len());
+    (left * 2 <= monitors).then_some(CephStoppage::Monitors { left, monitors })
 }
 
-/// So many of these OSDs may hold copies of the pool. Dead ones that Ceph has healed without, and emptied ones, hold none.
-pub fn holding<'a>(ceph: &CephView, pool: &Pool, osds: impl Iterator<Item = &'a OsdId>) -> u32 {
+/// Counts those of `osds` that may hold copies of the pool. OSDs that are marked out or have no weight hold none.
+pub fn count_pool_osds<'a>(ceph: &CephView, pool: &CephPool, osds: impl Iterator<Item = &'a OsdId>) -> u32 {
     let of_class = |osd: &Osd| pool.class.is_none() || osd.class.is_none() || osd.class == pool.class;
-    let holds = |id: &&OsdId| {
-        ceph.osds.get(id).is_some_and(|osd| osd.r#in && of_class(osd)) && !ceph.weightless.contains(id)
-    };
+    let holds =
+        |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.r#in && of_class(osd)) && !ceph.weightless.contains(id);
     u32::try_from(osds.filter(holds).count()).unwrap_or(u32::MAX)
 }
 
-/// At most so many copies of one placement group lie on one host. A bucket type that an administrator made up, or a
-/// rule that gives no single answer, may put as many there as the host has OSDs: what is not known counts as the worst.
-pub fn on_one_host(pool: &Pool, osds: u32) -> u32 {
-    let spread = spreads_over_hosts(&pool.failure_domain);
+/// The most copies of one placement group that one host can hold. With a custom bucket type or an ambiguous CRUSH rule
+/// the worst is assumed: one copy on each of the host's OSDs.
+pub fn max_copies_on_host(pool: &CephPool, osds: u32) -> u32 {
+    let spread = is_host_level_or_above(&pool.failure_domain);
     let most = if spread { 1 } else { pool.per_host.unwrap_or(u32::MAX) };
     pool.size.min(osds).min(most)
 }
 
-/// With so many left, the next loss loses data.
-pub fn last(pool: &Pool) -> u32 {
+/// The fewest copies or shards from which the pool's data can still be read.
+pub fn min_copies_for_data(pool: &CephPool) -> u32 {
     match pool.kind {
         PoolKind::Replicated => 1,
         PoolKind::Erasure { data } => data,
@@ -126,33 +126,33 @@ pub fn last(pool: &Pool) -> u32 {
 mod tests {
     use super::*;
 
-    fn on_host(domain: &str, per_host: Option<u32>, size: u32, osds: u32) -> u32 {
+    fn shards_on_host(domain: &str, per_host: Option<u32>, size: u32, osds: u32) -> u32 {
         let kind = PoolKind::Erasure { data: size - 2 };
         let (name, failure_domain) = ("ec".to_owned(), domain.to_owned());
-        on_one_host(
-            &Pool { name, kind, size, min_size: size - 1, failure_domain, per_host, class: None },
+        max_copies_on_host(
+            &CephPool { name, kind, size, min_size: size - 1, failure_domain, per_host, class: None },
             osds,
         )
     }
 
     #[test]
     fn a_host_holds_as_many_shards_as_the_rule_lets_it() {
-        assert_eq!(on_host("host", None, 6, 8), 1);
-        assert_eq!(on_host("datacenter", None, 6, 8), 1);
-        assert_eq!(on_host("host", None, 6, 0), 0, "a host without OSDs holds nothing");
-        assert_eq!(on_host("osd", None, 6, 8), 6, "all of them, if CRUSH likes");
-        assert_eq!(on_host("osd", None, 6, 4), 4);
-        assert_eq!(on_host("osd", Some(2), 6, 8), 2, "two on each of three hosts");
+        assert_eq!(shards_on_host("host", None, 6, 8), 1);
+        assert_eq!(shards_on_host("datacenter", None, 6, 8), 1);
+        assert_eq!(shards_on_host("host", None, 6, 0), 0, "a host without OSDs holds nothing");
+        assert_eq!(shards_on_host("osd", None, 6, 8), 6, "all of them, if CRUSH likes");
+        assert_eq!(shards_on_host("osd", None, 6, 4), 4);
+        assert_eq!(shards_on_host("osd", Some(2), 6, 8), 2, "two on each of three hosts");
     }
 
     #[test]
     fn what_a_rule_does_not_say_counts_as_the_worst() {
-        assert_eq!(on_host("mixed", None, 3, 8), 3);
-        assert_eq!(on_host("mixed", Some(2), 4, 8), 2, "one of each half");
-        assert_eq!(on_host("shelf", None, 3, 2), 2, "somebody's own bucket type may lie below the host");
+        assert_eq!(shards_on_host("mixed", None, 3, 8), 3);
+        assert_eq!(shards_on_host("mixed", Some(2), 4, 8), 2, "one of each half");
+        assert_eq!(shards_on_host("shelf", None, 3, 2), 2, "somebody's own bucket type may lie below the host");
     }
 
-    /// NVMe everywhere, and one node with hard disks for the archive.
+    /// The cluster has NVMe disks everywhere, and one node with hard disks for an archive pool.
     #[test]
     fn osds_of_another_class_hold_nothing_of_a_pool() {
         let osd = |class: Option<&str>| Osd {
@@ -165,7 +165,7 @@ mod tests {
         let osds = [(OsdId(0), osd(Some("nvme"))), (OsdId(1), osd(Some("hdd"))), (OsdId(2), osd(None))];
         let ceph = CephView { osds: osds.into(), ..CephView::default() };
         let of = |class: Option<&str>| {
-            let pool = Pool {
+            let pool = CephPool {
                 name: "archive".to_owned(),
                 kind: PoolKind::Replicated,
                 size: 3,
@@ -174,12 +174,8 @@ mod tests {
                 per_host: None,
                 class: class.map(str::to_owned),
             };
-            holding(&ceph, &pool, ceph.osds.keys())
+            count_pool_osds(&ceph, &pool, ceph.osds.keys())
         };
-        assert_eq!(
-            [of(None), of(Some("hdd")), of(Some("ssd"))],
-            [3, 2, 1],
-            "one without a class may be of any"
-        );
+        assert_eq!([of(None), of(Some("hdd")), of(Some("ssd"))], [3, 2, 1], "one without a class may be of any");
     }
 }

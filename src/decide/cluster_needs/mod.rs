@@ -1,7 +1,8 @@
-//! What the cluster needs from a node, one file for each need. Two questions are asked of them:
+//! What the cluster needs from a node, with one file for each need. Each need is checked in two situations:
 //!
-//! - *It leaves*: by the verdict and so by the plan of a round, again before guests move, and until the node is switched off.
-//! - *It dies*: by the recovery cards and the recovery plan, in `decide/recovery/node_loss.rs`.
+//! - *The node leaves*: in the verdict (and so in a round's plan), again before guests move, and until the node is
+//!   switched off.
+//! - *The node fails*: in the recovery cards and the recovery plan, in `decide/recovery/node_loss.rs`.
 
 pub(super) mod ceph;
 pub(super) mod quorum;
@@ -14,18 +15,17 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::wait::Wait;
 pub use served_storage::{READING_AGE_MAX, has_storage_server, running_guests, serves_guests};
 
-use super::view::View;
+use super::view::DecisionView;
 
-/// Why the node must stay on; nothing once it is off. Hours may lie between the verdict and the switch, in which a monitor or the
-/// quorum device may fail, or a guest may be started on a storage of the node.
+/// Why the node must stay on; `None` if it is already off. Hours may pass between the verdict and switching off, in
+/// which a monitor or the quorum device may fail, or a guest may start on a storage that the node serves.
 ///
 /// # Errors
-/// It cannot be seen.
-pub(super) fn obstacle_to_power_off(node: &NodeName, view: &View) -> Result<Option<Wait>, Wait> {
-    if !view.cluster()?.online(node) {
+/// The facts needed are not observed.
+pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+    if !view.cluster()?.is_online(node) {
         return Ok(None);
     }
-    let needs =
-        [ceph::obstacle_to_power_off, quorum::obstacle_to_power_off, served_storage::obstacle_to_power_off];
+    let needs = [ceph::obstacle_to_power_off, quorum::obstacle_to_power_off, served_storage::obstacle_to_power_off];
     needs.into_iter().find_map(|need| need(node, view).transpose()).transpose()
 }

@@ -1,30 +1,31 @@
-//! The cluster needs a majority of corosync's votes. Without one no guest starts, and nodes with guests of HA reset themselves.
+//! The cluster needs a majority of corosync's votes. Without it no guest starts, and nodes with HA guests reset
+//! themselves.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::Votes;
+use pitlane_model::observed::CorosyncVotes;
 use pitlane_model::wait::{Source, Wait};
 
-use crate::view::View;
+use crate::view::DecisionView;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VoteCount {
     pub left: u32,
     pub total: u32,
-    /// Of those that are left, the most that one member has.
+    /// The most votes that any one remaining member has.
     largest: u32,
-    /// Expected of a quorum device that does not give them.
+    /// Votes that a quorum device is expected to give but does not.
     pub qdevice_missing: u32,
 }
 
 impl VoteCount {
-    /// `stays`: this member is online and remains so.
-    pub fn of(votes: &Votes, stays: impl Fn(&NodeName) -> bool) -> Self {
+    /// Counts the remaining votes. `stays` tells whether a member is online and will remain so.
+    pub fn from_votes(votes: &CorosyncVotes, stays: impl Fn(&NodeName) -> bool) -> Self {
         let staying = votes.nodes.iter().filter(|(node, _)| stays(node)).map(|(_, votes)| *votes);
         Self {
-            left: staying.clone().sum::<u32>() + votes.of_qdevice(),
-            total: votes.expected(),
+            left: staying.clone().sum::<u32>() + votes.current_qdevice_votes(),
+            total: votes.expected_votes(),
             largest: staying.max().unwrap_or(0),
-            qdevice_missing: votes.qdevice - votes.of_qdevice(),
+            qdevice_missing: votes.qdevice - votes.current_qdevice_votes(),
         }
     }
 
@@ -32,35 +33,31 @@ impl VoteCount {
         self.left * 2 > self.total
     }
 
-    /// After the worst loss of one more member.
+    /// The count after the remaining member with the most votes is lost as well.
     pub fn after_another_loss(self) -> Self {
         Self { left: self.left - self.largest, largest: 0, ..self }
     }
 
-    pub fn obstacle(self) -> Option<Wait> {
+    pub fn quorum_obstacle(self) -> Option<Wait> {
         (!self.has_majority()).then_some(Wait::QuorumAfter { votes_left: self.left, votes_total: self.total })
     }
 }
 
-/// The votes that stay when the node leaves.
+/// The votes that remain when the node leaves.
 ///
 /// # Errors
-/// They cannot be seen.
-pub fn after_leaving(node: &NodeName, view: &View) -> Result<VoteCount, Wait> {
-    let (cluster, votes) = (view.cluster()?, view.fresh(Source::Votes, &view.seen.pve.votes)?);
-    // Another one that we handed over still votes, and may be switched off at any moment.
-    let off = view.off_with_others(node);
-    let count = VoteCount::of(votes, |other| other != node && !off.contains(other) && cluster.online(other));
-    // A quorum device whose daemon is stopped on the member that was asked shows in corosync's own count alone.
-    let counted = view.fresh(Source::Helper, &view.seen.helper).ok().and_then(|helper| helper.votes_expected);
+/// The votes are not observed.
+pub fn votes_after_leaving(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
+    let (cluster, votes) = (view.cluster()?, view.require_fresh(Source::Votes, &view.seen.pve.votes)?);
+    // Another node that is handed over still votes, but may be switched off at any moment.
+    let off = view.nodes_off_for_other_cases(node);
+    let count = VoteCount::from_votes(votes, |other| other != node && !off.contains(other) && cluster.is_online(other));
+    // If the quorum device's daemon is stopped on the queried member, its votes appear only in corosync's own count.
+    let counted = view.require_fresh(Source::Helper, &view.seen.helper).ok().and_then(|helper| helper.votes_expected);
     let unlisted = counted.unwrap_or(0).saturating_sub(count.total);
-    Ok(VoteCount {
-        total: count.total + unlisted,
-        qdevice_missing: count.qdevice_missing + unlisted,
-        ..count
-    })
+    Ok(VoteCount { total: count.total + unlisted, qdevice_missing: count.qdevice_missing + unlisted, ..count })
 }
 
-pub(super) fn obstacle_to_power_off(node: &NodeName, view: &View) -> Result<Option<Wait>, Wait> {
-    Ok(after_leaving(node, view)?.obstacle())
+pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+    Ok(votes_after_leaving(node, view)?.quorum_obstacle())
 }

@@ -1,24 +1,25 @@
 //! Shared storage that may keep its copies on the members: DRBD, Gluster and the like. Proxmox does not tell whether the other
 //! copies are complete, so pitlane can only say that it does not know.
 
-use pitlane_model::observed::Store;
+use pitlane_model::observed::StorageDefinition;
 use pitlane_model::recovery::RecoveryRules;
 
-use super::storage_servers::Host;
+use super::storage_servers::ServerHost;
 
-/// Types with one server that the configuration names, or that pitlane judges in another way. Shared LVM lies on a SAN.
-const WITHOUT_OWN_COPIES: [&str; 9] =
-    ["nfs", "cifs", "iscsi", "iscsidirect", "zfs", "lvm", "lvmthin", "rbd", "cephfs"];
+/// Storage types that have one server named in the configuration, or that pitlane checks in another way. Shared LVM is
+/// on a SAN.
+const WITHOUT_OWN_COPIES: [&str; 9] = ["nfs", "cifs", "iscsi", "iscsidirect", "zfs", "lvm", "lvmthin", "rbd", "cephfs"];
 
-/// A shared directory or a third party's plugin may be anything, so it counts until the configuration says who serves it.
-pub fn may_be_on_members(name: &str, store: &Store, rules: &RecoveryRules) -> bool {
+/// Whether the storage may keep its copies on the members. A shared directory or a third-party plugin could be
+/// anything, so it counts until the configuration says who serves it.
+pub fn may_be_on_members(name: &str, store: &StorageDefinition, rules: &RecoveryRules) -> bool {
     let declared = rules.served_outside.contains(name)
         || rules.served_by.contains_key(name)
         || rules.served_by_node.contains_key(name);
-    // Each member then mounts its own copy.
-    let from_localhost = store.server.as_deref().is_some_and(|server| Host::parse(server).is_loopback());
+    // If the server is localhost, each member mounts its own copy.
+    let from_localhost = store.server.as_deref().is_some_and(|server| ServerHost::parse(server).is_loopback());
     store.shared
-        && store.holds_disks()
+        && store.may_hold_disks()
         && !declared
         && (from_localhost || !WITHOUT_OWN_COPIES.contains(&store.kind.as_str()))
 }

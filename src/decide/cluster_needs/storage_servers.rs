@@ -4,24 +4,24 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{NodeRow, Store};
+use pitlane_model::observed::{NodeStatus, StorageDefinition};
 use pitlane_model::recovery::RecoveryRules;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Server {
+pub enum StorageServer {
     Node(NodeName),
     Guest(GuestId),
 }
 
-/// A machine in a form that can be compared.
+/// A host's address or name, normalised for comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Host {
+pub enum ServerHost {
     Address(IpAddr),
-    /// The first label, in small letters: members do not tell their domain.
+    /// The first DNS label in lower case, because members do not report their domain.
     Name(String),
 }
 
-impl Host {
+impl ServerHost {
     /// Accepts a port, as in an iSCSI portal, and a prefix length, as in a guest's configuration.
     pub fn parse(text: &str) -> Self {
         let text = text.trim().split('/').next().unwrap_or_default();
@@ -31,8 +31,7 @@ impl Host {
             None => None,
         };
         let host = host.unwrap_or(text);
-        host.parse()
-            .map_or_else(|_| Self::Name(host.split('.').next().unwrap_or(host).to_lowercase()), Self::Address)
+        host.parse().map_or_else(|_| Self::Name(host.split('.').next().unwrap_or(host).to_lowercase()), Self::Address)
     }
 
     pub fn is_loopback(&self) -> bool {
@@ -42,68 +41,68 @@ impl Host {
         }
     }
 
-    fn is(&self, text: &str) -> bool {
+    fn matches_text(&self, text: &str) -> bool {
         *self == Self::parse(text)
     }
 }
 
-/// A guest that may be a server.
-pub struct Candidate<'a> {
+/// A guest that may be a storage server.
+pub struct ServerCandidate<'a> {
     pub id: GuestId,
     pub name: &'a str,
-    /// Those in its configuration. An address that is set inside the guest is unknown.
+    /// The addresses in the guest's configuration. An address that is set inside the guest is unknown.
     pub addresses: Vec<&'a str>,
 }
 
 pub struct ServerFinder<'a> {
-    pub stores: &'a BTreeMap<String, Store>,
+    pub stores: &'a BTreeMap<String, StorageDefinition>,
     pub rules: &'a RecoveryRules,
-    pub nodes: &'a BTreeMap<NodeName, NodeRow>,
-    /// Addresses of members beside the one in their row.
+    pub nodes: &'a BTreeMap<NodeName, NodeStatus>,
+    /// Further addresses of members, besides the one in the member list.
     pub addresses: Vec<(&'a NodeName, &'a String)>,
-    pub guests: Vec<Candidate<'a>>,
+    pub guests: Vec<ServerCandidate<'a>>,
 }
 
 impl<'a> ServerFinder<'a> {
-    /// Storage → its server, for those that a member or one of `guests` serves.
-    pub fn find_all(&self) -> BTreeMap<&'a str, Server> {
+    /// Maps each storage that a member or one of `guests` serves to its server.
+    pub fn find_all_servers(&self) -> BTreeMap<&'a str, StorageServer> {
         let shared = self.stores.iter().filter(|(_, store)| store.shared);
-        shared.filter_map(|(name, store)| Some((name.as_str(), self.find(name, store)?))).collect()
+        shared.filter_map(|(name, store)| Some((name.as_str(), self.find_server(name, store)?))).collect()
     }
 
     /// LVM on an iSCSI storage has that storage's server.
-    fn find(&self, name: &str, store: &Store) -> Option<Server> {
+    fn find_server(&self, name: &str, store: &StorageDefinition) -> Option<StorageServer> {
         let base = store.on_storage.as_deref().and_then(|base| self.stores.get_key_value(base));
         let mut names = [Some(name), base.map(|(name, _)| name.as_str())].into_iter().flatten();
-        if let Some(declared) = names.find_map(|name| self.declared(name)) {
+        if let Some(declared) = names.find_map(|name| self.declared_server(name)) {
             return declared;
         }
         // Gluster's server only tells the clients where the copies are.
-        let server =
-            base.map_or(store, |(_, base)| base).server.as_deref().filter(|_| store.kind != "glusterfs")?;
-        let host = Host::parse(server);
+        let server = base.map_or(store, |(_, base)| base).server.as_deref().filter(|_| store.kind != "glusterfs")?;
+        let host = ServerHost::parse(server);
         let guest = || {
-            let answers =
-                |guest: &&Candidate| host.is(guest.name) || guest.addresses.iter().any(|one| host.is(one));
-            self.guests.iter().find(answers).map(|guest| Server::Guest(guest.id))
+            let answers = |guest: &&ServerCandidate| {
+                host.matches_text(guest.name) || guest.addresses.iter().any(|one| host.matches_text(one))
+            };
+            self.guests.iter().find(answers).map(|guest| StorageServer::Guest(guest.id))
         };
-        self.member(&host).cloned().map(Server::Node).or_else(guest)
+        self.find_member(&host).cloned().map(StorageServer::Node).or_else(guest)
     }
 
-    /// `Some(None)`: it is declared to be outside the cluster.
-    fn declared(&self, name: &str) -> Option<Option<Server>> {
+    /// The server that pitlane's configuration declares. `Some(None)` if it is declared to be outside the cluster.
+    fn declared_server(&self, name: &str) -> Option<Option<StorageServer>> {
         let node = self.rules.served_by_node.get(name).filter(|node| self.nodes.contains_key(*node));
-        let guest = self.rules.served_by.get(name).map(|guest| Server::Guest(*guest));
-        let server = node.cloned().map(Server::Node).or(guest);
+        let guest = self.rules.served_by.get(name).map(|guest| StorageServer::Guest(*guest));
+        let server = node.cloned().map(StorageServer::Node).or(guest);
         (server.is_some() || self.rules.served_outside.contains(name)).then_some(server)
     }
 
-    pub fn member(&self, host: &Host) -> Option<&'a NodeName> {
+    pub fn find_member(&self, host: &ServerHost) -> Option<&'a NodeName> {
         let mut rows = self.nodes.iter();
         let listed = rows.find(|(name, row)| {
-            host.is(name.as_str()) || row.address.as_deref().is_some_and(|one| host.is(one))
+            host.matches_text(name.as_str()) || row.address.as_deref().is_some_and(|one| host.matches_text(one))
         });
-        let further = || self.addresses.iter().find(|(_, address)| host.is(address)).map(|(node, _)| *node);
+        let further = || self.addresses.iter().find(|(_, address)| host.matches_text(address)).map(|(node, _)| *node);
         listed.map(|(name, _)| name).or_else(further)
     }
 }

@@ -1,64 +1,64 @@
 use std::time::Duration;
 
-use pitlane_model::alert::Episode;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::labels::Labels;
-use pitlane_model::time::after;
+use pitlane_model::time::time_after;
 
 use super::*;
-use crate::fixture::rules;
+use crate::fixture::test_rules;
 
-fn at(minute: u64) -> Time {
+fn at_minute(minute: u64) -> Time {
     let noon: Time = "2026-03-01T12:00:00Z".parse().expect("an instant");
-    after(noon, Duration::from_secs(minute * 60))
+    time_after(noon, Duration::from_secs(minute * 60))
 }
 
-/// Each: the node's number, the minute at which its supply fails, and that at which it is well again.
-fn storms_at(spells: &[(u32, u64, Option<u64>)], now: u64) -> Vec<Storm> {
+/// Each tuple holds a node's number, the minute at which its power supply fails, and the minute at which it recovers.
+fn storms_at(periods: &[(u32, u64, Option<u64>)], now: u64) -> Vec<AlarmStorm> {
     let mut faults: BTreeMap<String, Fault> = BTreeMap::new();
-    for (node, began, ended) in spells.iter().filter(|spell| spell.1 <= now) {
+    for (node, began, ended) in periods.iter().filter(|spell| spell.1 <= now) {
         let name = format!("pve{node}");
         let key = FaultKey { node: name.as_str().into(), class: "psu".into(), component: "PS1".into() };
         let fault = faults.entry(name).or_insert(Fault { key, policy: "psu".into(), episodes: Vec::new() });
-        fault.episodes.push(Episode {
+        fault.episodes.push(AlertEpisode {
             fingerprint: "psu".into(),
             labels: Labels::new(),
-            starts_at: at(*began),
-            received_at: at(*began),
-            ends_at: ended.filter(|end| *end <= now).map(at),
+            starts_at: at_minute(*began),
+            received_at: at_minute(*began),
+            ends_at: ended.filter(|end| *end <= now).map(at_minute),
         });
     }
     let faults: Vec<Fault> = faults.into_values().collect();
-    storms(&faults, &rules(), at(now))
+    find_storms(&faults, &test_rules(), at_minute(now))
 }
 
 #[test]
-fn a_storm_holds_when_the_one_in_the_middle_is_well_again() {
+fn a_storm_lasts_when_the_middle_node_recovers() {
     let feed = [(1, 0, None), (2, 8, Some(20)), (3, 16, None)];
     assert!(storms_at(&feed, 15).is_empty(), "two of three are none");
     for minute in [16, 79, 80, 81, 600] {
         let all = storms_at(&feed, minute);
         let [storm] = all.as_slice() else { panic!("minute {minute}: {all:?}") };
-        assert_eq!(storm.since, at(0), "minute {minute}");
+        assert_eq!(storm.since, at_minute(0), "minute {minute}");
         assert_eq!(storm.nodes.len(), 3, "minute {minute}");
     }
 }
 
 #[test]
-fn it_keeps_its_name_when_the_first_one_ends() {
+fn a_storm_keeps_its_start_time_when_its_first_fault_ends() {
     let feed = [(1, 0, Some(10)), (2, 3, None), (3, 6, None), (4, 12, None)];
     for minute in [6, 69, 70, 200] {
-        assert_eq!(storms_at(&feed, minute).first().map(|storm| storm.since), Some(at(0)), "minute {minute}");
+        assert_eq!(storms_at(&feed, minute).first().map(|storm| storm.since), Some(at_minute(0)), "minute {minute}");
     }
-    // It fails again, long after: that is another spell, and the storm keeps its name all the same.
+    // The first node fails again much later. That is a separate period, and the storm keeps its start time.
     let again = [&feed[..], &[(1, 300, None)]].concat();
     let all = storms_at(&again, 301);
-    assert_eq!(all.iter().map(|storm| storm.since).collect::<Vec<_>>(), [at(0)]);
+    assert_eq!(all.iter().map(|storm| storm.since).collect::<Vec<_>>(), [at_minute(0)]);
     let first = all.first().expect("just seen");
     assert!(!first.faults.iter().any(|key| key.node.as_str() == "pve1"), "its new spell is no part of it");
 }
 
 #[test]
-fn it_is_over_when_one_node_is_left_or_all_were_quiet_for_long() {
+fn a_storm_ends_when_one_node_is_left_or_all_were_quiet_for_long() {
     let feed = [(1, 0, Some(30)), (2, 3, Some(40)), (3, 6, None)];
     assert_eq!(storms_at(&feed, 99).len(), 1);
     assert!(storms_at(&feed, 100).is_empty(), "the last one may have a broken part after all");
@@ -67,8 +67,8 @@ fn it_is_over_when_one_node_is_left_or_all_were_quiet_for_long() {
 }
 
 #[test]
-fn single_faults_far_apart_never_become_one() {
+fn faults_far_apart_never_become_a_storm() {
     assert!(storms_at(&[(1, 0, Some(1)), (2, 300, Some(301)), (3, 600, None)], 700).is_empty());
-    // Three at once in the end, and each far from the one before: three broken parts.
+    // Three faults overlap in the end, but each began long after the previous one, so they are three broken parts.
     assert!(storms_at(&[(1, 0, None), (2, 300, None), (3, 600, None)], 700).is_empty());
 }

@@ -5,155 +5,174 @@ use std::time::Duration;
 
 use pitlane_model::case::Case;
 use pitlane_model::customers::{
-    CustomerRules, Daytime, GuestEffect, GuestEffects, Letter, LetterDelivery, Occasion, Standing, Thread,
-    worse, worst,
+    BusinessHours, ContactStatus, Correspondence, CustomerLetter, CustomerRules, GuestEffect, GuestEffects,
+    LetterDelivery, LetterOccasion, has_worse_harm, worst_harm,
 };
-use pitlane_model::maintenance::{Eta, Harm, Stage, Update};
+use pitlane_model::maintenance::{EtaStatus, GuestHarm, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::note::Noted;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::record::Record as _;
-use pitlane_model::state::Decision;
-use pitlane_model::time::{Period, after};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::{Period, time_after};
 
-use super::audience::{self, Audience};
+use super::audience::{self, AffectedCustomers};
 use crate::preflight::channels_on;
-use crate::turn::Turn;
-use crate::view::View;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// A reminder does not follow sooner after another letter.
+/// The least time between a letter and a following reminder.
 const REMINDER_GAP: Duration = Duration::from_secs(3600);
 
-/// `audience`: of the approved plan, if this turn has it.
-pub fn write(turn: &mut Turn, update: &Update, audience: Option<&Audience>, out: &mut Decision) {
+/// Writes the letters that are due. `audience` comes from the approved plan, if this turn has one.
+pub fn write_due_letters(
+    turn: &mut CaseContext,
+    update: &MaintenanceUpdate,
+    audience: Option<&AffectedCustomers>,
+    out: &mut TurnDecision,
+) {
     let (case, view) = (&turn.case, turn.view);
     let Some(rules) = &view.rules.customers else { return };
-    let threads = Thread::all(case.id, &view.state.letters, &view.state.answers);
-    let mut letters: Vec<Letter> =
-        threads.values().filter_map(|thread| next(thread, update, audience, rules, turn)).collect();
-    if let Some(audience) = audience.filter(|_| update.stage == Stage::Announced || update.stage.under_way())
+    let correspondences = Correspondence::group_by_customer(case.id, &view.state.letters, &view.state.answers);
+    let mut letters: Vec<CustomerLetter> = correspondences
+        .values()
+        .filter_map(|correspondence| next_letter(correspondence, update, audience, rules, turn))
+        .collect();
+    if let Some(audience) =
+        audience.filter(|_| update.stage == MaintenanceStage::Announced || update.stage.is_under_way())
     {
-        let first = drafts(update, audience, case, view);
-        letters.extend(first.into_iter().filter(|letter| !threads.contains_key(&letter.customer)));
+        let first = draft_first_letters(update, audience, case, view);
+        letters.extend(first.into_iter().filter(|letter| !correspondences.contains_key(&letter.customer)));
     }
-    let mut counts: BTreeMap<Occasion, usize> = BTreeMap::new();
+    let mut counts: BTreeMap<LetterOccasion, usize> = BTreeMap::new();
     for letter in letters {
         *counts.entry(letter.occasion).or_default() += 1;
-        out.records.push(letter.put());
+        out.records.push(letter.to_write());
     }
     for (occasion, customers) in counts {
-        turn.note(Noted::LettersWritten { occasion, customers });
+        turn.record_event(Noted::LettersWritten { occasion, customers });
     }
 }
 
 /// The first letter to each recipient.
-pub fn drafts(update: &Update, audience: &Audience, case: &Case, view: &View) -> Vec<Letter> {
-    let letters = audience.recipients().map(|owner| Letter {
+pub fn draft_first_letters(
+    update: &MaintenanceUpdate,
+    audience: &AffectedCustomers,
+    case: &Case,
+    view: &DecisionView,
+) -> Vec<CustomerLetter> {
+    let letters = audience.recipients().map(|owner| CustomerLetter {
         customer: owner.customer.id.clone(),
         case: case.id,
         number: 0,
         question: 0,
         first_at: view.now,
-        occasion: if update.stage.under_way() { Occasion::Begun } else { Occasion::Announced },
-        update: Update { at: view.now, harm: worst(&owner.guests), ..*update },
+        occasion: if update.stage.is_under_way() { LetterOccasion::Begun } else { LetterOccasion::Announced },
+        update: MaintenanceUpdate { at: view.now, harm: worst_harm(&owner.guests), ..*update },
         guests: owner.guests.clone(),
         silence: owner.rule.silence,
         delivery: LetterDelivery {
-            aboard: aboard(case, view).unwrap_or_default(),
+            channels_on_node: channels_on_case_node(case, view).unwrap_or_default(),
             ..LetterDelivery::default()
         },
     });
     letters.collect()
 }
 
-/// The letter that follows the thread's newest one, if one is due.
-fn next(
-    thread: &Thread,
-    update: &Update,
-    audience: Option<&Audience>,
+/// The next letter in this correspondence, if one is due.
+fn next_letter(
+    correspondence: &Correspondence,
+    update: &MaintenanceUpdate,
+    audience: Option<&AffectedCustomers>,
     rules: &CustomerRules,
-    turn: &Turn,
-) -> Option<Letter> {
-    let (last, case, view) = (thread.newest, &turn.case, turn.view);
-    // After an outage only a new plan with guests of theirs is news.
-    let concerned = audience
-        .is_some_and(|audience| audience.recipients().any(|owner| owner.customer.id == last.customer));
-    if last.occasion.of_outage() && !(concerned && last.update.stage.over()) {
+    turn: &CaseContext,
+) -> Option<CustomerLetter> {
+    let (last, case, view) = (correspondence.newest, &turn.case, turn.view);
+    // After a letter about an outage, write again only if a new plan affects this customer's guests.
+    let concerned =
+        audience.is_some_and(|audience| audience.recipients().any(|owner| owner.customer.id == last.customer));
+    if last.occasion.is_about_outage() && !(concerned && last.update.stage.is_over()) {
         return None;
     }
-    let guests = guests_now(last, audience);
-    let graver = worse(&guests, &last.guests);
+    let guests = current_guest_effects(last, audience);
+    let graver = has_worse_harm(&guests, &last.guests);
     let occasion = match (update.stage, last.update.stage) {
-        (now, before) if now.under_way() && !before.under_way() => Occasion::Begun,
-        (_, Stage::Done | Stage::Cancelled) | (Stage::Postponed, Stage::Postponed) => return None,
-        (Stage::Done, _) => Occasion::Finished,
-        (Stage::Cancelled, _) => Occasion::Cancelled,
-        (Stage::Postponed, _) => Occasion::Postponed,
-        (Stage::Announced, _) if (update.begins, update.ends) != (last.update.begins, last.update.ends) => {
-            Occasion::Moved
+        (now, before) if now.is_under_way() && !before.is_under_way() => LetterOccasion::Begun,
+        (_, MaintenanceStage::Done | MaintenanceStage::Cancelled)
+        | (MaintenanceStage::Postponed, MaintenanceStage::Postponed) => return None,
+        (MaintenanceStage::Done, _) => LetterOccasion::Finished,
+        (MaintenanceStage::Cancelled, _) => LetterOccasion::Cancelled,
+        (MaintenanceStage::Postponed, _) => LetterOccasion::Postponed,
+        (MaintenanceStage::Announced, _) if (update.begins, update.ends) != (last.update.begins, last.update.ends) => {
+            LetterOccasion::Moved
         }
-        _ if graver => Occasion::Changed,
-        // It was postponed by clocks that have been set back since. The answers to this date stand.
-        (Stage::Announced, Stage::Postponed) => Occasion::Announced,
-        (Stage::Announced, _) => reminder(thread, &guests, rules, turn)?,
-        _ if update.eta != Eta::OnTime && update.ends != last.update.ends => Occasion::Late,
+        _ if graver => LetterOccasion::Changed,
+        // The work was postponed by a clock that has since been set back. The answers for this date stay valid.
+        (MaintenanceStage::Announced, MaintenanceStage::Postponed) => LetterOccasion::Announced,
+        (MaintenanceStage::Announced, _) => due_reminder(correspondence, &guests, rules, turn)?,
+        _ if update.eta != EtaStatus::OnTime && update.ends != last.update.ends => LetterOccasion::Late,
         _ => return None,
     };
-    let (number, asks_anew, harm) = (last.number + 1, graver || occasion == Occasion::Moved, worst(&guests));
+    let (number, asks_anew, harm) = (last.number + 1, graver || occasion == LetterOccasion::Moved, worst_harm(&guests));
     let delivery = LetterDelivery {
-        aboard: aboard(case, view).unwrap_or_else(|| last.delivery.aboard.clone()),
-        // Relays block senders who keep writing to dead addresses.
-        tries: last.delivery.bounced().filter(|_| !asks_anew).cloned().collect(),
+        channels_on_node: channels_on_case_node(case, view).unwrap_or_else(|| last.delivery.channels_on_node.clone()),
+        // Carry the bounces over: mail relays block senders who keep writing to dead addresses.
+        tries: last.delivery.bounced_attempts().filter(|_| !asks_anew).cloned().collect(),
         ..LetterDelivery::default()
     };
-    Some(Letter {
+    Some(CustomerLetter {
         number,
         question: if asks_anew { number } else { last.question },
         occasion,
-        update: Update { at: view.now, harm, ..*update },
+        update: MaintenanceUpdate { at: view.now, harm, ..*update },
         guests,
-        silence: audience::rule(harm, rules, case, view).silence,
+        silence: audience::rule_for_harm(harm, rules, case, view).silence,
         delivery,
         ..last.clone()
     })
 }
 
-fn guests_now(last: &Letter, audience: Option<&Audience>) -> GuestEffects {
+fn current_guest_effects(last: &CustomerLetter, audience: Option<&AffectedCustomers>) -> GuestEffects {
     let Some(audience) = audience else { return last.guests.clone() };
-    let mut guests =
-        audience.owners.get(&last.customer).map(|owner| owner.guests.clone()).unwrap_or_default();
+    let mut guests = audience.owners.get(&last.customer).map(|owner| owner.guests.clone()).unwrap_or_default();
     for (id, before) in &last.guests {
         let now =
-            guests.entry(*id).or_insert(GuestEffect { harm: Harm::Nothing, off_for: None, ..before.clone() });
-        // A guest is not spared because it has lost its tag, or because it is off in the middle of its restart.
-        if now.harm < before.harm && (audience.unowned.contains(id) || last.update.stage.under_way()) {
+            guests.entry(*id).or_insert(GuestEffect { harm: GuestHarm::Nothing, off_for: None, ..before.clone() });
+        // Keep the earlier harm if the guest has only lost its tag, or is off in the middle of its restart.
+        if now.harm < before.harm && (audience.unowned.contains(id) || last.update.stage.is_under_way()) {
             *now = before.clone();
         }
     }
     guests
 }
 
-/// Customers who have answered get only the last one. A lesser effect waits for a reminder's time, so that a guest that is
-/// stopped for an hour causes no letters.
-fn reminder(thread: &Thread, guests: &GuestEffects, rules: &CustomerRules, turn: &Turn) -> Option<Occasion> {
-    let (last, now) = (thread.newest, turn.view.now);
-    let daytime = Daytime::of(audience::list(turn.view).ok()?.customers.get(&last.customer)?, rules);
-    if now >= turn.case.schedule.awaited()?.begins || !daytime.contains(now) {
+/// The occasion for a reminder, if one is due. Customers who have answered get only the last reminder. A reduced impact
+/// is also reported only at a reminder's time, so that stopping a guest for an hour causes no letters.
+fn due_reminder(
+    correspondence: &Correspondence,
+    guests: &GuestEffects,
+    rules: &CustomerRules,
+    turn: &CaseContext,
+) -> Option<LetterOccasion> {
+    let (last, now) = (correspondence.newest, turn.view.now);
+    let daytime =
+        BusinessHours::for_customer(audience::customer_list(turn.view).ok()?.customers.get(&last.customer)?, rules);
+    if now >= turn.case.schedule.pending_date()?.begins || !daytime.contains(now) {
         return None;
     }
     let due = |before: &Period| {
         let at = last.update.begins.checked_sub(before.0).ok().and_then(|at| daytime.latest_before(at));
-        at.is_some_and(|at| after(last.update.at, REMINDER_GAP) <= at && at <= now)
+        at.is_some_and(|at| time_after(last.update.at, REMINDER_GAP) <= at && at <= now)
     };
-    let announce = audience::rule(last.update.harm, rules, &turn.case, turn.view).announce;
+    let announce = audience::rule_for_harm(last.update.harm, rules, &turn.case, turn.view).announce;
     let nearest = announce.iter().filter(|before| due(before)).min()?;
-    match thread.standing() {
-        _ if worse(&last.guests, guests) => Some(Occasion::Changed),
-        Standing::Objected | Standing::Queued => None,
-        Standing::Answered if announce.iter().min() != Some(nearest) => None,
-        _ => Some(Occasion::Reminder),
+    match correspondence.contact_status() {
+        _ if has_worse_harm(&last.guests, guests) => Some(LetterOccasion::Changed),
+        ContactStatus::Objected | ContactStatus::Queued => None,
+        ContactStatus::Answered if announce.iter().min() != Some(nearest) => None,
+        _ => Some(LetterOccasion::Reminder),
     }
 }
 
-fn aboard(case: &Case, view: &View) -> Option<BTreeSet<ChannelName>> {
+fn channels_on_case_node(case: &Case, view: &DecisionView) -> Option<BTreeSet<ChannelName>> {
     Some(channels_on(&case.node, view).ok()?.into_iter().cloned().collect())
 }

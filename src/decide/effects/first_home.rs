@@ -1,27 +1,25 @@
-//! The first home of a guest that was away already when its node had to leave, too: each ends where it was before both.
+//! Tracks the original node of a guest that two cases move in succession, so that it ends up where it was before both.
 
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
-use pitlane_model::owed::{GuestDebt, Whereabouts};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
 
-use crate::turn::Turn;
+use crate::turn::CaseContext;
 
-/// Where a guest belongs that another open case took from its home before this one found it. `None`: where this one found it.
-/// Has to be called before the guest leaves: afterwards the other case may be closed.
-pub fn first_home(turn: &Turn, id: GuestId, debt: &GuestDebt) -> Option<NodeName> {
-    if debt.at != Whereabouts::Aboard || debt.first_home.is_some() {
+/// The guest's original node, if another open case had already moved it; `None` if it belongs where this case found it.
+/// Must be called before the guest leaves, because the other case may be closed afterwards.
+pub fn original_home(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Option<NodeName> {
+    if debt.at != GuestLocation::OnNode || debt.first_home.is_some() {
         return debt.first_home.clone();
     }
-    let mut others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id && case.open());
-    let owed = others.find_map(|case| case.owed.guests.get(&id).filter(|owed| !owed.paid()))?;
+    let mut others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id && case.is_open());
+    let owed = others.find_map(|case| case.owed.guests.get(&id).filter(|owed| !owed.is_settled()))?;
     let home = owed.first_home.as_ref().unwrap_or(&owed.home);
     (home != &debt.home).then(|| home.clone())
 }
 
-/// The case of its home is open and owes it, too: that one brings it there.
-pub fn brought_by_another(turn: &Turn, id: GuestId, debt: &GuestDebt) -> Option<CaseId> {
-    let mut others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id && case.open());
-    let owes = |owed: &GuestDebt| !owed.paid() && owed.home == debt.home;
-    others
-        .find(|case| case.node == debt.home && case.owed.guests.get(&id).is_some_and(owes))
-        .map(|case| case.id)
+/// The open case of the guest's home node, if that case owes the guest too and will therefore return it.
+pub fn other_case_returning_guest(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Option<CaseId> {
+    let mut others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id && case.is_open());
+    let owes = |owed: &GuestDebt| !owed.is_settled() && owed.home == debt.home;
+    others.find(|case| case.node == debt.home && case.owed.guests.get(&id).is_some_and(owes)).map(|case| case.id)
 }

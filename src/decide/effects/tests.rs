@@ -1,94 +1,97 @@
 use pitlane_model::ids::{CaseId, GuestId};
-use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, Observed, Power, Task};
-use pitlane_model::owed::{GuestDebt, Tries, Whereabouts};
-use pitlane_model::plan::{How, Move};
+use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, Observed, PowerState, PveTask};
+use pitlane_model::owed::{FailedMigrations, GuestDebt, GuestLocation};
+use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::rules::{HelperSetup, Rules};
 use pitlane_model::seen::Seen;
-use pitlane_model::silence::{SilenceMark, SilenceRules, Silenced, SilencesView};
-use pitlane_model::state::State;
+use pitlane_model::silence::{ListedSilence, SilenceMark, SilenceRules, SilencesView};
+use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
 
-use super::guest::moving;
-use super::slots::Slots;
+use super::guest::migration_tasks;
+use super::slots::MigrationSlots;
 use super::*;
-use crate::fixture::{NOW, at, case, change_members, detail, draining, guest, migration, plan, rules, world};
-use crate::turn::Turn;
-use crate::view::View;
+use crate::fixture::{
+    NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, migration_task, node_detail_with,
+    observed_cluster, running_vm_on, secs_after_noon, test_rules,
+};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// The guest that these tests are about; it is on `pve2`, and these tasks were seen there.
-const C: GuestId = GuestId(7);
+/// The guest that these tests are about. It is on `pve2`.
+const GUEST: GuestId = GuestId(7);
 
-fn with_tasks(tasks: Vec<Task>) -> Observed {
-    let mut seen = world();
-    change_members(&mut seen, |opinion| drop(opinion.guests.insert(C, guest("pve2"))));
-    seen.pve.guests.insert(C, Seen::known(GuestDetail::default(), at(NOW)));
-    seen.pve.nodes.insert("pve2".into(), Seen::known(detail(tasks), at(NOW)));
+fn observed_with_tasks(tasks: Vec<PveTask>) -> Observed {
+    let mut seen = observed_cluster();
+    change_snapshots(&mut seen, |snapshot| drop(snapshot.guests.insert(GUEST, running_vm_on("pve2"))));
+    seen.pve.guests.insert(GUEST, Seen::known(GuestDetail::default(), secs_after_noon(NOW)));
+    seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with(tasks), secs_after_noon(NOW)));
     seen
 }
 
 #[test]
 fn only_what_failed_since_the_drain_began_counts_as_a_failed_try() {
     let tasks = vec![
-        migration(100, Some((110, "before the drain"))),
-        migration(200, Some((230, "the first"))),
-        migration(240, Some((260, "OK"))),
-        migration(270, Some((290, "the last"))),
-        migration(280, Some((285, "WARNINGS: 1"))),
+        migration_task(100, Some((110, "before the drain"))),
+        migration_task(200, Some((230, "the first"))),
+        migration_task(240, Some((260, "OK"))),
+        migration_task(270, Some((290, "the last"))),
+        migration_task(280, Some((285, "WARNINGS: 1"))),
     ];
-    let (state, rules, seen) = (State::default(), rules(), with_tasks(tasks));
-    let view = View::new(&state, &seen, &rules);
-    let moving = moving(C, &"pve2".into(), at(200), &view).expect("it is seen");
-    assert_eq!((moving.failed, moving.last_failure), (2, Some((at(290), "the last"))));
+    let (state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
+    let view = DecisionView::new(&state, &seen, &rules);
+    let moving = migration_tasks(GUEST, &"pve2".into(), secs_after_noon(200), &view).expect("it is seen");
+    assert_eq!((moving.failed, moving.last_failure), (2, Some((secs_after_noon(290), "the last"))));
     assert!(moving.running.is_none());
 }
 
-/// Asked for so many seconds ago, in a drain that has lasted for an hour. No task is seen yet.
-fn moved_since(ago: u64) -> (Whereabouts, usize) {
-    let (state, rules, seen) = (State::default(), rules(), with_tasks(Vec::new()));
-    let view = View::new(&state, &seen, &rules);
-    let go = Move {
-        guest: C,
+/// The guest's location and the number of steps, for a move requested `ago` seconds ago whose task is not listed yet.
+fn evacuate_after_request(ago: u64) -> (GuestLocation, usize) {
+    let (state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(Vec::new()));
+    let view = DecisionView::new(&state, &seen, &rules);
+    let go = PlannedMigration {
+        guest: GUEST,
         name: "c".into(),
         kind: GuestKind::Qemu,
         to: "pve3".into(),
-        how: How::Live,
+        how: MoveMethod::Live,
         from: None,
         after: Vec::new(),
         expected: None,
     };
-    let mut plan = plan();
+    let mut plan = empty_test_plan();
     plan.moves.push(go);
-    let mut case = case(draining(NOW - 3600, plan));
+    let mut case = case_in_phase(draining_phase(NOW - 3600, plan));
     let debt = GuestDebt {
         name: "c".into(),
         kind: GuestKind::Qemu,
         home: "pve2".into(),
-        was: Power::Running,
+        was: PowerState::Running,
         ha: false,
         native: false,
         no_failback: false,
         first_home: None,
-        at: Whereabouts::Leaving { to: Some("pve3".into()), since: at(NOW - ago) },
+        at: GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(NOW - ago) },
         missing: None,
     };
-    case.owed.guests.insert(C, debt);
-    let mut turn = Turn::new(&view, case);
-    assert_eq!(away(&mut turn), Err(Wait::GuestsAboard { guests: vec![C] }));
-    (turn.case.owed.guests[&C].at.clone(), turn.steps.len())
+    case.owed.guests.insert(GUEST, debt);
+    let mut turn = CaseContext::new(&view, case);
+    assert_eq!(evacuate_guests(&mut turn), Err(Wait::GuestsAboard { guests: vec![GUEST] }));
+    (turn.case.owed.guests[&GUEST].at.clone(), turn.steps.len())
 }
 
 #[test]
 fn a_move_that_was_asked_for_a_moment_ago_has_time_to_show() {
-    let leaving = |since| Whereabouts::Leaving { to: Some("pve3".into()), since: at(since) };
-    assert_eq!(moved_since(5), (leaving(NOW - 5), 0));
-    assert_eq!(moved_since(60), (leaving(NOW), 1), "it never began, and is asked for again");
+    let leaving = |since| GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(since) };
+    assert_eq!(evacuate_after_request(5), (leaving(NOW - 5), 0));
+    assert_eq!(evacuate_after_request(60), (leaving(NOW), 1), "it never began, and is asked for again");
 }
 
-/// A drain by a plan with or without HA maintenance, in a cluster where HA is in use; `true`: it is taken.
+/// Whether a drain sets HA maintenance in a cluster that uses HA, if its plan does or does not include it.
 fn takes_maintenance(planned: bool) -> bool {
-    let (state, mut seen) = (State::default(), world());
-    let rules = Rules { helper: HelperSetup::Installed, ..rules() };
+    let (state, mut seen) = (StoredState::default(), observed_cluster());
+    let rules = Rules { helper: HelperSetup::Installed, ..test_rules() };
     let service = HaService {
         node: "pve3".into(),
         state: "started".into(),
@@ -97,11 +100,11 @@ fn takes_maintenance(planned: bool) -> bool {
         maintenance_node: None,
     };
     let ha = HaView { armed: true, services: [(GuestId(9), service)].into(), ..HaView::default() };
-    seen.pve.ha = Seen::known(ha, at(NOW));
-    let view = View::new(&state, &seen, &rules);
-    let mut plan = plan();
+    seen.pve.ha = Seen::known(ha, secs_after_noon(NOW));
+    let view = DecisionView::new(&state, &seen, &rules);
+    let mut plan = empty_test_plan();
     plan.maintenance = planned;
-    let mut turn = Turn::new(&view, case(draining(NOW - 60, plan)));
+    let mut turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 60, plan)));
     let result = hold_maintenance(&mut turn);
     assert_eq!(result.is_err(), planned, "{result:?}");
     assert_eq!(turn.steps.len(), usize::from(planned));
@@ -114,9 +117,9 @@ fn a_drain_takes_the_maintenance_that_was_approved_and_no_other() {
     assert!(!takes_maintenance(false), "HA came into use after the approval");
 }
 
-/// Ids of silences that no case owes, seen so many seconds ago.
-fn leaked_after(secs: u64) -> Vec<String> {
-    let (state, mut rules, mut seen) = (State::default(), rules(), world());
+/// The ids of the silences that no case owes, if they were read `secs` seconds ago.
+fn leaked_with_reading_age(secs: u64) -> Vec<String> {
+    let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
     rules.silences = Some(SilenceRules {
         cluster: "lab".into(),
         lease: Period::mins(30),
@@ -124,12 +127,12 @@ fn leaked_after(secs: u64) -> Vec<String> {
         label: "node".into(),
         alertnames: vec!["NodeDown".into()],
     });
-    let silenced = |id: &str, cluster: &str, edited, active| Silenced {
+    let silenced = |id: &str, cluster: &str, edited, active| ListedSilence {
         id: id.into(),
         mark: SilenceMark { cluster: cluster.into(), case: CaseId(1), node: "pve2".into() },
         edited,
         active,
-        ends_at: at(NOW + 600),
+        ends_at: secs_after_noon(NOW + 600),
     };
     let silences = vec![
         silenced("ours", "lab", false, true),
@@ -137,67 +140,68 @@ fn leaked_after(secs: u64) -> Vec<String> {
         silenced("over", "lab", false, false),
         silenced("another cluster's", "row", false, true),
     ];
-    seen.silences = Seen::known(SilencesView { silences, silent: Vec::new() }, at(NOW - secs));
-    leaked_silences(&View::new(&state, &seen, &rules), &[]).into_iter().collect()
+    seen.silences = Seen::known(SilencesView { silences, silent: Vec::new() }, secs_after_noon(NOW - secs));
+    leaked_silences(&DecisionView::new(&state, &seen, &rules), &[]).into_iter().collect()
 }
 
 #[test]
-fn a_silence_that_nobody_owes_is_ended_while_what_is_seen_of_it_is_young() {
-    assert_eq!([0, 10, 11, 30].map(leaked_after), [vec!["ours"], vec!["ours"], vec![], vec![]]);
+fn a_leaked_silence_is_ended_only_on_a_fresh_reading() {
+    assert_eq!([0, 10, 11, 30].map(leaked_with_reading_age), [vec!["ours"], vec!["ours"], vec![], vec![]]);
 }
 
 #[test]
 fn a_node_is_busy_while_anything_goes_there_or_leaves_it() {
-    let mut slots = Slots::default();
-    slots.begin(&"pve2".into(), &"pve3".into());
-    assert_eq!(["pve2", "pve3", "pve4"].map(|node| slots.busy(&node.into())), [true, true, false]);
+    let mut slots = MigrationSlots::default();
+    slots.record_started_move(&"pve2".into(), &"pve3".into());
+    assert_eq!(["pve2", "pve3", "pve4"].map(|node| slots.is_busy(&node.into())), [true, true, false]);
 }
 
-/// What a list of tasks shows of a move that was accepted a minute ago, while the guest is still where it was.
-fn tried_after(tasks: Vec<Task>, accepted: bool) -> (u32, usize) {
-    let (tries, notes) = tried_again_after(None, tasks, accepted);
+/// The counts of failed tries and of journal entries for a move that was requested a minute ago and has not moved the
+/// guest.
+fn count_failures(tasks: Vec<PveTask>, accepted: bool) -> (u32, usize) {
+    let (tries, notes) = check_repeated_move(None, tasks, accepted);
     (tries.map_or(0, |tries| tries.failed), notes)
 }
 
-/// The same after a failure that was counted already.
-fn tried_again_after(before: Option<Tries>, tasks: Vec<Task>, accepted: bool) -> (Option<Tries>, usize) {
-    use pitlane_model::step::{Attempt, Outcome, StepId};
-    let (mut state, rules, seen) = (State::default(), rules(), with_tasks(tasks));
+/// Checks a move that was requested a minute ago, given the failures already counted in `before`.
+fn check_repeated_move(
+    before: Option<FailedMigrations>,
+    tasks: Vec<PveTask>,
+    accepted: bool,
+) -> (Option<FailedMigrations>, usize) {
+    use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
+    let (mut state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
     if accepted {
-        let last = Attempt { tries: 1, at: at(NOW - 59), outcome: Outcome::Done { ticket: None } };
+        let last = StepAttempt { tries: 1, at: secs_after_noon(NOW - 59), outcome: StepOutcome::Done { ticket: None } };
         state.ledger.insert(StepId::new(CaseId(1), "away-7"), last);
     }
-    let view = View::new(&state, &seen, &rules);
-    let mut turn = Turn::new(&view, case(draining(NOW - 3600, plan())));
-    turn.case.owed.tries.extend(before.map(|tries| (C, tries)));
-    let since = at(NOW - 60);
-    let moving = moving(C, &"pve2".into(), since, &view).expect("it is seen");
-    tries::check_move(&mut turn, C, "away-7", &moving, since);
-    (turn.case.owed.tries.remove(&C), turn.notes.len())
+    let view = DecisionView::new(&state, &seen, &rules);
+    let mut turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
+    turn.case.owed.tries.extend(before.map(|tries| (GUEST, tries)));
+    let since = secs_after_noon(NOW - 60);
+    let moving = migration_tasks(GUEST, &"pve2".into(), since, &view).expect("it is seen");
+    move_retries::check_move(&mut turn, GUEST, "away-7", &moving, since);
+    (turn.case.owed.tries.remove(&GUEST), turn.journal.len())
 }
 
 /// Tasks are dated in whole seconds of the node's clock.
 #[test]
 fn a_move_that_fails_at_once_tells_why_and_counts_once() {
-    let at_once = || vec![migration(NOW - 61, Some((NOW - 61, "storage 'iso' is not online")))];
-    let (first, notes) = tried_again_after(None, at_once(), true);
+    let at_once = || vec![migration_task(NOW - 61, Some((NOW - 61, "storage 'iso' is not online")))];
+    let (first, notes) = check_repeated_move(None, at_once(), true);
     let first = first.expect("it failed");
     assert_eq!((first.failed, first.why.as_str(), notes), (1, "storage 'iso' is not online", 1));
 
-    let (again, notes) = tried_again_after(Some(first), at_once(), false);
+    let (again, notes) = check_repeated_move(Some(first), at_once(), false);
     assert_eq!((again.map(|tries| tries.failed), notes), (Some(1), 0), "the next one has not begun");
 }
 
 #[test]
 fn a_move_that_was_accepted_and_did_not_arrive_is_a_failed_try_whatever_the_list_says() {
-    assert_eq!(tried_after(Vec::new(), true), (1, 1), "its task is missing from the list");
-    assert_eq!(tried_after(Vec::new(), false), (0, 0), "nobody has accepted it");
-    let ended = |status| vec![migration(NOW - 58, Some((NOW - 5, status)))];
-    assert_eq!(tried_after(ended("no room"), true), (1, 1));
-    assert_eq!(tried_after(ended("OK"), true), (0, 0), "the list of guests is older than that of tasks");
-    assert_eq!(
-        tried_after(ended("VM 7 already running on pve3"), true),
-        (0, 1),
-        "it has cleared the remains"
-    );
+    assert_eq!(count_failures(Vec::new(), true), (1, 1), "its task is missing from the list");
+    assert_eq!(count_failures(Vec::new(), false), (0, 0), "nobody has accepted it");
+    let ended = |status| vec![migration_task(NOW - 58, Some((NOW - 5, status)))];
+    assert_eq!(count_failures(ended("no room"), true), (1, 1));
+    assert_eq!(count_failures(ended("OK"), true), (0, 0), "the list of guests is older than that of tasks");
+    assert_eq!(count_failures(ended("VM 7 already running on pve3"), true), (0, 1), "it has cleared the remains");
 }

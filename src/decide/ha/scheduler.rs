@@ -1,26 +1,26 @@
-//! HA's `basic` scheduler: it counts guests and never asks for memory, so it fills a node that has no room, and says nothing.
-//! It chooses alike for maintenance and after a node's death.
+//! HA's `basic` scheduler. It counts guests and ignores memory, so it can silently overfill a node. It chooses in the
+//! same way for maintenance and after a node failure.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Affinity, GuestKind, HaRules, HaScheduler, ResourceAffinity};
+use pitlane_model::observed::{AffinityKind, GuestKind, HaRules, HaScheduler, ResourceAffinity};
 
-use super::forecast::Forecast;
-use super::{allowed_among, sid};
+use super::forecast::HaForecast;
+use super::{allowed_by_node_rules, ha_resource_id};
 
-/// Where the running guests are before HA moves any.
+/// A model of HA's `basic` scheduler, with the running guests' locations before HA moves any.
 pub struct BasicScheduler<'a> {
     rules: &'a HaRules,
-    /// Of HA's guests: where each is and, while it moves, where it is going.
+    /// For each HA guest, its current node and, while it moves, its target.
     places: BTreeMap<GuestId, Vec<&'a NodeName>>,
     guests_on: BTreeMap<&'a NodeName, usize>,
 }
 
 impl<'a> BasicScheduler<'a> {
-    /// `unmanaged`: the node of each running guest that is not HA's. `None`: the datacenter has another scheduler, which weighs
-    /// use that changes by the second.
+    /// `unmanaged` yields the node of each running guest outside HA. Returns `None` if the datacenter uses another
+    /// scheduler, which weighs load that changes by the second.
     pub fn new(
         rules: &'a HaRules,
         places: BTreeMap<GuestId, Vec<&'a NodeName>>,
@@ -37,19 +37,18 @@ impl<'a> BasicScheduler<'a> {
         Some(Self { rules, places, guests_on })
     }
 
-    /// One round of HA's manager, in which these guests go to the `usable` nodes.
-    pub fn distribute(
+    /// Simulates one cycle of the HA manager that moves these guests to the `usable` nodes.
+    pub fn distribute_guests(
         &self,
         guests: impl Iterator<Item = (GuestId, GuestKind)>,
         usable: &BTreeSet<&'a NodeName>,
-    ) -> Forecast {
-        // By their names, not by their numbers: `ct:9` before `vm:10`, and `vm:10` before `vm:9`.
-        let order: BTreeMap<String, GuestId> = guests.map(|(id, kind)| (sid(id, kind), id)).collect();
-        let mut round =
-            ManagerRound { scheduler: self, moved: BTreeMap::new(), guests_on: self.guests_on.clone() };
-        let mut forecast = Forecast::default();
+    ) -> HaForecast {
+        // HA sorts by resource id as text: `ct:9` before `vm:10`, and `vm:10` before `vm:9`.
+        let order: BTreeMap<String, GuestId> = guests.map(|(id, kind)| (ha_resource_id(id, kind), id)).collect();
+        let mut cycle = ManagerCycle { scheduler: self, moved: BTreeMap::new(), guests_on: self.guests_on.clone() };
+        let mut forecast = HaForecast::default();
         for guest in order.into_values() {
-            match allowed_among(guest, usable, self.rules).and_then(|open| round.place(guest, open)) {
+            match allowed_by_node_rules(guest, usable, self.rules).and_then(|open| cycle.place_guest(guest, open)) {
                 Ok(node) => drop(forecast.to.insert(guest, node.clone())),
                 Err(why) => drop(forecast.stalls.insert(guest, why)),
             }
@@ -58,17 +57,17 @@ impl<'a> BasicScheduler<'a> {
     }
 }
 
-struct ManagerRound<'s, 'a> {
+struct ManagerCycle<'s, 'a> {
     scheduler: &'s BasicScheduler<'a>,
     moved: BTreeMap<GuestId, &'a NodeName>,
     guests_on: BTreeMap<&'a NodeName, usize>,
 }
 
-impl<'a> ManagerRound<'_, 'a> {
-    /// `open`: the nodes that the rules about nodes allow.
-    fn place(&mut self, guest: GuestId, open: BTreeSet<&'a NodeName>) -> Result<&'a NodeName, String> {
-        let open = self.with_most_fellows(guest, self.apart_from_others(guest, open)?);
-        let own = self.places(guest).to_vec();
+impl<'a> ManagerCycle<'_, 'a> {
+    /// Chooses the guest's target among `open`, the nodes that the node affinity rules allow.
+    fn place_guest(&mut self, guest: GuestId, open: BTreeSet<&'a NodeName>) -> Result<&'a NodeName, String> {
+        let open = self.apply_together_rules(guest, self.apply_apart_rules(guest, open)?);
+        let own = self.nodes_of_guest(guest).to_vec();
         let weight = |node: &NodeName| {
             self.guests_on.get(node).copied().unwrap_or(0).saturating_sub(usize::from(own.contains(&node)))
         };
@@ -82,14 +81,14 @@ impl<'a> ManagerRound<'_, 'a> {
         Ok(chosen)
     }
 
-    fn apart_from_others(
+    fn apply_apart_rules(
         &self,
         guest: GuestId,
         mut open: BTreeSet<&'a NodeName>,
     ) -> Result<BTreeSet<&'a NodeName>, String> {
-        for rule in self.rules_about(guest, Affinity::Apart) {
+        for rule in self.affinity_rules_for(guest, AffinityKind::Apart) {
             let others = || rule.guests.iter().filter(|other| **other != guest);
-            open.retain(|node| !others().any(|other| self.places(*other).contains(node)));
+            open.retain(|node| !others().any(|other| self.nodes_of_guest(*other).contains(node)));
             if open.is_empty() {
                 return Err(format!(
                     "rule {} keeps it apart from the guests on every node that HA would use",
@@ -100,28 +99,29 @@ impl<'a> ManagerRound<'_, 'a> {
         Ok(open)
     }
 
-    /// The open node with most of the guests that it belongs with, if there is one; else all open nodes.
-    fn with_most_fellows(&self, guest: GuestId, open: BTreeSet<&'a NodeName>) -> BTreeSet<&'a NodeName> {
-        let mut fellows: BTreeMap<&NodeName, usize> = BTreeMap::new();
-        let others = self.rules_about(guest, Affinity::Together).flat_map(|rule| &rule.guests);
+    /// Narrows `open` to the node with most of the guests that this one must be kept together with, if there is such a
+    /// node.
+    fn apply_together_rules(&self, guest: GuestId, open: BTreeSet<&'a NodeName>) -> BTreeSet<&'a NodeName> {
+        let mut partners: BTreeMap<&NodeName, usize> = BTreeMap::new();
+        let others = self.affinity_rules_for(guest, AffinityKind::Together).flat_map(|rule| &rule.guests);
         let nodes =
-            others.filter(|other| **other != guest).filter_map(|other| self.places(*other).last().copied());
+            others.filter(|other| **other != guest).filter_map(|other| self.nodes_of_guest(*other).last().copied());
         for node in nodes.filter(|node| open.contains(node)) {
-            *fellows.entry(node).or_default() += 1;
+            *partners.entry(node).or_default() += 1;
         }
-        let most = fellows.into_iter().min_by_key(|(node, count)| (Reverse(*count), *node));
+        let most = partners.into_iter().min_by_key(|(node, count)| (Reverse(*count), *node));
         most.map_or(open, |(node, _)| [node].into())
     }
 
-    fn places(&self, guest: GuestId) -> &[&'a NodeName] {
+    fn nodes_of_guest(&self, guest: GuestId) -> &[&'a NodeName] {
         let before = || self.scheduler.places.get(&guest).map_or(&[][..], Vec::as_slice);
         self.moved.get(&guest).map_or_else(before, std::slice::from_ref)
     }
 
-    fn rules_about(
+    fn affinity_rules_for(
         &self,
         guest: GuestId,
-        kind: Affinity,
+        kind: AffinityKind,
     ) -> impl Iterator<Item = &'a ResourceAffinity> + use<'a> {
         let rules = self.scheduler.rules;
         rules.guests.iter().filter(move |rule| {

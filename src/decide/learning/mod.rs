@@ -1,50 +1,52 @@
 //! Learning how fast guests move: one migration's figures out of its task's log. What follows from many is
-//! [`Rates::of`](pitlane_model::rates::Rates::of).
+//! [`MigrationRates::from_measurements`](pitlane_model::rates::Rates::of).
 //!
 //! Pure, and for forecasts only. Nothing in here may ever hold up a drain or let one begin.
 
+mod failure_reason;
 mod log;
-mod reason;
+mod log_values;
 #[cfg(test)]
 mod tests;
-mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use failure_reason::parse_failure_reason;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{NodeDetail, Task, TaskLog, dated_since};
-use pitlane_model::rates::Measured;
+use pitlane_model::observed::{NodeDetail, PveTask, TaskLog, is_dated_since};
+use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::seen::Seen;
-use pitlane_model::state::State;
-pub use reason::reason;
+use pitlane_model::state::StoredState;
 
-/// Tasks worth reading: migrations that went well, the newest first. HA's tasks as well as ours; of the rest of the node's
-/// tasks nothing is learned.
-pub fn worth_reading(nodes: &BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<Task> {
-    let mut tasks: Vec<Task> = nodes
+/// The tasks whose logs are worth measuring: successful migrations, by HA or pitlane, newest first.
+pub fn successful_migrations(nodes: &BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<PveTask> {
+    let mut tasks: Vec<PveTask> = nodes
         .values()
-        .filter_map(Seen::any_age)
+        .filter_map(Seen::last_value)
         .flat_map(|node| &node.tasks)
-        .filter(|task| task.guest.is_some_and(|guest| task.moves(guest)))
-        .filter(|task| task.ended.as_ref().is_some_and(|end| end.good()))
+        .filter(|task| task.guest.is_some_and(|guest| task.is_migration_of(guest)))
+        .filter(|task| task.ended.as_ref().is_some_and(|end| end.is_success()))
         .cloned()
         .collect();
     tasks.sort_by(|a, b| (b.started, &b.upid).cmp(&(a.started, &a.upid)));
     tasks
 }
 
-/// Failed tasks whose reason people have to know: for each guest that is owed a way home the last one that moved or started
-/// it, since its case was opened. The newest first.
-pub fn worth_explaining<'a>(state: &State, nodes: &'a BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<&'a Task> {
-    let owed = |guest: GuestId, task: &Task| {
+/// The failed tasks whose reason operators need: for each owed guest, its last failed migration or start since its case
+/// was opened. Newest first.
+pub fn failed_tasks_to_explain<'a>(
+    state: &StoredState,
+    nodes: &'a BTreeMap<NodeName, Seen<NodeDetail>>,
+) -> Vec<&'a PveTask> {
+    let owed = |guest: GuestId, task: &PveTask| {
         let owes = |case: &&pitlane_model::case::Case| case.owed.guests.contains_key(&guest);
-        state.cases.iter().find(owes).is_some_and(|case| dated_since(task.started, case.active_since()))
+        state.cases.iter().find(owes).is_some_and(|case| is_dated_since(task.started, case.active_since()))
     };
-    let mut failed: Vec<&Task> = nodes
+    let mut failed: Vec<&PveTask> = nodes
         .values()
-        .filter_map(Seen::any_age)
+        .filter_map(Seen::last_value)
         .flat_map(|node| &node.tasks)
-        .filter(|task| task.ended.as_ref().is_some_and(|end| !end.good()))
+        .filter(|task| task.ended.as_ref().is_some_and(|end| !end.is_success()))
         .filter(|task| task.guest.is_some_and(|guest| owed(guest, task)))
         .filter(|task| matches!(task.kind.as_str(), "qmigrate" | "vzmigrate" | "vzstart"))
         .collect();
@@ -54,15 +56,15 @@ pub fn worth_explaining<'a>(state: &State, nodes: &'a BTreeMap<NodeName, Seen<No
     failed
 }
 
-/// What the log of a task tells. `used`: bytes of memory that the guest uses, if known.
+/// Measures a migration from its task log. `used` is the guest's used memory in bytes, if known.
 ///
-/// `None`: it did not go well, or its log tells nothing that we can read.
-pub fn measured(task: &Task, log: &TaskLog, used: Option<u64>) -> Option<Measured> {
-    let ended = task.ended.as_ref().filter(|end| end.good())?.at;
-    let mut measured = log::read(task, ended, log)?;
+/// Returns `None` if the task failed or its log cannot be parsed.
+pub fn measure_migration(task: &PveTask, log: &TaskLog, used: Option<u64>) -> Option<MeasuredMigration> {
+    let ended = task.ended.as_ref().filter(|end| end.is_success())?.at;
+    let mut measured = log::parse_migration_log(task, ended, log)?;
     let sent = measured.memory.and_then(|sent| Some((sent.rate?, sent.bytes)));
-    // More was sent than there is: what is above was rewritten meanwhile. `sent = rate · time` and
-    // `used = (rate − dirty) · time`.
+    // Bytes sent beyond the used memory were rewritten during the migration: `sent = rate · time` and `used = (rate −
+    // dirty) · time`.
     let resent = sent.zip(used).map(|((rate, bytes), used)| {
         let above = bytes.saturating_sub(used);
         u64::try_from(u128::from(rate) * u128::from(above) / u128::from(bytes.max(1))).unwrap_or(rate)

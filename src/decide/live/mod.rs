@@ -1,149 +1,155 @@
-//! The live cluster as the planner sees it, and the planner's answer with names again. The one place where the two meet:
-//! what is shown, approved, carried out and simulated comes through here.
+//! Translates the live cluster into the planner's input, and the planner's result back into names. Every plan that is
+//! shown, approved, carried out or simulated passes through here.
 //!
-//! Nothing is invented. What the view does not know is a [`Wait`]; a node that cannot be judged takes no guests, and a guest
+//! Nothing is guessed. Missing facts become a [`Wait`], a node that cannot be assessed takes no guests, and a guest
 //! whose details were not read does not move.
 
+mod capacity;
 mod instance;
+mod obstacles;
 mod real_use;
-mod room;
-mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use capacity::{
+    ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, moves_in_progress, need_at_home, need_on_target, room_at_home,
+    target_rooms,
+};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::plan::How;
+use pitlane_model::plan::MoveMethod;
 use pitlane_model::wait::Wait;
-use pitlane_planner::instance::{Instance, Kind};
-use pitlane_planner::{Effort, Planned, Reason, Wishes, plan_steadily};
-pub use room::{Closed, Need, Room, Rooms, need, need_at_home, room_at_home, rooms, under_way};
+use pitlane_planner::instance::{PlanKind, PlannerInstance};
+use pitlane_planner::{PlannerOptions, PlannerResult, SearchEffort, UnplacedReason, plan_with_stable_targets};
 
-use super::view::View;
-use super::way::Obstacle;
+use super::migratability::MigrationObstacle;
+use super::view::DecisionView;
 
 /// Which guests move, and where they may go.
 #[derive(Clone, Debug, Default)]
 pub struct PlacementRequest {
-    /// The node that shall be empty. `None`: guests go to their [`PlacementRequest::homes`].
+    /// The node to be emptied. If `None`, the guests return to their [`PlacementRequest::homes`].
     pub leaving: Option<NodeName>,
     /// Guests that move, how, and who moves them. All others stay where they are.
-    pub going: BTreeMap<GuestId, Departure>,
-    /// Where guests shall go back to.
+    pub going: BTreeMap<GuestId, GuestDeparture>,
+    /// The node that each returning guest goes back to.
     pub homes: BTreeMap<GuestId, NodeName>,
-    /// Residents that may make room.
-    pub residents: BTreeMap<GuestId, How>,
-    /// Our guests go nowhere else; `None`: anywhere.
+    /// Guests on other nodes that may be moved to make room.
+    pub residents: BTreeMap<GuestId, MoveMethod>,
+    /// The only nodes to which pitlane may move guests; `None` allows all.
     pub targets: Option<BTreeSet<NodeName>>,
-    /// Where a guest shall not go again, and why.
+    /// For each guest, the targets that are ruled out, with the reason.
     pub lost: BTreeMap<GuestId, BTreeMap<NodeName, String>>,
-    /// Where an earlier plan wanted guests to go.
+    /// The targets of an earlier plan, which are kept where possible.
     pub keep: BTreeMap<GuestId, NodeName>,
-    /// Guests of other drains that have not set out, and where they are to go: they count there already.
+    /// The targets of other drains' guests that have not left yet. Those guests already count on their targets.
     pub promised: BTreeMap<GuestId, NodeName>,
-    /// Moved already: they have had their turn.
+    /// Guests that have already moved.
     pub done: BTreeSet<GuestId>,
     pub canary: bool,
 }
 
-/// How a guest leaves, as far as placing it goes.
+/// How a guest leaves its node, as far as placement is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Departure {
-    Ours(How),
-    /// HA moves it to one of these.
+pub enum GuestDeparture {
+    Ours(MoveMethod),
+    /// HA moves the guest to one of these nodes.
     Ha(BTreeSet<NodeName>),
-    /// It cannot, and may be shut down.
+    /// The guest cannot move, and may be shut down.
     Down,
-    /// It cannot.
+    /// The guest can neither move nor be shut down.
     Stuck,
 }
 
-/// The cluster as two instances with the same nodes and guests, and which index is whose name.
+/// The cluster as two planner instances with the same nodes and guests, and the mapping from their indices to names.
 #[derive(Clone, Debug)]
-pub struct Live {
-    /// What does not change from reading to reading: where guests go follows from this alone.
-    placing: Instance,
-    /// As it is read now.
-    timing: Instance,
-    wishes: Wishes,
+pub struct LivePlanInput {
+    /// The instance without figures that vary between readings. It alone determines where guests go.
+    placing: PlannerInstance,
+    /// The instance with current readings, used to time the moves.
+    timing: PlannerInstance,
+    wishes: PlannerOptions,
     nodes: Vec<NodeName>,
     guests: Vec<GuestId>,
-    closed: Closed,
-    /// Of the nodes that take guests.
-    rooms: Rooms,
-    /// Guest → node → why it does not take the guest.
-    refused: BTreeMap<GuestId, BTreeMap<NodeName, Obstacle>>,
+    closed: ClosedNodes,
+    /// The free capacity of the nodes that accept guests.
+    rooms: NodeRooms,
+    /// For each guest, the nodes that refuse it, and why.
+    refused: BTreeMap<GuestId, BTreeMap<NodeName, MigrationObstacle>>,
 }
 
-/// The planner's answer, with names.
+/// The planner's result, with guest ids and node names.
 #[derive(Clone, Debug, Default)]
-pub struct Placement {
-    /// In the order in which they may start; HA's guests are among them, those under way are not.
-    pub hops: Vec<Hop>,
-    /// Left behind, with every node and why it cannot take the guest.
-    pub left: BTreeMap<GuestId, Vec<(NodeName, Obstacle)>>,
+pub struct GuestPlacement {
+    /// The moves in the order in which they may start. HA's guests are included, running moves are not.
+    pub hops: Vec<PlacedMove>,
+    /// Guests without a target, with each node's reason for refusing them.
+    pub left: BTreeMap<GuestId, Vec<(NodeName, MigrationObstacle)>>,
     /// Nodes whose loss could not be absorbed afterwards, and the guests that would find no place.
     pub fragile: Vec<(NodeName, Vec<GuestId>)>,
     pub canary: Option<GuestId>,
-    /// Seconds until the last has arrived.
+    /// Seconds until the last guest has arrived.
     pub secs: f64,
 }
 
-/// One move of the answer.
+/// One move of a placement.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Hop {
+pub struct PlacedMove {
     pub guest: GuestId,
     pub to: NodeName,
     /// Guests whose moves end before this one begins.
     pub after: Vec<GuestId>,
-    /// It only makes room.
+    /// Whether the move only makes room for another guest.
     pub resident: bool,
-    /// Seconds from the beginning, by the planner's model.
+    /// Seconds after the plan's start, as the planner forecasts it.
     pub starts: f64,
     pub ends: f64,
 }
 
-/// Asks the planner.
+/// Runs the planner on the live cluster.
 ///
 /// # Errors
-/// Something needed cannot be seen, or the planner's own check refused what it found.
-pub fn place_guests(request: &PlacementRequest, view: &View) -> Result<Placement, Wait> {
-    let mut live = Live::of(request, view)?;
-    let quick = live.plan()?;
-    // Only a crowded cluster is worth a long search: most are done at the first attempt.
-    let hard = |left: &pitlane_planner::Left| !matches!(left.why, Reason::Immovable | Reason::NodeClosed);
+/// Something that it needs is not observed, or the planner's own check rejected its result.
+pub fn place_guests(request: &PlacementRequest, view: &DecisionView) -> Result<GuestPlacement, Wait> {
+    let mut live = LivePlanInput::from_request(request, view)?;
+    let quick = live.run_planner()?;
+    // Only a crowded cluster needs the long search; the quick one is enough for most.
+    let hard = |left: &pitlane_planner::UnplacedGuest| {
+        !matches!(left.why, UnplacedReason::Immovable | UnplacedReason::NodeClosed)
+    };
     if !quick.left.iter().any(hard) || !request.keep.is_empty() {
-        return Ok(live.named(&quick));
+        return Ok(live.placement_from(&quick));
     }
-    live.wishes.effort = Effort::Full;
-    let full = live.plan()?;
-    // Half a node's guests are no drain: who may leave only without N+1 leaves in the plan, and the check of N+1 says no.
-    if full.left.iter().any(|left| left.why == Reason::NPlusOne) {
+    live.wishes.effort = SearchEffort::Full;
+    let full = live.run_planner()?;
+    // A partial drain is useless, so plan to move even the guests that break N+1, and let the verdict's N+1 check
+    // refuse the plan.
+    if full.left.iter().any(|left| left.why == UnplacedReason::NPlusOne) {
         live.prefer_n_plus_one();
-        let whole = live.plan()?;
-        return Ok(live.named(&whole));
+        let whole = live.run_planner()?;
+        return Ok(live.placement_from(&whole));
     }
-    Ok(live.named(&full))
+    Ok(live.placement_from(&full))
 }
 
-impl Live {
-    fn plan(&self) -> Result<Planned, Wait> {
-        plan_steadily(&self.placing, &self.timing, &self.wishes)
+impl LivePlanInput {
+    fn run_planner(&self) -> Result<PlannerResult, Wait> {
+        plan_with_stable_targets(&self.placing, &self.timing, &self.wishes)
             .map_err(|refused| Wait::NoPlan { why: refused.to_string() })
     }
 
-    fn named(&self, planned: &Planned) -> Placement {
+    fn placement_from(&self, planned: &PlannerResult) -> GuestPlacement {
         let name = |all: &[usize]| all.iter().map(|at| self.guests[*at]).collect::<Vec<_>>();
-        let hops = planned.moves.iter().filter(|m| !m.running).map(|m| Hop {
+        let hops = planned.moves.iter().filter(|m| !m.running).map(|m| PlacedMove {
             guest: self.guests[m.guest],
             to: self.nodes[m.to].clone(),
             after: name(&m.after),
-            resident: !self.placing.leaves(m.guest),
+            resident: !self.placing.must_move(m.guest),
             starts: m.starts,
             ends: m.ends,
         });
-        Placement {
+        GuestPlacement {
             hops: hops.collect(),
-            left: self.left(planned),
+            left: self.unplaced_guests(planned),
             fragile: planned.fragile.iter().map(|(n, lost)| (self.nodes[*n].clone(), name(lost))).collect(),
             canary: planned.canary.map(|at| self.guests[at]),
             secs: planned.forecast.makespan,
@@ -151,8 +157,8 @@ impl Live {
     }
 }
 
-fn kind(request: &PlacementRequest) -> Kind {
-    if request.leaving.is_some() { Kind::Drain } else { Kind::Return }
+fn problem_kind(request: &PlacementRequest) -> PlanKind {
+    if request.leaving.is_some() { PlanKind::Drain } else { PlanKind::Return }
 }
 
 #[cfg(test)]

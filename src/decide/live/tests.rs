@@ -1,73 +1,76 @@
-use pitlane_model::observed::{Guest, GuestDetail, HaRules, NodeAffinity, Observed, Storage};
+use pitlane_model::observed::{Guest, GuestDetail, HaRules, NodeAffinity, Observed, StorageStatus};
 use pitlane_model::seen::Seen;
-use pitlane_model::state::State;
+use pitlane_model::state::StoredState;
 
 use super::*;
-use crate::fixture::{NOW, at, change_members, guest, rules, world};
+use crate::fixture::{NOW, change_snapshots, observed_cluster, running_vm_on, secs_after_noon, test_rules};
 
-const C: GuestId = GuestId(7);
+const GUEST: GuestId = GuestId(7);
 
 /// Guest 7 leaves `pve2`, with 60 GiB on `local-lvm`.
-fn leaving(how: How) -> (PlacementRequest, Observed) {
-    let mut seen = world();
-    change_members(&mut seen, |opinion| {
-        opinion.guests.insert(C, Guest { ha: true, ..guest("pve2") });
+fn drain_request(how: MoveMethod) -> (PlacementRequest, Observed) {
+    let mut seen = observed_cluster();
+    change_snapshots(&mut seen, |snapshot| {
+        snapshot.guests.insert(GUEST, Guest { ha: true, ..running_vm_on("pve2") });
         for (node, free) in [("pve3", 60_u64 << 30), ("pve4", 59 << 30)] {
-            let storage = Storage { shared: false, free: Some(free), inactive: false };
-            let row = opinion.nodes.get_mut(node).expect("a member");
+            let storage = StorageStatus { shared: false, free: Some(free), inactive: false };
+            let row = snapshot.nodes.get_mut(node).expect("a member");
             row.storages.insert("local-lvm".into(), storage);
         }
     });
     let local_disks = [("local-lvm:vm-7-disk-0".to_owned(), 60 << 30)].into();
-    seen.pve.guests.insert(C, Seen::known(GuestDetail { local_disks, ..GuestDetail::default() }, at(NOW)));
+    seen.pve
+        .guests
+        .insert(GUEST, Seen::known(GuestDetail { local_disks, ..GuestDetail::default() }, secs_after_noon(NOW)));
     (
         PlacementRequest {
             leaving: Some("pve2".into()),
-            going: [(C, Departure::Ours(how))].into(),
+            going: [(GUEST, GuestDeparture::Ours(how))].into(),
             ..PlacementRequest::default()
         },
         seen,
     )
 }
 
-fn placement(request: &PlacementRequest, seen: &Observed) -> Placement {
-    let (state, rules) = (State::default(), rules());
-    place_guests(request, &View::new(&state, seen, &rules)).expect("all is seen")
+fn run_placement(request: &PlacementRequest, seen: &Observed) -> GuestPlacement {
+    let (state, rules) = (StoredState::default(), test_rules());
+    place_guests(request, &DecisionView::new(&state, seen, &rules)).expect("all is seen")
 }
 
 #[test]
-fn of_storages_it_is_said_which_one_is_missing_or_too_full() {
-    let (request, mut seen) = leaving(How::LiveWithDisks);
-    let to: Vec<NodeName> = placement(&request, &seen).hops.into_iter().map(|hop| hop.to).collect();
+fn a_refusal_names_the_storage_that_is_missing_or_too_full() {
+    let (request, mut seen) = drain_request(MoveMethod::LiveWithDisks);
+    let to: Vec<NodeName> = run_placement(&request, &seen).hops.into_iter().map(|hop| hop.to).collect();
     assert_eq!(to, ["pve3".into()], "its disk just fits there, and nowhere else");
-    change_members(&mut seen, |opinion| {
-        let row = opinion.nodes.get_mut("pve3").expect("a member");
-        row.storages
-            .insert("local-lvm".into(), Storage { shared: false, free: Some(1 << 30), inactive: false });
+    change_snapshots(&mut seen, |snapshot| {
+        let row = snapshot.nodes.get_mut("pve3").expect("a member");
+        row.storages.insert("local-lvm".into(), StorageStatus { shared: false, free: Some(1 << 30), inactive: false });
     });
-    let left = placement(&request, &seen).left.remove(&C).expect("it stays");
-    let reasons: Vec<(&str, &str)> = left.iter().map(|(node, no)| (node.as_str(), no.why.as_str())).collect();
+    let left = run_placement(&request, &seen).left.remove(&GUEST).expect("it stays");
+    let reasons: Vec<(&str, &str)> =
+        left.iter().map(|(node, obstacle)| (node.as_str(), obstacle.why.as_str())).collect();
     let full = "storage local-lvm is too full";
     assert_eq!(reasons, [("pve1", "it does not have storage local-lvm"), ("pve3", full), ("pve4", full)]);
 }
 
-/// HA starts a guest again only where a strict rule allows it: of that the room for one more loss is counted.
+/// HA restarts a guest only where a strict rule allows it, so only those nodes count for N+1.
 #[test]
 fn a_guest_bound_by_a_strict_rule_starts_again_only_there() {
     let restarts = |strict, ha, broken: bool| {
-        let (request, mut seen) = leaving(How::Live);
-        change_members(&mut seen, |opinion| opinion.guests.get_mut(&C).map_or((), |guest| guest.ha = ha));
+        let (request, mut seen) = drain_request(MoveMethod::Live);
+        change_snapshots(&mut seen, |snapshot| snapshot.guests.get_mut(&GUEST).map_or((), |guest| guest.ha = ha));
         let rule = NodeAffinity {
             rule: "near".into(),
-            guests: [C].into(),
+            guests: [GUEST].into(),
             nodes: [("pve2".into(), 0), ("pve4".into(), 0)].into(),
             strict,
         };
         let broken = broken.then(|| ("near".to_owned(), "no".to_owned())).into_iter().collect();
         let known = HaRules { nodes: vec![rule], broken, ..HaRules::default() };
-        seen.pve.ha_rules = Seen::known(known, at(NOW));
-        let (state, rules) = (State::default(), rules());
-        let live = Live::of(&request, &View::new(&state, &seen, &rules)).expect("all is seen");
+        seen.pve.ha_rules = Seen::known(known, secs_after_noon(NOW));
+        let (state, rules) = (StoredState::default(), test_rules());
+        let live =
+            LivePlanInput::from_request(&request, &DecisionView::new(&state, &seen, &rules)).expect("all is seen");
         live.placing.guests[0].restarts.clone()
     };
     assert_eq!(restarts(true, true, false), Some(vec![1, 3]));

@@ -1,19 +1,19 @@
 //! Notices to operators about planned work and its customers.
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::customers::{AnswerChoice, Thread};
+use pitlane_model::customers::{AnswerChoice, Correspondence};
 use pitlane_model::note::Noted;
-use pitlane_model::notice::Urgency::{Page, Tell};
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::wait::{Source, Wait};
 
-use super::table::{NoticeText, notice_text};
+use super::case_texts::{NoticeText, notice_text};
 use crate::clock::{is_date_missed, is_time_unknown};
-use crate::schedule::time_left;
-use crate::turn::Turn;
+use crate::schedule::time_until_date;
+use crate::turn::CaseContext;
 
-const WAITS: &str = "does not begin while this is so.";
+const DOES_NOT_BEGIN: &str = "does not begin while this is so.";
 
-pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
+pub(super) fn planned_work_notice(what: &Noted, case: &Case) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
     let title = || format!("{node}: {what}");
     Some(match what {
@@ -23,23 +23,14 @@ pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
                     "follows the policy of the fault.",
                     "have the planned work done with the repair, or plan it again afterwards".to_owned(),
                 ),
-                false => (
-                    "waits as before.",
-                    format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY"),
-                ),
+                false => {
+                    ("waits as before.", format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY"))
+                }
             };
-            notice_text(
-                Page,
-                &format!("before-the-date/{}/{}", fault.class, fault.component),
-                title(),
-                does,
-                todo,
-            )
+            notice_text(Page, &format!("before-the-date/{}/{}", fault.class, fault.component), title(), does, todo)
         }
         Noted::CustomersUnknown { .. } => {
-            let todo = format!(
-                "mend the list of customers, or tell them yourself. pitlane show {id} names the guests"
-            );
+            let todo = format!("mend the list of customers, or tell them yourself. pitlane show {id} names the guests");
             notice_text(Page, "customers-unknown", title(), "tries again while the guests leave.", todo)
         }
         Noted::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
@@ -55,14 +46,14 @@ pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
                 | Wait::OwnerUnknown { .. }
                 | Wait::CannotSee { source: Source::Customers, .. }
                 | Wait::DateMissed { .. } => {}
-                Wait::Verdict { .. } if case.schedule.awaited().is_some() => {}
+                Wait::Verdict { .. } if case.schedule.pending_date().is_some() => {}
                 _ => return None,
             }
             notice_text(
                 Tell,
-                &subject(case, &wait.name()),
+                &dated_subject(case, &wait.name()),
                 format!("{node}, planned work: {wait}"),
-                WAITS,
+                DOES_NOT_BEGIN,
                 wait.remedy_for(id),
             )
         }
@@ -70,57 +61,54 @@ pub(super) fn of_note(what: &Noted, case: &Case) -> Option<NoticeText> {
     })
 }
 
-/// Not from the journal: a case has one wait, and another one must not hide these.
-pub(super) fn of_the_date(turn: &Turn) -> Vec<NoticeText> {
+/// Notices about the upcoming date and the customers' answers. They do not come from the journal, because a case has
+/// only one wait, which could hide them.
+pub(super) fn date_notices(turn: &CaseContext) -> Vec<NoticeText> {
     let (case, view) = (&turn.case, turn.view);
-    let open = case.schedule.awaited().is_some_and(|date| !is_date_missed(date, case, view));
+    let open = case.schedule.pending_date().is_some_and(|date| !is_date_missed(date, case, view));
     if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
     }
-    let (id, node, left) = (case.id, &case.node, time_left(case, view.now));
+    let (id, node, left) = (case.id, &case.node, time_until_date(case, view.now));
     let to_call = |about: &str, title: &str| {
         let todo = format!("pitlane customers calls {id} lists them; write down what they say");
-        notice_text(Tell, &subject(case, about), format!("{node}, planned work: {title}"), WAITS, todo)
+        notice_text(Tell, &dated_subject(case, about), format!("{node}, planned work: {title}"), DOES_NOT_BEGIN, todo)
     };
-    let mut threads = Thread::all(id, &view.state.letters, &view.state.answers);
-    threads.retain(|_, thread| Some(thread.date()) == case.schedule.date);
+    let mut correspondences = Correspondence::group_by_customer(id, &view.state.letters, &view.state.answers);
+    correspondences.retain(|_, correspondence| Some(correspondence.announced_date()) == case.schedule.date);
     let mut all = Vec::new();
-    for (choice, title) in [
-        (AnswerChoice::Later, "a customer asks for another time"),
-        (AnswerChoice::Call, "a customer asks for a call"),
-    ] {
-        let answers = threads
+    for (choice, title) in
+        [(AnswerChoice::Later, "a customer asks for another time"), (AnswerChoice::Call, "a customer asks for a call")]
+    {
+        let answers = correspondences
             .values()
-            .filter_map(Thread::answer)
+            .filter_map(Correspondence::current_answer)
             .filter(|answer| answer.choice == choice && answer.by.is_none());
-        // One in an hour, however often a customer answers.
+        // At most one notice per hour, however often a customer answers.
         all.extend(
-            answers
-                .map(|answer| to_call(&format!("{}-{}", choice.name(), answer.at.as_second() / 3600), title)),
+            answers.map(|answer| to_call(&format!("{}-{}", choice.name(), answer.at.as_second() / 3600), title)),
         );
     }
-    let silent = |thread: &Thread| {
-        thread.needs_a_call() && thread.answer().is_none() && case.schedule.waived_at.is_none()
+    let silent = |correspondence: &Correspondence| {
+        correspondence.needs_a_call() && correspondence.current_answer().is_none() && case.schedule.waived_at.is_none()
     };
-    let missing = threads.values().any(silent) || matches!(case.wait, Some(Wait::CustomersSilent { .. }));
+    let missing = correspondences.values().any(silent) || matches!(case.wait, Some(Wait::CustomersSilent { .. }));
     if missing && view.rules.customers.as_ref().is_some_and(|rules| left <= rules.call_before.0) {
         all.push(to_call("calls", "answers of customers are missing"));
     }
-    if let Some(wait) =
-        case.wait.as_ref().filter(|wait| left.is_zero() && wait.needs_a_person() && !wait.quiet())
-    {
+    if let Some(wait) = case.wait.as_ref().filter(|wait| left.is_zero() && wait.needs_a_person() && !wait.quiet()) {
         all.push(notice_text(
             Page,
-            &subject(case, "due"),
+            &dated_subject(case, "due"),
             format!("{node}, planned for now: {wait}"),
-            WAITS,
+            DOES_NOT_BEGIN,
             wait.remedy_for(id),
         ));
     }
     all
 }
 
-/// A new date has notices of its own.
-fn subject(case: &Case, about: &str) -> String {
+/// The subject includes the date, so that rescheduled work gets new notices.
+fn dated_subject(case: &Case, about: &str) -> String {
     format!("planned-{}/{about}", case.schedule.date.map_or(0, |date| date.begins.as_second()))
 }

@@ -2,59 +2,71 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::note::Noted;
-use pitlane_model::notice::Urgency::{Page, Tell};
-use pitlane_model::notice::{NoticeId, Recipients};
-use pitlane_model::plain::one_line;
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{Outage, PlanLine, RecoveryView, TrialPlan, VendorEntry, Way};
-use pitlane_model::state::Decision;
-use pitlane_model::time::to_the_second;
-use pitlane_model::words::{self, count, list, upper};
+use pitlane_model::recovery::{GuestRestore, Outage, RecoveryView, RestoreMethod, RestoreTestPlan, VendorEntry};
+use pitlane_model::sanitize::one_line;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::format_timestamp;
+use pitlane_model::words::{self, capitalize_first, format_count, format_list};
 
-use super::table::{NoticeText, notice_text};
-use super::{Draft, add, case_notice, note};
-use crate::turn::Turn;
-use crate::view::View;
+use super::case_texts::{NoticeText, notice_text};
+use super::{NoticeDraft, add_journal_entry, add_notice, draft_case_notice};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// Findings in one page and in the journal.
+/// The most findings listed in one notice and in the journal.
 const FINDINGS_MAX: usize = 20;
-/// The subject that ends the incidents of an outage's pages.
-const OVER: &str = "over";
+/// The subject of the notice that resolves the incidents opened by an outage's pages.
+const OVER_SUBJECT: &str = "over";
 
-fn send(text: NoticeText, node: Option<&NodeName>, again: bool, view: &View, out: &mut Decision) {
-    let (id, own) = (NoticeId(text.subject.clone()), Recipients::default());
-    let over = text.subject.rsplit('/').next() == Some(OVER);
-    add(
-        Draft { id, text, node: node.cloned(), case: None, own, mode: view.rules.mode, over },
+fn add_recovery_notice(
+    text: NoticeText,
+    node: Option<&NodeName>,
+    again: bool,
+    view: &DecisionView,
+    out: &mut TurnDecision,
+) {
+    let (id, recipients) = (NoticeId(text.subject.clone()), NoticeRecipients::default());
+    let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
+    add_notice(
+        NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over },
         again,
         view,
         out,
     );
 }
 
-/// `news`: the cards with their new findings.
-pub fn red_cards(news: &RecoveryView, view: &View, out: &mut Decision) {
+/// `new_cards` holds the cards with only their new findings.
+pub fn notify_red_cards(new_cards: &RecoveryView, view: &DecisionView, out: &mut TurnDecision) {
     let mut todo = "pitlane recovery shows all cards.".to_owned();
-    for (_, finding, guests) in news.findings().into_iter().take(FINDINGS_MAX) {
+    for (_, finding, guests) in new_cards.grouped_findings().into_iter().take(FINDINGS_MAX) {
         todo += &format!(
             "\n- {}: {}. {}.",
-            upper(&words::guests(&guests)),
+            capitalize_first(&words::format_guest_ids(&guests)),
             one_line(&finding.text),
-            upper(&finding.remedy)
+            capitalize_first(&finding.remedy)
         );
-        note(view, out, Noted::RedCard { guests, finding: one_line(&finding.text) });
+        add_journal_entry(view, out, Noted::RedCard { guests, finding: one_line(&finding.text) });
     }
-    if let Some(worst) = news.findings().first() {
-        let title = format!("{}; the worst: {}", count(news.cards.len(), "new red card"), worst.1.text);
+    if let Some(worst) = new_cards.grouped_findings().first() {
+        let title = format!("{}; the worst: {}", format_count(new_cards.cards.len(), "new red card"), worst.1.text);
         let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
-        send(notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo), None, true, view, out);
+        add_recovery_notice(
+            notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo),
+            None,
+            true,
+            view,
+            out,
+        );
     }
 }
 
-pub fn trial_is_due(trial: &TrialPlan, view: &View, out: &mut Decision) {
+pub fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out: &mut TurnDecision) {
     let title = format!("time to try a restore: {} ({})", trial.guest, trial.name);
     let does = "counts with the rate that you measure. recovery.trial_every sets how often it reminds you.";
-    send(
+    add_recovery_notice(
         notice_text(Tell, &format!("trial/{}", view.now), title, does, trial.to_string()),
         None,
         false,
@@ -63,20 +75,17 @@ pub fn trial_is_due(trial: &TrialPlan, view: &View, out: &mut Decision) {
     );
 }
 
-pub fn of_outage(outage: &Outage, what: &Noted, view: &View, out: &mut Decision) {
+pub fn add_outage_notice(outage: &Outage, what: &Noted, view: &DecisionView, out: &mut TurnDecision) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
-    let at_work = outage.down().next().is_some()
-        && (outage.begun_by.is_some() || outage.lines.iter().any(|line| line.started_at.is_some()));
+    let at_work = outage.guests_still_down().next().is_some()
+        && (outage.begun_by.is_some() || outage.lines.iter().any(|restore| restore.started_at.is_some()));
     let (urgency, subject, does, todo) = match what {
         Noted::OutageCauseGone { .. } if outage.closed => return,
-        Noted::OutageSeen { .. } => (Page, "seen", who_is_down(outage), format!("follow the plan: {plan}")),
-        Noted::OffUnproved { .. } if at_work => (
-            Page,
-            "unproved",
-            "holds the commands back.".to_owned(),
-            format!("paste nothing more; see {plan}"),
-        ),
+        Noted::OutageSeen { .. } => (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}")),
+        Noted::OffUnproved { .. } if at_work => {
+            (Page, "unproved", "holds the commands back.".to_owned(), format!("paste nothing more; see {plan}"))
+        }
         Noted::OutageCauseGone { .. } => (
             if at_work { Page } else { Tell },
             "back",
@@ -85,14 +94,14 @@ pub fn of_outage(outage: &Outage, what: &Noted, view: &View, out: &mut Decision)
         ),
         Noted::OutageOver { .. } => (
             Tell,
-            OVER,
+            OVER_SUBJECT,
             "moves none of these guests.".to_owned(),
             format!("read the way home before {node} or its storage returns: {plan}"),
         ),
         _ => return,
     };
     let title = what.to_string().trim_end_matches('.').to_owned();
-    send(
+    add_recovery_notice(
         notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
         Some(node),
         true,
@@ -101,28 +110,36 @@ pub fn of_outage(outage: &Outage, what: &Noted, view: &View, out: &mut Decision)
     );
 }
 
-fn who_is_down(outage: &Outage) -> String {
+fn describe_down_guests(outage: &Outage) -> String {
     let guests = |by_ha: bool| {
-        list(outage.down().filter(|line| (line.way.way == Way::Ha) == by_ha).map(|line| line.will.label()))
+        format_list(
+            outage
+                .guests_still_down()
+                .filter(|restore| (restore.restore_plan.way == RestoreMethod::Ha) == by_ha)
+                .map(|restore| restore.recovery_info.id_and_name()),
+        )
     };
     let owners: std::collections::BTreeSet<_> =
-        outage.down().filter_map(|line| line.will.owner.as_ref()).collect();
+        outage.guests_still_down().filter_map(|restore| restore.recovery_info.owner.as_ref()).collect();
     let customers = if owners.is_empty() {
         String::new()
     } else {
-        format!(" They belong to {}.", count(owners.len(), "customer"))
+        format!(" They belong to {}.", format_count(owners.len(), "customer"))
     };
     format!("starts nothing. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
 }
 
-/// Once for an outage: the plan lists all such jobs.
-pub fn replication_turns(outage: &Outage, line: &PlanLine, view: &View, out: &mut Decision) {
+/// Sent once per outage, because the recovery plan lists all such replication jobs.
+pub fn notify_replication_reversal(
+    outage: &Outage,
+    restore: &GuestRestore,
+    view: &DecisionView,
+    out: &mut TurnDecision,
+) {
     let node = &outage.node;
-    let title = format!("{node}: replication will overwrite the old disks of {}", line.will.label());
-    let todo = format!(
-        "if you need their last minutes, hold the jobs before {node} returns: pitlane recovery {node}"
-    );
-    send(
+    let title = format!("{node}: replication will overwrite the old disks of {}", restore.recovery_info.id_and_name());
+    let todo = format!("if you need their last minutes, hold the jobs before {node} returns: pitlane recovery {node}");
+    add_recovery_notice(
         notice_text(Page, &format!("old-disks/{}", outage.key()), title, "may not hold a job.", todo),
         Some(node),
         false,
@@ -131,56 +148,55 @@ pub fn replication_turns(outage: &Outage, line: &PlanLine, view: &View, out: &mu
     );
 }
 
-/// It wakes a person only while guests are down.
-pub fn of_vendor(entry: &VendorEntry, turn: &Turn, out: &mut Decision) {
+/// Adds reminders about the vendor's case. They page a person only while guests are down.
+pub fn add_vendor_notices(entry: &VendorEntry, turn: &CaseContext, out: &mut TurnDecision) {
     if crate::clock::is_time_unknown(turn.view) {
         return;
     }
-    let urgency = if turn.down.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
-    let (number, next) =
-        (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));
+    let urgency = if turn.down_guests.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
+    let (number, next) = (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));
     for (subject, at, title) in [
         ("late", entry.promised_by, format!("the vendor is late with case {number}")),
         ("ask", entry.next_at, format!("time to ask {next} about case {number}")),
     ] {
-        let Some(at) = at.filter(|at| *at <= turn.view.now && !entry.delivered && turn.case.open()) else {
+        let Some(at) = at.filter(|at| *at <= turn.view.now && !entry.delivered && turn.case.is_open()) else {
             continue;
         };
         let todo = format!("ask {next}, and note the answer with pitlane vendor {}", turn.case.id);
-        let subject = format!("vendor/{subject}/{}", to_the_second(at));
+        let subject = format!("vendor/{subject}/{}", format_timestamp(at));
         let text = notice_text(
             urgency,
             &subject,
             format!("{}: {title}", turn.case.node),
-            &format!("waits. {}.", upper(&entry.to_string())),
+            &format!("waits. {}.", capitalize_first(&entry.to_string())),
             todo,
         );
-        add(case_notice(turn, text), false, turn.view, out);
+        add_notice(draft_case_notice(turn, text), false, turn.view, out);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::state::State;
+    use pitlane_model::state::StoredState;
 
     use super::*;
-    use crate::fixture::{at, rules, world};
+    use crate::fixture::{observed_cluster, secs_after_noon, test_rules};
 
     #[test]
     fn the_end_of_an_outage_ends_the_incident_of_its_page() {
-        let (state, seen, mut rules) = (State::default(), world(), rules());
+        let (state, seen, mut rules) = (StoredState::default(), observed_cluster(), test_rules());
         (rules.notify.page, rules.notify.incidents) = (vec!["pager".into()], ["pager".into()].into());
-        let (view, mut out) = (View::new(&state, &seen, &rules), Decision::default());
-        let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), at(0)));
+        let (view, mut out) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
+        let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), secs_after_noon(0)));
         for outage in [&first, &second] {
-            of_outage(
+            add_outage_notice(
                 outage,
                 &Noted::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
                 &view,
                 &mut out,
             );
         }
-        of_outage(
+        add_outage_notice(
             &second,
             &Noted::OutageOver { node: second.node.clone(), guests: Vec::new() },
             &view,

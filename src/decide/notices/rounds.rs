@@ -1,20 +1,19 @@
-//! Notices about rounds. They run at night: a person is woken only for a node that is out and cannot go on, or goes down.
+//! Notices about rounds. Rounds run at night, so a person is paged only if a node is out and cannot continue, or goes
+//! down.
 
 use pitlane_model::case::Case;
 use pitlane_model::note::Noted;
-use pitlane_model::notice::Urgency::{Page, Tell};
-use pitlane_model::plain::one_line;
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::round::NodeWork;
+use pitlane_model::sanitize::one_line;
 use pitlane_model::wait::Wait;
 
-use super::table::{NoticeText, notice_text, short_hash};
+use super::case_texts::{NoticeText, notice_text, short_hash};
 
-/// For an entry of the round's own story.
-pub(super) fn of_round(what: &Noted) -> Option<NoticeText> {
+/// The notice for an entry of the round's own journal, if it has one.
+pub(super) fn round_notice(what: &Noted) -> Option<NoticeText> {
     let (does, todo) = match what {
-        Noted::RoundWaits { wait, .. } if wait.calls_for_a_person() => {
-            ("takes no further node out.", wait.remedy())
-        }
+        Noted::RoundWaits { wait, .. } if wait.needs_operator_action() => ("takes no further node out.", wait.remedy()),
         Noted::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. } => {
             ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}"))
         }
@@ -28,10 +27,9 @@ pub(super) fn of_round(what: &Noted) -> Option<NoticeText> {
             "halts the round.",
             format!("look at {node} and its guests; journalctl -b -1 there tells why it went down"),
         ),
-        Noted::RoundRefused { round, .. } => (
-            "has touched nothing.",
-            format!("mend what pitlane round show {round} names, and start it again"),
-        ),
+        Noted::RoundRefused { round, .. } => {
+            ("has touched nothing.", format!("mend what pitlane round show {round} names, and start it again"))
+        }
         Noted::RoundOver { round, .. } => {
             ("holds nothing for it any more.", format!("nothing; pitlane round report {round}"))
         }
@@ -43,8 +41,8 @@ pub(super) fn of_round(what: &Noted) -> Option<NoticeText> {
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
 
-/// What differs for the case of a round. `usual`: the notice that any other case would send.
-pub(super) fn of_case(
+/// The notice for a case that belongs to a round. `usual` is the notice that any other case would send.
+pub(super) fn round_case_notice(
     what: &Noted,
     case: &Case,
     work: &NodeWork,
@@ -69,10 +67,10 @@ pub(super) fn of_case(
                 ..text
             });
         }
-        Wait::CameAboard { .. } if case.helper_work().is_some() => {
+        Wait::CameAboard { .. } if case.active_helper_work().is_some() => {
             "move them away; then the work goes on".to_owned()
         }
-        Wait::RoundApproval { .. } | Wait::NodeUnfit { .. } if case.holds_the_node() => wait.remedy(),
+        Wait::RoundApproval { .. } | Wait::NodeUnfit { .. } if case.is_holding_node() => wait.remedy(),
         Wait::WorkFailed { .. }
         | Wait::WorkHangs { .. }
         | Wait::NodeNotBack

@@ -1,103 +1,103 @@
-//! The node leaves: manager moved off, HA maintenance on, noout held, guests away; then seen empty twice.
+//! The phase in which the node is emptied: the Ceph manager fails over, HA maintenance and noout are set, and the
+//! guests leave. It ends when the node has been observed empty twice.
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::note::Noted;
-use pitlane_model::proof::{Drained, EmptyRead};
+use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
-use pitlane_model::time::age;
+use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
-use super::presence::died;
+use super::presence::detect_node_death;
 use super::second_failure;
 use crate::cluster_needs::{obstacle_to_power_off, served_storage};
 use crate::effects::{
-    ahead, away, follow, ha_still_fits, hold_maintenance, hold_noout, hold_silence, move_mgr,
-    none_down_unreported, owe_all, warn_on_work_order,
+    check_down_guests_reported, check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_maintenance,
+    hold_noout, hold_silence, migrate_canary_and_make_room, record_guest_homes, track_migrations, warn_on_work_order,
 };
 use crate::emptiness;
-use crate::turn::Turn;
+use crate::turn::CaseContext;
 
-pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
-    let next = drain(turn);
-    // A guest that the plan does not know wants a new plan: judged anew, approved anew, with everything held meanwhile.
+pub(super) fn run_draining(turn: &mut CaseContext) -> Result<Phase, Wait> {
+    let next = advance_drain(turn);
+    // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
     if let Err(Wait::OutsideApproval { guest }) = &next {
-        turn.note(Noted::Outgrown { guest: *guest });
-        return Ok(Phase::preparing(turn.view.now));
+        turn.record_event(Noted::Outgrown { guest: *guest });
+        return Ok(Phase::new_preparing(turn.view.now));
     }
     if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut turn.case.phase, &next)
         && !matches!(wait, Wait::SecondLook { .. })
     {
-        // Anything but "empty, look again" ends the first sighting: it has to be empty all the time.
+        // Any other wait discards the first empty observation, because the node must stay empty between the two.
         *empty = None;
     }
-    // Last: whatever else is to be done is not kept waiting by an Alertmanager that does not answer. Not in place: there
-    // the node works on, and "node down" would be true.
+    // The silence comes last, so that an unresponsive Alertmanager delays nothing else. A service in place gets none:
+    // its node keeps running, so "node down" would be a real alarm.
     if let (Phase::Draining { clearance, .. }, Err(wait)) = (&turn.case.phase, &next)
         && clearance.plan().in_place.is_empty()
         && !matches!(wait, Wait::SecondFailure { .. })
-        // What cannot be seen may be down, and then it is to be heard: the lease runs out.
-        && turn.view.cluster().is_ok_and(|cluster| cluster.online(&turn.case.node))
+        // A node that is not observed online may be down, and its alerts must then be heard, so let the silence expire.
+        && turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&turn.case.node))
     {
         hold_silence(turn);
     }
     next
 }
 
-fn drain(turn: &mut Turn) -> Result<Phase, Wait> {
-    if let Some(died) = died(turn)? {
+fn advance_drain(turn: &mut CaseContext) -> Result<Phase, Wait> {
+    if let Some(died) = detect_node_death(turn)? {
         return Ok(died);
     }
-    let second = second_failure::look(&turn.case, turn.view)?;
+    let second = second_failure::find_second_failure(&turn.case, turn.view)?;
     warn_on_work_order(turn, second.as_ref());
     if let Some(wait) = second {
-        // What is under way arrives all the same, and that is journaled when it happens.
-        if turn.may_take().is_ok() {
-            follow(turn)?;
+        // Running migrations finish despite the second failure, and their arrival is journaled.
+        if turn.ensure_not_observe_only().is_ok() {
+            track_migrations(turn)?;
         }
         return Err(wait);
     }
-    turn.may_take()?;
-    if matches!(&turn.case.phase, Phase::Draining { clearance, .. } if !clearance.plan().in_place.is_empty())
-    {
-        return serve(turn);
+    turn.ensure_not_observe_only()?;
+    if matches!(&turn.case.phase, Phase::Draining { clearance, .. } if !clearance.plan().in_place.is_empty()) {
+        return hand_over_in_place(turn);
     }
-    owe_all(turn)?;
-    follow(turn)?;
+    record_guest_homes(turn)?;
+    track_migrations(turn)?;
     if let Phase::Draining { clearance, .. } = &turn.case.phase {
         let stopping = clearance.plan().stops.keys().copied().collect();
         served_storage::check_leaving(&turn.case.node, &stopping, turn.view)?;
     }
-    if first_moves(turn) {
-        begin_the_clock(turn);
+    if has_early_moves(turn) {
+        start_drain_timer(turn);
     }
-    ahead(turn)?;
-    ha_still_fits(turn)?;
-    move_mgr(turn)?;
+    migrate_canary_and_make_room(turn)?;
+    check_ha_guests_still_fit(turn)?;
+    fail_over_mgr(turn)?;
     hold_maintenance(turn)?;
     hold_noout(turn)?;
-    begin_the_clock(turn);
-    away(turn)?;
+    start_drain_timer(turn);
+    evacuate_guests(turn)?;
     if let Some(wait) = obstacle_to_power_off(&turn.case.node, turn.view)? {
         return Err(wait);
     }
-    none_down_unreported(turn)?;
-    let second = emptiness::look(&turn.case.node, turn.view)?;
-    let first = sighting(turn, &second)?;
+    check_down_guests_reported(turn)?;
+    let second = emptiness::observe_empty(&turn.case.node, turn.view)?;
+    let first = confirm_first_empty_read(turn, &second)?;
     let emptied = first.at;
-    let proof = Drained::of(first, second).ok_or(Wait::SecondLook { since: turn.view.now })?;
+    let proof = DrainedProof::from_observations(first, second).ok_or(Wait::SecondLook { since: turn.view.now })?;
     let node = turn.case.node.clone();
-    turn.note(Noted::Empty { node: node.clone() });
+    turn.record_event(Noted::Empty { node: node.clone() });
     if let Some(took) = turn.case.took.as_mut() {
         took.until = Some(emptied);
-        took.total_secs = Some(age(turn.view.now, turn.case.phase.since()).as_secs());
+        took.total_secs = Some(age_at(turn.view.now, turn.case.phase.since()).as_secs());
         let took = *took;
-        // Without a forecast there was no guest to move.
+        // A plan without a forecast had no guest to move.
         if took.planned.is_some() {
-            turn.note(Noted::Took { node: node.clone(), took });
+            turn.record_event(Noted::Took { node: node.clone(), took });
         }
     }
-    turn.case.phase = turn.handed_over(Handover::Drained { proof }, None);
-    turn.note(if turn.case.helper_work().is_some() {
+    turn.case.phase = turn.handed_over_phase(Handover::Drained { proof }, None);
+    turn.record_event(if turn.case.active_helper_work().is_some() {
         Noted::HandedToHelper { node }
     } else {
         Noted::HandedOver { node }
@@ -105,15 +105,16 @@ fn drain(turn: &mut Turn) -> Result<Phase, Wait> {
     Ok(turn.case.phase.clone())
 }
 
-/// Some guests move before anything is held: the canary, and residents that make room.
-fn first_moves(turn: &Turn) -> bool {
+/// Whether some guests move before any flag is set: the canary, or guests that make room.
+fn has_early_moves(turn: &CaseContext) -> bool {
     let Phase::Draining { clearance, .. } = &turn.case.phase else { return false };
     let plan = clearance.plan();
     plan.canary.is_some() || plan.moves.iter().any(|m| m.from.is_some())
 }
 
-/// From here on guests leave: planned and real time are counted from the same moment. A new plan begins a new count.
-fn begin_the_clock(turn: &mut Turn) {
+/// Starts timing the drain when guests begin to leave, so that planned and actual time have the same start. A new plan
+/// restarts the timer.
+fn start_drain_timer(turn: &mut CaseContext) {
     let Phase::Draining { since, clearance, .. } = &turn.case.phase else { return };
     if turn.case.took.is_none_or(|took| took.since < *since) {
         let planned = clearance.plan().forecast;
@@ -121,30 +122,30 @@ fn begin_the_clock(turn: &mut Turn) {
     }
 }
 
-/// Nothing leaves: noout is held, and Ceph is asked once more at the last moment.
-fn serve(turn: &mut Turn) -> Result<Phase, Wait> {
+/// Hands disks over without moving guests: sets noout, and asks Ceph once more whether their OSDs may stop.
+fn hand_over_in_place(turn: &mut CaseContext) -> Result<Phase, Wait> {
     hold_noout(turn)?;
     let node = turn.case.node.clone();
     let Phase::Draining { clearance, .. } = &turn.case.phase else { return Err(Wait::Technician) };
     let osds = clearance.plan().in_place.clone();
-    let answer = turn.view.may_stop(&node, &osds)?;
+    let answer = turn.view.osds_ok_to_stop(&node, &osds)?;
     if !answer.ok {
         return Err(Wait::DisksNeeded { osds: osds.into_iter().collect(), bad_pgs: answer.bad_pgs });
     }
-    let host = turn.view.host(&node)?.ok_or_else(|| Wait::HostUnknown { node: node.clone() })?;
-    let beside = turn.view.ceph()?.osds_of(host).map(|(id, _)| *id).collect();
-    turn.note(Noted::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
-    Ok(turn.handed_over(Handover::InPlace { osds, beside }, None))
+    let host = turn.view.crush_host(&node)?.ok_or_else(|| Wait::HostUnknown { node: node.clone() })?;
+    let beside = turn.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
+    turn.record_event(Noted::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
+    Ok(turn.handed_over_phase(Handover::InPlace { osds, beside }, None))
 }
 
-/// The first sighting, if it is old enough; else remembers this one as the first. A restart between the two
-/// changes nothing: a process that is killed every few seconds still gets on.
-fn sighting(turn: &mut Turn, now: &EmptyRead) -> Result<EmptyRead, Wait> {
+/// Returns the first empty observation if it is old enough, and records `now` as the first if there is none. It is
+/// stored in the case, so even a process that restarts every few seconds makes progress.
+fn confirm_first_empty_read(turn: &mut CaseContext, now: &EmptyObservation) -> Result<EmptyObservation, Wait> {
     let apart = turn.view.rules.limits.empty_apart.0;
     let Phase::Draining { empty, .. } = &mut turn.case.phase else { return Ok(now.clone()) };
     match empty {
-        Some(first) if age(now.at, first.at) >= apart => Ok(first.clone()),
-        // One that is still to come is from before our clock was set back.
+        Some(first) if age_at(now.at, first.at) >= apart => Ok(first.clone()),
+        // An observation dated in the future predates a clock correction, and is replaced below.
         Some(first) if first.at <= now.at => Err(Wait::SecondLook { since: first.at }),
         _ => {
             *empty = Some(now.clone());

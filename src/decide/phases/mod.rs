@@ -1,4 +1,4 @@
-//! One file per phase: what it wants, and when it is left.
+//! One file per phase: its desired state, and the condition for leaving it.
 
 mod confirming;
 mod draining;
@@ -16,36 +16,36 @@ mod working;
 use pitlane_model::case::Phase;
 use pitlane_model::wait::Wait;
 
-use super::effects::start_elsewhere;
-use super::inventory::follow_names;
-use super::turn::Turn;
+use super::effects::restart_evacuated_guests;
+use super::inventory::adopt_new_part_names;
+use super::turn::CaseContext;
 
-/// The phase's turn: the next phase when nothing is left to do here, freshly seen.
+/// Runs the case's current phase. Returns the next phase once a fresh observation shows that nothing is left to do.
 ///
 /// # Errors
-/// Here we stay, because.
-pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
-    follow_names(turn);
+/// Why the case stays in its phase.
+pub(super) fn run_phase(turn: &mut CaseContext) -> Result<Phase, Wait> {
+    adopt_new_part_names(turn);
     if matches!(turn.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
-        start_elsewhere(turn);
+        restart_evacuated_guests(turn);
     }
-    if let Some(work) = turn.case.helper_work().cloned() {
-        return working::turn(turn, work);
+    if let Some(work) = turn.case.active_helper_work().cloned() {
+        return working::run_helper_work(turn, work);
     }
     match &turn.case.phase {
-        Phase::Confirming { .. } => confirming::turn(turn),
-        Phase::Preparing { .. } => preparing::turn(turn),
-        Phase::Draining { .. } => draining::turn(turn),
-        Phase::HandedOver { .. } => handed_over::turn(turn),
-        Phase::Proving { .. } => proving::turn(turn),
-        Phase::GivingBack { .. } => giving_back::turn(turn),
-        Phase::Stranded { .. } => stranded::turn(turn),
+        Phase::Confirming { .. } => confirming::run_confirming(turn),
+        Phase::Preparing { .. } => preparing::run_preparing(turn),
+        Phase::Draining { .. } => draining::run_draining(turn),
+        Phase::HandedOver { .. } => handed_over::run_handed_over(turn),
+        Phase::Proving { .. } => proving::run_proving(turn),
+        Phase::GivingBack { .. } => giving_back::run_giving_back(turn),
+        Phase::Stranded { .. } => stranded::run_stranded(turn),
         closed @ Phase::Closed { .. } => Ok(closed.clone()),
     }
 }
 
-pub(super) use handed_over::{safe_to_power_off, safe_to_pull};
-pub(super) use proving::{interrupt, proof};
+pub(super) use handed_over::{check_safe_to_power_off, check_safe_to_pull};
+pub(super) use proving::{proof_check_results, reset_soak_timer};
 
 #[cfg(test)]
 mod tests;

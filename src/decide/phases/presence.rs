@@ -1,4 +1,4 @@
-//! Is the case's node there: back, gone from the cluster, or dead with guests aboard?
+//! Checks whether the case's node is back, has left the cluster, or has died with guests on it.
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
@@ -6,44 +6,45 @@ use pitlane_model::note::Noted;
 use pitlane_model::wait::Wait;
 
 use crate::emptiness;
-use crate::turn::Turn;
-use crate::view::View;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// The node is a member: the case does not go on without it.
-pub(super) fn back(turn: &Turn) -> Result<(), Wait> {
-    if turn.view.cluster()?.online(&turn.case.node) {
+/// Checks that the node is online, because the case cannot continue without it.
+pub(super) fn check_node_back(turn: &CaseContext) -> Result<(), Wait> {
+    if turn.view.cluster()?.is_online(&turn.case.node) {
         return Ok(());
     }
-    member(turn)?;
+    check_still_member(turn)?;
     Err(Wait::NodeNotBack)
 }
 
-/// The cluster still knows the node by its name.
-pub(super) fn member(turn: &Turn) -> Result<(), Wait> {
-    known(&turn.case.node, turn.view)
+/// Checks that the case's node is still a member of the cluster.
+pub(super) fn check_still_member(turn: &CaseContext) -> Result<(), Wait> {
+    check_is_member(&turn.case.node, turn.view)
 }
 
-pub(super) fn known(node: &NodeName, view: &View) -> Result<(), Wait> {
+pub(super) fn check_is_member(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
     if view.cluster()?.nodes.contains_key(node) {
         return Ok(());
     }
     Err(Wait::NoMemberAnyMore { node: node.clone() })
 }
 
-/// Offline with guests aboard, and two members say so: there is nothing to migrate any more.
-pub(super) fn died(turn: &mut Turn) -> Result<Option<Phase>, Wait> {
+/// Returns the `Stranded` phase if the queried members agree that the node is offline with guests on it. Nothing can be
+/// migrated then.
+pub(super) fn detect_node_death(turn: &mut CaseContext) -> Result<Option<Phase>, Wait> {
     let node = turn.case.node.clone();
     let cluster = turn.view.cluster()?;
-    let second = turn.view.second(&node)?;
-    if cluster.online(&node) || second.is_some_and(|member| member.online(&node)) {
+    let second = turn.view.second_snapshot(&node)?;
+    if cluster.is_online(&node) || second.is_some_and(|member| member.is_online(&node)) {
         return Ok(None);
     }
-    turn.view.sees_guests()?;
-    let aboard = emptiness::stranded(cluster, &turn.case);
-    if aboard.is_empty() {
+    turn.view.ensure_guests_visible()?;
+    let stranded_guests = emptiness::stranded_guests(cluster, &turn.case);
+    if stranded_guests.is_empty() {
         return Ok(None);
     }
-    turn.note(Noted::Died { node, aboard: aboard.len() });
+    turn.record_event(Noted::Died { node, aboard: stranded_guests.len() });
     let cancelled = match &turn.case.phase {
         Phase::HandedOver { cancelled, .. } => cancelled.clone(),
         _ => None,

@@ -1,51 +1,55 @@
-//! The node died with guests aboard, or lost their storage. There is nothing to migrate, and nothing new is taken:
-//! noout on a dead node keeps Ceph from healing. HA and people bring the guests back; then it is the technician's.
+//! The phase for a node that died with guests on it, or lost their storage. Nothing can be migrated, and no new flag is
+//! set: noout on a dead node would keep Ceph from healing. HA and operators recover the guests, and then the node goes
+//! to the technician.
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::note::Noted;
 use pitlane_model::wait::Wait;
 
-use crate::effects::{give_noout_back, give_silence_back, open_work_order};
+use crate::effects::{open_work_order, release_noout, release_silence};
 use crate::emptiness;
-use crate::turn::Turn;
+use crate::turn::CaseContext;
 
-pub(super) fn turn(turn: &mut Turn) -> Result<Phase, Wait> {
+pub(super) fn run_stranded(turn: &mut CaseContext) -> Result<Phase, Wait> {
     let node = turn.case.node.clone();
     let cluster = turn.view.cluster()?;
     let order = open_work_order(turn);
-    // This death is none of our doing: people have to get its alarms. Nothing waits for it here.
-    drop(give_silence_back(turn));
+    // The failure was not caused by maintenance, so its alerts must reach people. Nothing here waits for the silence to
+    // end.
+    drop(release_silence(turn));
     if turn.case.heal {
-        give_noout_back(turn)?;
+        release_noout(turn)?;
     }
-    if cluster.online(&node) {
-        // It came back by itself, or lost only a storage, and it is still sick.
-        // Judged anew; what is held stays held meanwhile.
-        match &turn.down {
-            None => turn.note(Noted::NodeBack { node }),
+    if cluster.is_online(&node) {
+        // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
+        // flags stay set meanwhile.
+        match &turn.down_guests {
+            None => turn.record_event(Noted::NodeBack { node }),
             Some(down) if down.is_empty() => {}
             Some(_) => return Err(Wait::StorageLost { node }),
         }
-        // "Heal" was requested for the dead node. It lives, so what its service takes is held again.
+        // Healing was requested for the dead node. It is running again, so its repair needs noout again.
         turn.case.heal = false;
         if let Phase::Stranded { cancelled: Some(cancelled), .. } = &turn.case.phase {
-            // Called off before it died: the technician says "hands off", and no guest is moved again.
-            return Ok(turn.handed_over(Handover::Halfway, Some(cancelled.clone())));
+            // The case was cancelled before the node died: wait for the technician's "hands off", and move no more
+            // guests.
+            return Ok(turn.handed_over_phase(Handover::Halfway, Some(cancelled.clone())));
         }
-        return Ok(Phase::preparing(turn.view.now));
+        return Ok(Phase::new_preparing(turn.view.now));
     }
-    // The plan knows which guests were off anyway. The cluster's list forgets that after five minutes.
-    let aboard = turn.down.clone().unwrap_or_else(|| emptiness::stranded(cluster, &turn.case));
-    // A ticket system that is down holds nothing up; the work order stands on the board, and is tried again.
+    // Prefer the recovery plan, which knows which guests were off anyway. The cluster's list loses that after five
+    // minutes.
+    let stranded_guests = turn.down_guests.clone().unwrap_or_else(|| emptiness::stranded_guests(cluster, &turn.case));
+    // A failing ticket system delays nothing: the work order is shown on pitlane's own pages, and is retried.
     let open = matches!(order, Ok(()) | Err(Wait::EffectFails { .. }));
-    if !open || !aboard.is_empty() {
+    if !open || !stranded_guests.is_empty() {
         order?;
     }
-    if aboard.is_empty() {
-        turn.note(Noted::HandedOver { node });
+    if stranded_guests.is_empty() {
+        turn.record_event(Noted::HandedOver { node });
         let died = turn.case.phase.since();
         let Phase::Stranded { cancelled, .. } = turn.case.phase.clone() else { return Err(Wait::Technician) };
-        return Ok(turn.handed_over(Handover::Died { at: died }, cancelled));
+        return Ok(turn.handed_over_phase(Handover::Died { at: died }, cancelled));
     }
-    Err(Wait::StrandedGuests { guests: aboard.into_iter().collect() })
+    Err(Wait::StrandedGuests { guests: stranded_guests.into_iter().collect() })
 }

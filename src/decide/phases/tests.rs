@@ -1,34 +1,43 @@
-use pitlane_model::alert::Episode;
-use pitlane_model::case::{Ending, Handover};
+use pitlane_model::alert::AlertEpisode;
+use pitlane_model::case::{CaseEnding, Handover};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::GuestId;
 use pitlane_model::labels::Labels;
-use pitlane_model::observed::{GuestKind, Observed, Power};
-use pitlane_model::owed::{Debt, GuestDebt, Whereabouts};
-use pitlane_model::state::State;
+use pitlane_model::observed::{GuestKind, Observed, PowerState};
+use pitlane_model::owed::{Debt, GuestDebt, GuestLocation};
+use pitlane_model::state::StoredState;
 
 use super::*;
-use crate::faults::Derived;
-use crate::fixture::{NOW, at, case, change_members, guest, off, rules, world};
-use crate::view::View;
+use crate::faults::DerivedFaults;
+use crate::fixture::{
+    NOW, case_in_phase, change_snapshots, observed_cluster, running_vm_on, secs_after_noon, set_nodes_offline,
+    test_rules,
+};
+use crate::view::DecisionView;
 
-/// The node is off with a guest aboard, say both members.
-fn died() -> Observed {
-    let mut seen = world();
-    change_members(&mut seen, |opinion| drop(opinion.guests.insert(GuestId(7), guest("pve2"))));
-    off(&mut seen, &["pve2"]);
+/// An observation in which both members report `pve2` offline with a guest on it.
+fn observed_dead_node() -> Observed {
+    let mut seen = observed_cluster();
+    change_snapshots(&mut seen, |snapshot| drop(snapshot.guests.insert(GuestId(7), running_vm_on("pve2"))));
+    set_nodes_offline(&mut seen, &["pve2"]);
     seen
 }
 
-/// What becomes of a case that is being believed, with what it holds.
-fn believed(seen: &Observed, noout: bool) -> &'static str {
-    let (state, rules) = (State::default(), rules());
-    let view = View::new(&state, seen, &rules);
-    let mut case = case(Phase::Confirming { since: at(0) });
+/// The outcome of the confirming phase for a case that does or does not hold noout.
+fn confirming_outcome(seen: &Observed, noout: bool) -> &'static str {
+    let (state, rules) = (StoredState::default(), test_rules());
+    let view = DecisionView::new(&state, seen, &rules);
+    let mut case = case_in_phase(Phase::Confirming { since: secs_after_noon(0) });
     case.faults.insert(FaultKey { node: "pve2".into(), class: "psu".into(), component: "PS1".into() });
-    let debt = Debt { since: at(0), reason: String::new(), alarm_at: at(NOW), seen: true, unsure: false };
+    let debt = Debt {
+        since: secs_after_noon(0),
+        reason: String::new(),
+        alarm_at: secs_after_noon(NOW),
+        seen: true,
+        unsure: false,
+    };
     case.owed.noout = noout.then(|| ("pve2".into(), debt));
-    match confirming::turn(&mut Turn::new(&view, case)) {
+    match confirming::run_confirming(&mut CaseContext::new(&view, case)) {
         Ok(Phase::Stranded { .. }) => "stranded",
         Ok(_) => "goes on",
         Err(_) => "waits",
@@ -36,39 +45,39 @@ fn believed(seen: &Observed, noout: bool) -> &'static str {
 }
 
 #[test]
-fn a_node_that_dies_is_stranded_where_something_is_held_and_only_an_alarm_where_nothing_is() {
-    assert_eq!(believed(&died(), true), "stranded");
-    assert_eq!(believed(&died(), false), "waits", "nothing of it is ours yet");
-    assert_eq!(believed(&world(), true), "waits");
+fn a_dying_node_strands_a_confirming_case_only_if_it_holds_something() {
+    assert_eq!(confirming_outcome(&observed_dead_node(), true), "stranded");
+    assert_eq!(confirming_outcome(&observed_dead_node(), false), "waits", "nothing of it is ours yet");
+    assert_eq!(confirming_outcome(&observed_cluster(), true), "waits");
 }
 
-/// The fault shows again while one guest is home, one on its way, one away, and one stays away.
+/// The fault fires again while one guest is home, one is returning, one is away and one was given up.
 #[test]
-fn a_return_that_stops_knows_where_everybody_is() {
-    let (state, rules, mut seen) = (State::default(), rules(), world());
-    change_members(&mut seen, |opinion| {
+fn a_stopped_return_records_every_guests_location() {
+    let (state, rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
+    change_snapshots(&mut seen, |snapshot| {
         let places = [(6, "pve2"), (7, "pve3"), (8, "pve3"), (9, "pve4")];
-        opinion.guests.extend(places.map(|(id, node)| (GuestId(id), guest(node))));
+        snapshot.guests.extend(places.map(|(id, node)| (GuestId(id), running_vm_on(node))));
     });
-    let mut view = View::new(&state, &seen, &rules);
+    let mut view = DecisionView::new(&state, &seen, &rules);
     let key = FaultKey { node: "pve2".into(), class: "psu".into(), component: "PS1".into() };
-    let fires = Episode {
+    let fires = AlertEpisode {
         fingerprint: "psu".into(),
         labels: Labels::new(),
-        starts_at: at(NOW - 10),
-        received_at: at(NOW - 10),
+        starts_at: secs_after_noon(NOW - 10),
+        received_at: secs_after_noon(NOW - 10),
         ends_at: None,
     };
     let faults = vec![Fault { key, policy: "psu".into(), episodes: vec![fires] }];
-    view.derived = Derived { faults, ..Derived::default() }.into();
-    let stays = Whereabouts::Stays { node: Some("pve4".into()), why: "no room".into() };
-    let coming = |secs| Whereabouts::Returning { from: "pve3".into(), since: at(NOW - secs) };
-    let away = Whereabouts::Away { node: "pve3".into() };
-    let mut case = case(Phase::GivingBack {
-        since: at(NOW - 60),
-        why: Ending::Returned,
+    view.derived = DerivedFaults { faults, ..DerivedFaults::default() }.into();
+    let stays = GuestLocation::Stays { node: Some("pve4".into()), why: "no room".into() };
+    let coming = |secs| GuestLocation::Returning { from: "pve3".into(), since: secs_after_noon(NOW - secs) };
+    let away = GuestLocation::Away { node: "pve3".into() };
+    let mut case = case_in_phase(Phase::GivingBack {
+        since: secs_after_noon(NOW - 60),
+        why: CaseEnding::Returned,
         clean_since: None,
-        handover: Some(Handover::Died { at: at(0) }),
+        handover: Some(Handover::Died { at: secs_after_noon(0) }),
         course: Vec::new(),
     });
     for (id, at) in [(6, coming(60)), (7, coming(5)), (8, away.clone()), (9, stays.clone())] {
@@ -76,7 +85,7 @@ fn a_return_that_stops_knows_where_everybody_is() {
             name: "c".into(),
             kind: GuestKind::Qemu,
             home: "pve2".into(),
-            was: Power::Running,
+            was: PowerState::Running,
             ha: false,
             native: false,
             no_failback: false,
@@ -86,8 +95,8 @@ fn a_return_that_stops_knows_where_everybody_is() {
         };
         case.owed.guests.insert(GuestId(id), debt);
     }
-    let mut turn = Turn::new(&view, case);
-    assert!(matches!(giving_back::turn(&mut turn), Ok(Phase::Preparing { .. })));
+    let mut turn = CaseContext::new(&view, case);
+    assert!(matches!(giving_back::run_giving_back(&mut turn), Ok(Phase::Preparing { .. })));
     let now: Vec<_> = turn.case.owed.guests.into_values().map(|debt| debt.at).collect();
-    assert_eq!(now, [Whereabouts::Aboard, coming(5), away, stays]);
+    assert_eq!(now, [GuestLocation::OnNode, coming(5), away, stays]);
 }

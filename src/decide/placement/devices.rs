@@ -1,39 +1,37 @@
-//! Devices, paths and settings that keep a guest on its node, each with what helps.
+//! Devices, paths and settings that tie a guest to its node, each with a remedy.
 
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::{GuestNeeds, Unmet};
+use super::{GuestNeeds, UnmetRequirement};
 
-/// Proxmox lists it beside `virtiofs0`, for the same share.
+/// Proxmox lists this key in addition to `virtiofs0`, for the same share.
 const ANY_VIRTIOFS: &str = "virtiofs";
 const VNC_CLIPBOARD: &str = "clipboard=vnc";
 
-pub(super) fn check(guest: &GuestNeeds) -> Option<Unmet> {
-    let has_share = guest.devices.iter().any(|key| family(key) == ANY_VIRTIOFS && *key != ANY_VIRTIOFS);
-    let devices: Vec<&str> =
-        guest.devices.iter().copied().filter(|key| !has_share || *key != ANY_VIRTIOFS).collect();
+pub(super) fn check_local_devices(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+    let has_share = guest.devices.iter().any(|key| device_family(key) == ANY_VIRTIOFS && *key != ANY_VIRTIOFS);
+    let devices: Vec<&str> = guest.devices.iter().copied().filter(|key| !has_share || *key != ANY_VIRTIOFS).collect();
     let first = *devices.first()?;
     if guest.is_after_failure() {
-        let reason = format!("it uses {} of {}", list(&devices), guest.source);
-        return Some(Unmet::certain(reason, remedy_for_recovery(first)));
+        let reason = format!("it uses {} of {}", format_list(&devices), guest.source);
+        return Some(UnmetRequirement::new_certain(reason, remedy_for_recovery(first)));
     }
     let named = |key: &&str| match *key {
         VNC_CLIPBOARD => "the VNC clipboard (vga: clipboard=vnc)".to_owned(),
         key => key.to_owned(),
     };
-    let reason = format!("it uses {}", list(devices.iter().map(named)));
-    Some(Unmet::certain(reason, remedy_for_migration(guest, first)))
+    let reason = format!("it uses {}", format_list(devices.iter().map(named)));
+    Some(UnmetRequirement::new_certain(reason, remedy_for_migration(guest, first)))
 }
 
 fn remedy_for_migration(guest: &GuestNeeds, key: &str) -> String {
     let id = guest.id;
-    match family(key) {
+    match device_family(key) {
         VNC_CLIPBOARD => format!(
             "set the clipboard of its display back to the default, or use machine version 10.1 or newer, and restart guest {id}; or shut it down"
         ),
         ANY_VIRTIOFS => {
-            "a virtiofs share cannot migrate live: remove it and restart the guest, or shut the guest down"
-                .to_owned()
+            "a virtiofs share cannot migrate live: remove it and restart the guest, or shut the guest down".to_owned()
         }
         "amd-sev" | "intel-tdx" => "encrypted memory cannot migrate live: shut the guest down".to_owned(),
         "mp" | "rootfs" => {
@@ -49,15 +47,13 @@ fn remedy_for_migration(guest: &GuestNeeds, key: &str) -> String {
 }
 
 fn remedy_for_recovery(key: &str) -> &'static str {
-    match family(key) {
-        "hostpci" | "usb" => {
-            "use a resource mapping that another node has too, or list the guest in recovery.accept"
-        }
+    match device_family(key) {
+        "hostpci" | "usb" => "use a resource mapping that another node has too, or list the guest in recovery.accept",
         _ => "",
     }
 }
 
-/// `usb` of `usb0`.
-fn family(key: &str) -> &str {
+/// The key without its number: `usb` for `usb0`.
+fn device_family(key: &str) -> &str {
     key.trim_end_matches(|c: char| c.is_ascii_digit())
 }

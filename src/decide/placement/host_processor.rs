@@ -1,23 +1,24 @@
-//! A running guest with `cpu: host` or `max` sees its node's own processor. Proxmox compares none: the guest arrives well on a
-//! poorer one, and crashes when a program uses what is missing. `docs/decisions/processors.md` has the reasons.
+//! A running guest with `cpu: host` or `max` sees its node's own processor. Proxmox does not compare processors: the
+//! guest migrates successfully to one with fewer features, and crashes when a program uses a missing one.
+//! `docs/decisions/processors.md` has the reasons.
 
-use pitlane_model::observed::{Machine, Requirements};
+use pitlane_model::observed::{GuestRequirements, NodeCapabilities};
 
-use super::visible_flags::{is_instruction_set, is_visible};
-use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
+use super::visible_flags::{is_instruction_set, is_visible_to_guests};
+use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
-/// Features named in a reason; the rest is counted.
-const NAMED_MAX: usize = 3;
+/// The most features that a reason names; the rest are only counted.
+const NAMED_FEATURES_MAX: usize = 3;
 
-pub fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
-    let is_live = guest.arrival == Arrival::LiveMigration;
+pub fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+    let is_live = guest.arrival == ArrivalMethod::LiveMigration;
     if !is_live || !guest.compares_host_processor || !sees_host_processor(guest.requirements) {
         return None;
     }
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
-    let (Some(source), Some(target)) = (source, node.processor()) else {
+    let (Some(source), Some(target)) = (source, node.known_processor()) else {
         let reason = "cannot be shown to have the processor that the guest sees".to_owned();
-        return Some(Unmet::certain(
+        return Some(UnmetRequirement::new_certain(
             reason,
             "see that both nodes answer, and that the token has Sys.Audit on them",
         ));
@@ -26,44 +27,43 @@ pub fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
     if differing.is_empty() {
         return None;
     }
-    let remedy =
-        format!("give guest {} a named processor model that both nodes have, and restart it", guest.id);
+    let remedy = format!("give guest {} a named processor model that both nodes have, and restart it", guest.id);
     Some(match missing_features(source, target).as_slice() {
-        [] => Unmet::possible(
-            format!("has the same processor model, but does not list {}", name_features(&differing)),
+        [] => UnmetRequirement::new_possible(
+            format!("has the same processor model, but does not list {}", describe_features(&differing)),
             format!("compare microcode, BIOS settings and kernels of the two nodes; or {remedy}"),
         ),
-        missing => Unmet::certain(format!("lacks {}", name_features(missing)), remedy),
+        missing => UnmetRequirement::new_certain(format!("lacks {}", describe_features(missing)), remedy),
     })
 }
 
-pub fn sees_host_processor(requirements: &Requirements) -> bool {
+pub fn sees_host_processor(requirements: &GuestRequirements) -> bool {
     matches!(requirements.cpu.as_deref(), Some("host" | "max"))
 }
 
-/// What a guest sees on `source` and would certainly miss on `target`. Of equal models only instruction sets count, which microcode
-/// or the BIOS can switch off: other differences are mostly those of two kernels.
-pub fn missing_features<'a>(source: &'a Machine, target: &'a Machine) -> Vec<&'a str> {
+/// The features that a guest sees on `source` and would certainly miss on `target`. Between equal models only
+/// instruction sets count, which microcode or the BIOS can disable; other differences mostly come from the kernels.
+pub fn missing_features<'a>(source: &'a NodeCapabilities, target: &'a NodeCapabilities) -> Vec<&'a str> {
     let is_same_model = !source.model.is_empty() && source.model == target.model;
     let mut missing = missing_visible_flags(source, target);
     missing.retain(|flag| !is_same_model || is_instruction_set(flag));
     missing
 }
 
-pub(super) fn missing_visible_flags<'a>(source: &'a Machine, target: &'a Machine) -> Vec<&'a str> {
-    source.flags.difference(&target.flags).map(String::as_str).filter(|flag| is_visible(flag)).collect()
+pub(super) fn missing_visible_flags<'a>(source: &'a NodeCapabilities, target: &'a NodeCapabilities) -> Vec<&'a str> {
+    source.flags.difference(&target.flags).map(String::as_str).filter(|flag| is_visible_to_guests(flag)).collect()
 }
 
-/// `the processor features avx2, bmi1, bmi2 and 4 more`.
-pub fn name_features(flags: &[&str]) -> String {
+/// Formats flags as in `the processor features avx2, bmi1, bmi2 and 4 more`.
+pub fn describe_features(flags: &[&str]) -> String {
     match flags {
         [one] => format!("the processor feature {one}"),
-        few if few.len() <= NAMED_MAX => format!("the processor features {}", few.join(", ")),
+        few if few.len() <= NAMED_FEATURES_MAX => format!("the processor features {}", few.join(", ")),
         many => {
             format!(
                 "the processor features {} and {} more",
-                many[..NAMED_MAX].join(", "),
-                many.len() - NAMED_MAX
+                many[..NAMED_FEATURES_MAX].join(", "),
+                many.len() - NAMED_FEATURES_MAX
             )
         }
     }

@@ -1,21 +1,21 @@
 //! Files on storage that the nodes do not share: CD images, hook scripts and the cloud-init files of `cicustom`.
 
 use pitlane_model::observed::FileRole;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
+use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
 /// Proxmox migrates no guest with a local CD image, even to a node that has the same file, and a start without the image fails.
-pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<Unmet> {
-    let (cd, id) = (guest.local_cd.filter(|_| guest.arrival != Arrival::StartByHand)?, guest.id);
+pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+    let (cd, id) = (guest.local_cd.filter(|_| guest.arrival != ArrivalMethod::StartByHand)?, guest.id);
     let image = cd.image;
     let node = if guest.is_after_failure() { guest.source.as_str() } else { "this node" };
     Some(match (cd.drive, cd.snapshots) {
-        (None, Some(names)) => Unmet::certain(
-            format!("its snapshots ({}) hold the CD image {image}, which only {node} has", list(names)),
+        (None, Some(names)) => UnmetRequirement::new_certain(
+            format!("its snapshots ({}) hold the CD image {image}, which only {node} has", format_list(names)),
             format!("delete them (qm delsnapshot {id} NAME), or shut the guest down"),
         ),
-        (drive, _) => Unmet::certain(
+        (drive, _) => UnmetRequirement::new_certain(
             format!("its CD drive holds {image}, which only {node} has"),
             drive.map_or_else(String::new, |drive| {
                 format!("take the image out: qm set {id} --{drive} none,media=cdrom")
@@ -24,15 +24,16 @@ pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<Unmet> {
     })
 }
 
-/// Each start reads them. pitlane's token cannot list snippets, so another node may or may not have a copy.
-pub(super) fn check_snippets(guest: &GuestNeeds, _: &NodeOffer) -> Option<Unmet> {
+/// Every start of the guest reads these files. pitlane's token cannot list snippets, so it is unknown whether another
+/// node has a copy.
+pub(super) fn check_snippets(guest: &GuestNeeds, _: &NodeOffer) -> Option<UnmetRequirement> {
     let named = |(role, file): &(FileRole, &str)| match role {
         FileRole::HookScript => format!("the hook script {file}"),
         _ => format!("the cloud-init file {file}"),
     };
     (!guest.local_snippets.is_empty()).then(|| {
-        Unmet::possible(
-            format!("may lack {}, which every start needs", list(guest.local_snippets.iter().map(named))),
+        UnmetRequirement::new_possible(
+            format!("may lack {}, which every start needs", format_list(guest.local_snippets.iter().map(named))),
             "put the file on shared storage; or on every node, and set hookscripts_everywhere: true in the policy",
         )
     })

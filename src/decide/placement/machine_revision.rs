@@ -1,38 +1,40 @@
-//! Machine revisions. A guest keeps the one that it was started with (`pc-q35-11.0+pve1`), and a node with older packages
-//! cannot run it, whatever its Proxmox calls itself.
+//! A guest keeps the machine revision that it was started with (`pc-q35-11.0+pve1`). A node with older packages cannot
+//! run it, whatever Proxmox version the node reports.
 
 use std::collections::BTreeSet;
 
-use super::{GuestNeeds, NodeOffer, Unmet};
+use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+pub(super) fn check_machine_revision(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let (machine, offered) = (guest.requirements.machine.as_ref()?, node.machine?);
-    // Reading a hundred revisions for each pair of guest and node would be most of a verdict's time.
+    // Try an exact match first: parsing a hundred revisions for each pair of guest and node would dominate a verdict's
+    // time.
     let is_listed = offered.revisions.contains(machine.trim_end_matches("+pve0"));
     (!is_listed && is_too_new(machine, &offered.revisions)).then(|| {
-        let remedy = format!(
-            "upgrade {} first, or restart guest {} with an older machine version",
-            node.name, guest.id
-        );
-        Unmet::certain(format!("has packages that are too old for the guest's machine, {machine}"), remedy)
+        let remedy =
+            format!("upgrade {} first, or restart guest {} with an older machine version", node.name, guest.id);
+        UnmetRequirement::new_certain(
+            format!("has packages that are too old for the guest's machine, {machine}"),
+            remedy,
+        )
     })
 }
 
-/// QEMU's two numbers, and Proxmox's own.
-type Revision = (u32, u32, u32);
+/// QEMU's major and minor version, and Proxmox's `+pve` number.
+type MachineRevision = (u32, u32, u32);
 
-/// `pc-i440fx-10.0+pve0`. `None`: it names no version, and any node gives its newest.
-fn read(machine: &str) -> Option<Revision> {
+/// Parses a name like `pc-i440fx-10.0+pve0`. `None` if it has no version, in which case any node uses its newest.
+fn parse_revision(machine: &str) -> Option<MachineRevision> {
     let version = machine.rsplit_once('-').map_or(machine, |(_, version)| version).trim_end_matches(".pxe");
     let (qemu, pve) = version.split_once("+pve").unwrap_or((version, "0"));
     let mut numbers = qemu.split('.').map(str::parse);
     Some((numbers.next()?.ok()?, numbers.next()?.ok()?, pve.parse().ok()?))
 }
 
-/// Is `machine` newer than all that a node knows? One that shows nothing is not judged.
+/// Whether `machine` is newer than the revisions that a node supports. `false` if the node lists none.
 fn is_too_new(machine: &str, known: &BTreeSet<String>) -> bool {
-    let Some(wanted @ (major, minor, pve)) = read(machine) else { return false };
-    let known: Vec<Revision> = known.iter().filter_map(|machine| read(machine)).collect();
+    let Some(wanted @ (major, minor, pve)) = parse_revision(machine) else { return false };
+    let known: Vec<MachineRevision> = known.iter().filter_map(|machine| parse_revision(machine)).collect();
     let Some(newest) = known.iter().max() else { return false };
     let same = known.iter().filter(|(a, b, _)| (*a, *b) == (major, minor)).map(|(.., pve)| *pve).max();
     match same {

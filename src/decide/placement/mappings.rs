@@ -1,22 +1,21 @@
-//! The node has an entry in every resource mapping that the guest uses.
+//! Checks that the node has an entry in every resource mapping that the guest uses.
 
-use super::{GuestNeeds, NodeOffer, Unmet};
+use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+pub(super) fn check_resource_mappings(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let mappings = || guest.requirements.mappings.iter();
     let remedy = |mapping: &str| format!("add {} to {mapping} in Datacenter, Resource Mappings", node.name);
-    let missing = mappings()
-        .find(|(_, mapping)| mapping.missing_on.as_ref().is_some_and(|nodes| nodes.contains(node.name)));
+    let missing =
+        mappings().find(|(_, mapping)| mapping.missing_on.as_ref().is_some_and(|nodes| nodes.contains(node.name)));
     if let Some((key, mapping)) = missing {
-        return Some(Unmet::certain(
+        return Some(UnmetRequirement::new_certain(
             format!("is not in the mapping {} of {key}", mapping.name),
             remedy(&mapping.name),
         ));
     }
-    // Proxmox checks a migration itself, before anything moves.
-    let (key, mapping) =
-        mappings().find(|(_, mapping)| mapping.missing_on.is_none() && guest.is_after_failure())?;
-    Some(Unmet::possible(
+    // Warn only for a start after a failure: for a migration Proxmox checks the mapping itself, before anything moves.
+    let (key, mapping) = mappings().find(|(_, mapping)| mapping.missing_on.is_none() && guest.is_after_failure())?;
+    Some(UnmetRequirement::new_possible(
         format!("may not be in the mapping {} of {key}", mapping.name),
         remedy(&mapping.name),
     ))

@@ -1,10 +1,13 @@
-//! Whether a guest can run on a node. The verdict, the planner's input, the HA forecast, the check before each move, the proof of a
-//! repair, rolling updates and recovery all ask here. `docs/GUESTS.md` has the same in a table.
+//! Whether a guest can run on a node. The verdict, the planner's input, the HA forecast, the check before each move,
+//! the proof of a repair, rolling updates and recovery all use this module. `docs/GUESTS.md` lists the requirements in
+//! a table.
 //!
-//! A requirement is one file with one function, named in [`BINDINGS`] or [`REQUIREMENTS`]. Memory is apart from them ([`memory`]),
-//! because guests compete for it. HA's rules are in `decide::ha`, which also says which node HA will choose.
+//! Each requirement is one file with one function, listed in [`BINDINGS`] or [`REQUIREMENTS`]. Memory is handled
+//! separately ([`memory`]), because guests compete for it. HA's rules are in `decide::ha`, which also predicts the node
+//! that HA will choose.
 //!
-//! What cannot be seen of a node rules it out only where the guest would be harmed. Elsewhere Proxmox refuses the move itself.
+//! An unknown fact about a node rules it out only where the guest would be harmed. In the other cases Proxmox refuses
+//! the move itself.
 
 mod bridges;
 mod cpu_model;
@@ -23,63 +26,64 @@ mod threads;
 mod visible_flags;
 mod volume_owner;
 
-pub use needs::{Arrival, GuestNeeds, NodeOffer};
+pub use needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 use pitlane_model::ids::NodeName;
 
-/// What keeps a guest on its node, whatever the others offer.
-const BINDINGS: [fn(&GuestNeeds) -> Option<Unmet>; 3] =
-    [devices::check, local_files::check_cd_image, volume_owner::check];
+/// Checks for what ties a guest to its node, whatever the other nodes offer.
+const BINDINGS: [fn(&GuestNeeds) -> Option<UnmetRequirement>; 3] =
+    [devices::check_local_devices, local_files::check_cd_image, volume_owner::check_volume_owners];
 
-/// What a guest asks of one node. The first that is unmet is the one that people read.
-const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<Unmet>; 9] = [
-    storages::check,
-    machine_revision::check,
-    bridges::check,
-    mappings::check,
-    threads::check,
-    proxmox_version::check,
-    cpu_model::check,
-    host_processor::check,
+/// Checks of a guest against one target node. The first that fails is the one reported.
+const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 9] = [
+    storages::check_storages_active,
+    machine_revision::check_machine_revision,
+    bridges::check_bridges,
+    mappings::check_resource_mappings,
+    threads::check_thread_count,
+    proxmox_version::check_proxmox_version,
+    cpu_model::check_cpu_model,
+    host_processor::check_host_processor,
     local_files::check_snippets,
 ];
 
 /// A requirement that is not met, or may not be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unmet {
-    /// Of a binding a whole clause about the guest. Else it follows the node's name: `has no bridge vmbr7`.
+pub struct UnmetRequirement {
+    /// For a binding, a full clause about the guest. Otherwise a phrase that follows the node's name: `has no bridge
+    /// vmbr7`.
     pub reason: String,
-    /// Empty: the usual advice.
+    /// What the operator can do. If it is empty, the default advice is shown.
     pub remedy: String,
-    /// If not, pitlane cannot see whether it is met: people are warned, and the node is still used.
+    /// If `false`, pitlane cannot tell whether the requirement is met: it warns, and still uses the node.
     pub is_certain: bool,
 }
 
-impl Unmet {
-    fn certain(reason: String, remedy: impl Into<String>) -> Self {
+impl UnmetRequirement {
+    fn new_certain(reason: String, remedy: impl Into<String>) -> Self {
         Self { reason, remedy: remedy.into(), is_certain: true }
     }
 
-    fn possible(reason: String, remedy: impl Into<String>) -> Self {
+    fn new_possible(reason: String, remedy: impl Into<String>) -> Self {
         Self { reason, remedy: remedy.into(), is_certain: false }
     }
 
-    /// With the node's name before the reason.
-    pub fn of_node(self, node: &NodeName) -> Self {
+    /// Prefixes the reason with the node's name.
+    pub fn with_node_name(self, node: &NodeName) -> Self {
         Self { reason: format!("{node} {}", self.reason), ..self }
     }
 }
 
 /// Why no other node can take the guest.
-pub fn binding(guest: &GuestNeeds) -> Option<Unmet> {
+pub fn find_binding(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     BINDINGS.iter().find_map(|check| check(guest))
 }
 
 /// Why the guest would not run on this node.
-pub fn obstacle(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+pub fn find_obstacle(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     REQUIREMENTS.iter().filter_map(|check| check(guest, node)).find(|unmet| unmet.is_certain)
 }
 
-/// Why it might not, for all that pitlane can see.
-pub fn doubts(guest: &GuestNeeds, node: &NodeOffer) -> Vec<Unmet> {
+/// The requirements that this node may not meet, where pitlane cannot tell.
+pub fn find_doubts(guest: &GuestNeeds, node: &NodeOffer) -> Vec<UnmetRequirement> {
     REQUIREMENTS.iter().filter_map(|check| check(guest, node)).filter(|unmet| !unmet.is_certain).collect()
 }

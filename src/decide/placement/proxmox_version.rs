@@ -1,24 +1,24 @@
 //! Proxmox supports live migration only to the same release or a newer one, and does not check it.
 
-use pitlane_model::observed::Machine;
+use pitlane_model::observed::NodeCapabilities;
 
-use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
+use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
-    let source = guest.source_machine.filter(|_| guest.arrival == Arrival::LiveMigration)?;
-    let reason = reason_against(source, node.machine?)?;
+pub(super) fn check_proxmox_version(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+    let source = guest.source_machine.filter(|_| guest.arrival == ArrivalMethod::LiveMigration)?;
+    let reason = version_conflict(source, node.machine?)?;
     let remedy = format!("upgrade {} first, or shut the guest down", node.name);
-    Some(Unmet::certain(reason, remedy))
+    Some(UnmetRequirement::new_certain(reason, remedy))
 }
 
-/// Why no running virtual machine goes from `source` to `target`.
-pub fn reason_against(source: &Machine, target: &Machine) -> Option<String> {
-    is_older(&target.version, &source.version)
+/// Why a running virtual machine must not migrate from `source` to `target`.
+pub fn version_conflict(source: &NodeCapabilities, target: &NodeCapabilities) -> Option<String> {
+    is_older_release(&target.version, &source.version)
         .then(|| format!("runs Proxmox {}, older than {}", target.version, source.version))
 }
 
-/// By the first two numbers: within `9.2` guests go both ways.
-pub fn is_older(one: &str, other: &str) -> bool {
+/// Compares only major and minor version: within `9.2`, guests migrate in both directions.
+pub fn is_older_release(one: &str, other: &str) -> bool {
     let numbers = |text: &str| -> Option<(u32, u32)> {
         let mut parts = text.split('.');
         Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
@@ -28,11 +28,19 @@ pub fn is_older(one: &str, other: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_older;
+    use super::is_older_release;
 
     #[test]
-    fn guests_go_forward_and_sideways_never_back() {
-        assert!(is_older("9.1.5", "9.2.11") && is_older("8.4.21", "9.0.1") && is_older("9.9.1", "9.10.0"));
-        assert!(!is_older("9.2.3", "9.2.11") && !is_older("9.3.0", "9.2.11") && !is_older("", "9.2.11"));
+    fn only_a_lower_major_or_minor_version_is_older() {
+        assert!(
+            is_older_release("9.1.5", "9.2.11")
+                && is_older_release("8.4.21", "9.0.1")
+                && is_older_release("9.9.1", "9.10.0")
+        );
+        assert!(
+            !is_older_release("9.2.3", "9.2.11")
+                && !is_older_release("9.3.0", "9.2.11")
+                && !is_older_release("", "9.2.11")
+        );
     }
 }

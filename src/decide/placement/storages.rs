@@ -1,53 +1,53 @@
-//! Every storage under the guest is active on the node. Proxmox only checks that it is configured there: a virtual machine then
-//! fails to migrate, and a container is stopped, moved, and does not start.
+//! Checks that every storage that the guest uses is active on the node. Proxmox only checks that it is configured
+//! there. Otherwise a virtual machine fails to migrate, and a container is stopped and moved and then does not start.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::observed::NodeRow;
+use pitlane_model::observed::NodeStatus;
 
-use super::{Arrival, GuestNeeds, NodeOffer, Unmet};
+use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+pub(super) fn check_storages_active(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     if !is_reporting(node.row) {
         return None;
     }
     let name = node.name;
     let unusable = guest.storages.iter().find_map(|storage| {
         if !node.row.storages.contains_key(*storage) {
-            let remedy =
-                format!("enable storage {storage} on {name}, or move what guest {} has there", guest.id);
-            return Some(Unmet::certain(format!("has no storage {storage}"), remedy));
+            let remedy = format!("enable storage {storage} on {name}, or move what guest {} has there", guest.id);
+            return Some(UnmetRequirement::new_certain(format!("has no storage {storage}"), remedy));
         }
-        is_down(node, storage).then(|| {
+        is_storage_down(node, storage).then(|| {
             let remedy = format!("bring storage {storage} back on {name} (pvesm status shows it)");
-            Unmet::certain(format!("has lost storage {storage}"), remedy)
+            UnmetRequirement::new_certain(format!("has lost storage {storage}"), remedy)
         })
     });
     let hangs = !guest.storages.is_empty() && node.machine.is_some_and(|machine| machine.storages_hang);
     unusable.or_else(|| {
-        hangs.then(|| Unmet {
+        hangs.then(|| UnmetRequirement {
             reason: "does not say in time whether its storages are active".to_owned(),
             remedy: format!(
                 "see whether pvesm status hangs on {name}, and repair or disable the storage that makes it"
             ),
-            // A live migration that fails leaves the guest running where it is.
-            is_certain: guest.arrival != Arrival::LiveMigration,
+            // For a live migration this is only a warning: if it fails, the guest keeps running where it is.
+            is_certain: guest.arrival != ArrivalMethod::LiveMigration,
         })
     })
 }
 
-/// The node has this storage and cannot use it. The cluster's list says so only after five minutes; the node itself says so at once.
-pub fn is_down(node: &NodeOffer, storage: &str) -> bool {
+/// Whether the node has this storage but cannot use it. The cluster's list shows that only after five minutes; the node
+/// itself reports it at once.
+pub fn is_storage_down(node: &NodeOffer, storage: &str) -> bool {
     let by_the_node = || node.machine.is_some_and(|machine| machine.storages_down.contains(storage));
     node.row.storages.get(storage).is_some_and(|listed| listed.inactive || by_the_node())
 }
 
 /// The storages that the cluster's list shows as usable on this node.
-pub fn active_on(row: &NodeRow) -> BTreeSet<&str> {
+pub fn active_storages(row: &NodeStatus) -> BTreeSet<&str> {
     row.storages.iter().filter(|(_, storage)| !storage.inactive).map(|(name, _)| name.as_str()).collect()
 }
 
-/// Of a node that is off, or whose status daemon hangs, all rows are unknown, and that says nothing about a storage.
-pub fn is_reporting(row: &NodeRow) -> bool {
+/// Whether the node's storage rows are meaningful. They are all unknown if it is offline or its status daemon hangs.
+pub fn is_reporting(row: &NodeStatus) -> bool {
     row.online && row.capacity.is_some()
 }

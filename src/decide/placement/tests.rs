@@ -1,38 +1,39 @@
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{Capacity, GuestDetail, Machine, NodeRow, Requirements};
+use pitlane_model::observed::{GuestDetail, GuestRequirements, NodeCapabilities, NodeCapacity, NodeStatus};
 
 use super::*;
-use crate::fixture::guest;
+use crate::fixture::running_vm_on;
 
 const V2: &str = "popcnt pni sse4_1 sse4_2 ssse3 aes";
 const V3: &str = "popcnt pni sse4_1 sse4_2 ssse3 aes avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";
 
-fn machine(model: &str, flags: &str) -> Machine {
-    Machine {
+fn machine_with_flags(model: &str, flags: &str) -> NodeCapabilities {
+    NodeCapabilities {
         model: model.to_owned(),
         flags: flags.split(' ').map(str::to_owned).collect(),
-        ..Machine::default()
+        ..NodeCapabilities::default()
     }
 }
 
-/// What speaks against a live migration of a guest with this processor setting: `Some(true)` for certain, `Some(false)` in doubt.
-fn judge(cpu: &str, added: &[&str], source: &Machine, target: &Machine) -> Option<bool> {
-    let capacity = Some(Capacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
-    let row = NodeRow { online: true, address: None, capacity, storages: Default::default() };
+/// Checks a live migration with this processor setting: `Some(true)` for an obstacle, `Some(false)` for a doubt, `None`
+/// if it is fine.
+fn check_migration(cpu: &str, added: &[&str], source: &NodeCapabilities, target: &NodeCapabilities) -> Option<bool> {
+    let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
+    let row = NodeStatus { online: true, address: None, capacity, storages: Default::default() };
     let cpu_flags = added.iter().map(|flag| (*flag).to_owned()).collect();
-    let requirements = Requirements { cpu: Some(cpu.to_owned()), cpu_flags, ..Requirements::default() };
-    let (listed, detail) = (guest("pve1"), GuestDetail { requirements, ..GuestDetail::default() });
+    let requirements = GuestRequirements { cpu: Some(cpu.to_owned()), cpu_flags, ..GuestRequirements::default() };
+    let (listed, detail) = (running_vm_on("pve1"), GuestDetail { requirements, ..GuestDetail::default() });
     let (from, to) = (NodeName::from("pve1"), NodeName::from("pve2"));
     let source = NodeOffer { name: &from, row: &row, machine: Some(source) };
     let needs = GuestNeeds::for_migration(GuestId(7), &listed, &detail, source);
     let target = NodeOffer { name: &to, row: &row, machine: Some(target) };
-    obstacle(&needs, &target).or_else(|| doubts(&needs, &target).pop()).map(|unmet| unmet.is_certain)
+    find_obstacle(&needs, &target).or_else(|| find_doubts(&needs, &target).pop()).map(|unmet| unmet.is_certain)
 }
 
 #[test]
 fn a_named_model_needs_its_level_and_its_added_features() {
-    let (new, old) = (machine("new", &format!("{V3} pdpe1gb sha_ni")), machine("old", V2));
-    let plain = machine("plain", V3);
+    let (new, old) = (machine_with_flags("new", &format!("{V3} pdpe1gb sha_ni")), machine_with_flags("old", V2));
+    let plain = machine_with_flags("plain", V3);
     for (cpu, added, target, expected) in [
         ("x86-64-v2-AES", &[][..], &old, None),
         ("kvm64", &[], &old, None),
@@ -45,13 +46,13 @@ fn a_named_model_needs_its_level_and_its_added_features() {
         ("custom-mine", &[], &plain, Some(false)),
         ("custom-mine", &[], &new, None),
     ] {
-        assert_eq!(judge(cpu, added, &new, target), expected, "{cpu} {added:?} on {}", target.model);
+        assert_eq!(check_migration(cpu, added, &new, target), expected, "{cpu} {added:?} on {}", target.model);
     }
 }
 
 #[test]
 fn a_guest_that_sees_the_host_processor_needs_all_that_it_sees() {
-    let source = machine("Xeon Gold 6130", "fpu avx2 rtm md_clear pti constant_tsc hwp");
+    let source = machine_with_flags("Xeon Gold 6130", "fpu avx2 rtm md_clear pti constant_tsc hwp");
     for (model, flags, expected) in [
         ("Xeon Gold 6130", "fpu avx2 rtm md_clear split_lock_detect", None),
         ("Xeon Gold 6130", "fpu avx2 md_clear", Some(true)),
@@ -59,7 +60,15 @@ fn a_guest_that_sees_the_host_processor_needs_all_that_it_sees() {
         ("Xeon Gold 5118", "fpu avx2 rtm", Some(true)),
         ("Xeon Gold 6230", "fpu avx2 rtm md_clear avx512_vnni", None),
     ] {
-        assert_eq!(judge("host", &[], &source, &machine(model, flags)), expected, "{model} {flags}");
+        assert_eq!(
+            check_migration("host", &[], &source, &machine_with_flags(model, flags)),
+            expected,
+            "{model} {flags}"
+        );
     }
-    assert_eq!(judge("host", &[], &source, &Machine::default()), Some(true), "an unseen processor is no");
+    assert_eq!(
+        check_migration("host", &[], &source, &NodeCapabilities::default()),
+        Some(true),
+        "an unseen processor is no"
+    );
 }

@@ -1,12 +1,12 @@
-//! Proxmox starts no virtual machine whose sockets × cores exceed the node's threads, also not as the target of a migration.
+//! Proxmox does not start a virtual machine whose sockets × cores exceed the node's threads, not even as a migration's
+//! target.
 
-use super::{GuestNeeds, NodeOffer, Unmet};
+use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unmet> {
+pub(super) fn check_thread_count(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let (vcpus, threads) = (guest.requirements.vcpus?, node.row.capacity?.cores);
     (threads > 0 && vcpus > threads).then(|| {
-        let remedy =
-            format!("give guest {} at most {threads} vCPUs (sockets × cores) and restart it", guest.id);
-        Unmet::certain(format!("has {threads} threads, fewer than the guest's {vcpus} vCPUs"), remedy)
+        let remedy = format!("give guest {} at most {threads} vCPUs (sockets × cores) and restart it", guest.id);
+        UnmetRequirement::new_certain(format!("has {threads} threads, fewer than the guest's {vcpus} vCPUs"), remedy)
     })
 }

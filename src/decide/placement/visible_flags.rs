@@ -1,8 +1,8 @@
-//! Flags of `/proc/cpuinfo` that are no part of what a guest sees: what the kernel made up itself, power and heat, caches that
-//! are shared out. They differ between two kernels on equal machines.
+//! Flags in `/proc/cpuinfo` that a guest does not see: the kernel's synthetic flags, power and thermal management, and
+//! cache partitioning. They can differ between two kernels on identical machines.
 
-/// The kernel's own words about a processor, or about how it is used.
-const KERNEL: [&str; 43] = [
+/// Flags that the kernel defines itself, about the processor or about how it is used.
+const KERNEL_FLAGS: [&str; 43] = [
     "acc_power",
     "always",
     "amd_dcm",
@@ -48,8 +48,8 @@ const KERNEL: [&str; 43] = [
     "amd_lbr_pmc_freeze",
 ];
 
-/// Power, heat, and caches and memory that are shared out among programs.
-const HOUSEKEEPING: [&str; 34] = [
+/// Flags for power and thermal management, and for partitioning caches and memory.
+const HOST_MANAGEMENT_FLAGS: [&str; 34] = [
     "cat_l2",
     "cat_l3",
     "cdp_l2",
@@ -86,7 +86,7 @@ const HOUSEKEEPING: [&str; 34] = [
     "tm2",
 ];
 
-/// The beginnings of flags for instructions that programs use without asking again once they have seen them.
+/// Prefixes of the flags for instruction sets, which programs detect once and then use without checking again.
 const INSTRUCTION_SETS: [&str; 20] = [
     "adx",
     "aes",
@@ -110,8 +110,8 @@ const INSTRUCTION_SETS: [&str; 20] = [
     "xsave",
 ];
 
-pub fn is_visible(flag: &str) -> bool {
-    !KERNEL.contains(&flag) && !HOUSEKEEPING.contains(&flag)
+pub fn is_visible_to_guests(flag: &str) -> bool {
+    !KERNEL_FLAGS.contains(&flag) && !HOST_MANAGEMENT_FLAGS.contains(&flag)
 }
 
 pub fn is_instruction_set(flag: &str) -> bool {

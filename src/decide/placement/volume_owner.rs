@@ -1,28 +1,26 @@
-//! Proxmox copies no local volume that belongs to another guest, and says so only in the migration's task. Kubernetes' CSI plugin
-//! attaches such volumes (`vm-9999-pvc-…`).
+//! Proxmox does not copy a local volume that belongs to another guest, and reports that only in the migration's task.
+//! Kubernetes' CSI plugin attaches such volumes (`vm-9999-pvc-…`).
 
 use pitlane_model::observed::GuestKind;
 
-use super::{GuestNeeds, Unmet};
+use super::{GuestNeeds, UnmetRequirement};
 
-pub(super) fn check(guest: &GuestNeeds) -> Option<Unmet> {
-    let mut owned = guest.local_volumes.iter().filter_map(|volume| Some((volume, owner(volume)?)));
+pub(super) fn check_volume_owners(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+    let mut owned = guest.local_volumes.iter().filter_map(|volume| Some((volume, parse_volume_owner(volume)?)));
     let (volume, owner) = owned.find(|(_, owner)| *owner != guest.id.0)?;
-    let drain_it =
-        if guest.kind == GuestKind::Qemu { " (on a Kubernetes worker: kubectl drain)" } else { "" };
-    Some(Unmet::certain(
+    let drain_it = if guest.kind == GuestKind::Qemu { " (on a Kubernetes worker: kubectl drain)" } else { "" };
+    Some(UnmetRequirement::new_certain(
         format!("its local volume {volume} belongs to guest {owner}"),
         format!("detach the volume{drain_it}, move it to shared storage, or shut the guest down"),
     ))
 }
 
 /// On a directory storage the folder names the owner, and on all others the volume's name does.
-fn owner(volume: &str) -> Option<u32> {
+fn parse_volume_owner(volume: &str) -> Option<u32> {
     let mut parts = volume.split_once(':')?.1.rsplit('/');
     let name = parts.next()?;
     let by_name = || {
-        let rest =
-            ["vm-", "subvol-", "base-", "basevol-"].iter().find_map(|prefix| name.strip_prefix(prefix))?;
+        let rest = ["vm-", "subvol-", "base-", "basevol-"].iter().find_map(|prefix| name.strip_prefix(prefix))?;
         rest.split_once('-')?.0.parse().ok()
     };
     parts.next().and_then(|folder| folder.parse().ok()).or_else(by_name)
@@ -31,7 +29,7 @@ fn owner(volume: &str) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_owner_stands_in_the_folder_or_in_the_name() {
+    fn the_owner_is_read_from_the_folder_or_the_name() {
         for (volume, owner) in [
             ("local-zfs:vm-9999-pvc-0a1b2c3d", Some(9999)),
             ("tank:subvol-200-disk-1", Some(200)),
@@ -41,7 +39,7 @@ mod tests {
             ("local:126/base-126-disk-0.qcow2/125/vm-125-disk-0.qcow2", Some(125)),
             ("lun:0.0.1.scsi-36001405", None),
         ] {
-            assert_eq!(super::owner(volume), owner, "{volume}");
+            assert_eq!(super::parse_volume_owner(volume), owner, "{volume}");
         }
     }
 }

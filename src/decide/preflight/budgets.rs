@@ -1,113 +1,112 @@
-//! How much is out already, for any reason? Counted on what is seen. Budgets stop starting, never giving back.
+//! Checks the budgets against the nodes that are observed to be out, for any reason. Budgets only prevent starts, never
+//! the return of a node.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
-use pitlane_model::time::{Time, age};
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::time::{Time, age_at};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 
-use super::question::{CheckResult, Question};
-use crate::out::others_out;
-use crate::view::View;
-use crate::{memory, shared};
+use super::context::{CheckContext, CheckResult};
+use crate::nodes_out::other_nodes_out;
+use crate::view::DecisionView;
+use crate::{case_history, shared_budgets};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-pub(super) fn check(q: &Question) -> Check {
-    q.answer(CheckName::Budgets, &q.view.seen.pve.first, find(q.node, q.case, q.view))
+pub(super) fn check_budgets(q: &CheckContext) -> VerdictCheck {
+    q.finish_check(CheckName::Budgets, &q.view.seen.pve.first, evaluate_budgets(q.node, q.case, q.view))
 }
 
-/// Budgets that keep this case from beginning.
+/// The budgets that keep this case from starting.
 ///
 /// # Errors
-/// It cannot be seen.
-pub fn holding(case: &Case, view: &View) -> Result<Vec<Wait>, Wait> {
-    Ok(find(&case.node, Some(case), view)?.reasons)
+/// The facts needed are not observed.
+pub fn blocking_budgets(case: &Case, view: &DecisionView) -> Result<Vec<Wait>, Wait> {
+    Ok(evaluate_budgets(&case.node, Some(case), view)?.reasons)
 }
 
-fn find(node: &NodeName, case: Option<&Case>, view: &View) -> Result<CheckResult, Wait> {
+fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -> Result<CheckResult, Wait> {
     let budgets = &view.rules.budgets;
-    let out = others_out(node, view)?;
+    let out = other_nodes_out(node, view)?;
     let today = drains_today(case, view);
-    let alarming = alarming(view)?;
+    let alarming = nodes_with_firing_faults(view)?;
     let mut result = CheckResult::new(format!(
         "{} out, {} in 24 hours, {} alarming",
-        count(out.len(), "node"),
-        count(today as usize, "drain"),
-        count(alarming.len(), "node")
+        format_count(out.len(), "node"),
+        format_count(today as usize, "drain"),
+        format_count(alarming.len(), "node")
     ));
     if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budgets.nodes_out_max {
-        result.block(Wait::NodesOut { out: out.iter().cloned().collect(), max: budgets.nodes_out_max });
+        result.add_blocker(Wait::NodesOut { out: out.iter().cloned().collect(), max: budgets.nodes_out_max });
     }
     if let Some(domain) = budgets.domains.get(node)
         && let Some(same) = out.iter().find(|other| budgets.domains.get(*other) == Some(domain))
     {
-        result.block(Wait::DomainOut { domain: domain.clone(), out: same.clone() });
+        result.add_blocker(Wait::DomainOut { domain: domain.clone(), out: same.clone() });
     }
-    for full in shared::full(node, &out, view)? {
-        result.block(full);
+    for full in shared_budgets::exhausted_budgets(node, &out, view)? {
+        result.add_blocker(full);
     }
-    // A round has its own approval for all its drains.
+    // The daily limit does not apply to a round, whose drains were approved together.
     if today >= budgets.drains_per_day_max && case.is_none_or(|case| case.work.is_none()) {
-        result.block(Wait::DrainsToday { count: today, max: budgets.drains_per_day_max });
+        result.add_blocker(Wait::DrainsToday { count: today, max: budgets.drains_per_day_max });
     }
-    if let (Some(count), Some(bound)) = (memory::attempts(case, view), &budgets.attempts_per_node)
+    if let (Some(count), Some(bound)) = (case_history::recent_alarm_drains(case, view), &budgets.attempts_per_node)
         && count >= bound.max
     {
         let (node, max, within) = (node.clone(), bound.max, bound.within);
-        result.block(Wait::AttemptsSpent { node, count, max, within });
+        result.add_blocker(Wait::AttemptsSpent { node, count, max, within });
     }
     if u32::try_from(alarming.len()).unwrap_or(u32::MAX) > budgets.nodes_alarming_max {
-        result.block(Wait::ManyAlarm { nodes: alarming, max: budgets.nodes_alarming_max });
+        result.add_blocker(Wait::ManyAlarm { nodes: alarming, max: budgets.nodes_alarming_max });
     }
     Ok(result)
 }
 
-fn drains_today(case: Option<&Case>, view: &View) -> u32 {
-    let recent = |at: Time| age(view.now, at) < DAY;
+fn drains_today(case: Option<&Case>, view: &DecisionView) -> u32 {
+    let recent = |at: Time| age_at(view.now, at) < DAY;
     let closed = view.state.past.iter().filter_map(|past| past.drained_at).filter(|at| recent(*at)).count();
     let open = view
         .state
         .cases
         .iter()
-        .filter(|c| {
-            Some(c.id) != case.map(|c| c.id) && c.holds_the_node() && c.in_place.is_none() && c.work.is_none()
-        })
+        .filter(|c| Some(c.id) != case.map(|c| c.id) && c.is_holding_node() && c.in_place.is_none() && c.work.is_none())
         .count();
     u32::try_from(closed + open).unwrap_or(u32::MAX)
 }
 
-fn alarming(view: &View) -> Result<BTreeSet<NodeName>, Wait> {
-    Ok(view.faults()?.iter().filter(|fault| fault.fires()).map(|fault| fault.key.node.clone()).collect())
+fn nodes_with_firing_faults(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+    Ok(view.all_faults()?.iter().filter(|fault| fault.is_firing()).map(|fault| fault.key.node.clone()).collect())
 }
 
 #[cfg(test)]
 mod tests {
     use pitlane_model::ids::CaseId;
-    use pitlane_model::state::{ClosedCase, State};
+    use pitlane_model::state::{ClosedCase, StoredState};
 
     use super::*;
-    use crate::fixture::{NOW, at, rules, world};
+    use crate::fixture::{NOW, observed_cluster, secs_after_noon, test_rules};
 
     #[test]
     fn a_day_is_over_after_24_hours() {
-        let (rules, seen) = (rules(), world());
+        let (rules, seen) = (test_rules(), observed_cluster());
         let day = DAY.as_secs();
         let drained = |ago: u64| ClosedCase {
             case: CaseId(1),
             node: "pve3".into(),
             faults: Default::default(),
-            closed_at: at(NOW),
-            drained_at: Some(at(NOW - ago)),
+            closed_at: secs_after_noon(NOW),
+            drained_at: Some(secs_after_noon(NOW - ago)),
             called_off: false,
         };
         let today = |ago: &[u64]| {
-            let state = State { past: ago.iter().map(|ago| drained(*ago)).collect(), ..State::default() };
-            drains_today(None, &View::new(&state, &seen, &rules))
+            let state = StoredState { past: ago.iter().map(|ago| drained(*ago)).collect(), ..StoredState::default() };
+            drains_today(None, &DecisionView::new(&state, &seen, &rules))
         };
         assert_eq!((today(&[day + 1, day, day - 1, 0]), today(&[day])), (2, 0));
     }

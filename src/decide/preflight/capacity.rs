@@ -1,25 +1,25 @@
-//! Does every guest find room elsewhere, at every instant of the way? Proxmox itself never asks.
+//! Checks that every guest has room on another node, at every instant of the drain. Proxmox itself never checks that.
 
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 
-use super::question::{CheckResult, Question};
+use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check(q: &Question) -> Check {
-    q.answer(CheckName::Capacity, &q.view.seen.pve.first, find(q))
+pub(super) fn check_capacity(q: &CheckContext) -> VerdictCheck {
+    q.finish_check(CheckName::Capacity, &q.view.seen.pve.first, evaluate_capacity(q))
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let planned = q.planned()?;
-    let targets = planned.plan.targets().len();
+fn evaluate_capacity(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = q.plan_result()?;
+    let targets = planned.plan.target_nodes().len();
     let mut result = CheckResult::new(format!(
         "{} of ours to place, on {}",
-        count(planned.plan.moves.len() + planned.unplaced.len(), "guest"),
-        count(targets, "node")
+        format_count(planned.plan.moves.len() + planned.unplaced.len(), "guest"),
+        format_count(targets, "node")
     ));
     for unplaced in &planned.unplaced {
-        result.block(unplaced.clone());
+        result.add_blocker(unplaced.clone());
     }
     Ok(result)
 }

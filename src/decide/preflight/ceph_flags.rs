@@ -1,82 +1,73 @@
-//! Have people set flags? What is on this host stays theirs; what holds back recovery stops us. pitlane's own noout
-//! is seen here as well, and blocks nothing.
+//! Checks the Ceph flags that people have set. Flags on this host are left alone, and flags that hinder recovery block
+//! the drain. pitlane's own noout blocks nothing.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 
-use super::question::{CheckResult, Question};
-use crate::view::Mark;
+use super::context::{CheckContext, CheckResult};
+use crate::view::HostFlagOwner;
 
-/// Flags under which Ceph cannot look after itself or its guests, so a node must not leave. Proxmox says `pause` for two.
-const STOPPING: [&str; 10] = [
-    "pause",
-    "pauserd",
-    "pausewr",
-    "full",
-    "noup",
-    "nodown",
-    "noin",
-    "norecover",
-    "nobackfill",
-    "norebalance",
-];
+/// Flags under which Ceph cannot recover or serve its guests, so that no node may leave. Proxmox shows `pauserd` and
+/// `pausewr` as `pause`.
+const BLOCKING_FLAGS: [&str; 10] =
+    ["pause", "pauserd", "pausewr", "full", "noup", "nodown", "noin", "norecover", "nobackfill", "norebalance"];
 
-/// On a node's own OSDs as bad as on all.
-const PINNING: [&str; 2] = ["nodown", "noup"];
+/// These flags also block a drain when they are set only on this node's OSDs.
+const BLOCKING_OSD_FLAGS: [&str; 2] = ["nodown", "noup"];
 
-pub(super) fn check(q: &Question) -> Check {
+pub(super) fn check_ceph_flags(q: &CheckContext) -> VerdictCheck {
     if !q.view.has_ceph() {
         return q.not_applicable(CheckName::CephFlags, "declared: no Ceph on the members");
     }
-    q.answer(CheckName::CephFlags, &q.view.seen.ceph, find(q))
+    q.finish_check(CheckName::CephFlags, &q.view.seen.ceph, evaluate_ceph_flags(q))
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph()?;
-    let (flags, hosts) = (count(ceph.flags.len(), "flag"), count(ceph.host_flags.len(), "host"));
+fn evaluate_ceph_flags(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = q.view.ceph_status()?;
+    let (flags, hosts) = (format_count(ceph.flags.len(), "flag"), format_count(ceph.host_flags.len(), "host"));
     let mut result = CheckResult::new(format!("{flags} of the cluster, {hosts} flagged"));
     for flag in &ceph.flags {
-        if STOPPING.contains(&flag.as_str()) {
-            result.block(Wait::ForeignFlag { flag: flag.clone() });
+        if BLOCKING_FLAGS.contains(&flag.as_str()) {
+            result.add_blocker(Wait::ForeignFlag { flag: flag.clone() });
         } else if flag == "noout" {
-            result.warn(Wait::ForeignFlag { flag: flag.clone() });
+            result.add_warning(Wait::ForeignFlag { flag: flag.clone() });
         }
     }
-    // A rack, a device class, a single OSD: no member's host, and still a person's mark.
-    let members: BTreeSet<_> = ceph.buckets().map(|(_, host)| host).collect();
-    let own = q.view.one_host(q.node)?;
+    // A noout on a rack, a device class or a single OSD belongs to no member's host, but a person set it, so warn.
+    let members: BTreeSet<_> = ceph.node_buckets().map(|(_, host)| host).collect();
+    let own = q.view.crush_host_unless_split(q.node)?;
     for (place, flags) in ceph.host_flags.iter().filter(|(place, _)| !members.contains(place)) {
         if flags.contains("noout") {
-            result.warn(Wait::ForeignNoout { host: place.clone() });
+            result.add_warning(Wait::ForeignNoout { host: place.clone() });
         }
     }
-    // Whether a rack or a class holds OSDs of this node is not looked up: its marks count.
+    // Flags on a rack or a class always count, without checking whether it contains OSDs of this node.
     for (place, flags) in &ceph.host_flags {
         if Some(place) == own || !members.contains(place) {
-            for flag in PINNING.into_iter().filter(|flag| flags.contains(*flag)) {
-                result.block(Wait::OsdsPinned { flag: flag.to_owned(), place: place.clone() });
+            for flag in BLOCKING_OSD_FLAGS.into_iter().filter(|flag| flags.contains(*flag)) {
+                result.add_blocker(Wait::OsdsPinned { flag: flag.to_owned(), place: place.clone() });
             }
         }
     }
-    for (node, host) in ceph.buckets().filter(|(node, _)| *node != q.node) {
-        match q.view.mark(node, host)? {
-            Some(Mark::Forgotten) => {
-                result.warn(Wait::NooutForgotten { host: host.clone(), node: node.clone() });
+    for (node, host) in ceph.node_buckets().filter(|(node, _)| *node != q.node) {
+        match q.view.host_flag_owner(node, host)? {
+            Some(HostFlagOwner::Forgotten) => {
+                result.add_warning(Wait::NooutForgotten { host: host.clone(), node: node.clone() });
             }
-            // The node counts as out; here is why, if it runs.
-            Some(Mark::Theirs) if ceph.has_noout(host) => {
-                result.warn(Wait::ForeignNoout { host: host.clone() });
+            // That node counts as out even if it is running; this warning explains why.
+            Some(HostFlagOwner::Operator) if ceph.has_noout(host) => {
+                result.add_warning(Wait::ForeignNoout { host: host.clone() });
             }
             _ => {}
         }
     }
     if let Some(host) = own {
-        let ours = q.owed().any(|owed| owed.noout.is_some());
+        let ours = q.debts_for_node().any(|owed| owed.noout.is_some());
         if ceph.has_noout(host) && !ours {
-            result.warn(Wait::ForeignNoout { host: host.clone() });
+            result.add_warning(Wait::ForeignNoout { host: host.clone() });
         }
     }
     Ok(result)

@@ -1,27 +1,28 @@
-//! Is Ceph reachable, quorate, clean, and ill only in ways that do not matter? Decided on codes and PG states: the
-//! level says little, and after an auto-out a cluster with a dead host is HEALTH_OK.
+//! Checks that Ceph is reachable, has quorum, is clean, and has only harmless health warnings. It uses health codes and
+//! PG states, because the overall status says little: after an automatic "out", a cluster with a dead host is
+//! HEALTH_OK.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::ceph_codes::{Counts, OF_A_BAD_DISK, counts};
+use pitlane_model::ceph_codes::{FAILING_DISK_CODES, HealthImpact, health_impact};
 use pitlane_model::observed::CephView;
 use pitlane_model::rules::CephSetup;
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
-use super::question::{CheckResult, Question};
-use crate::view::nowhere;
+use super::context::{CheckContext, CheckResult};
+use crate::view::unknown_daemon_host;
 
-pub(super) fn check(q: &Question) -> Check {
+pub(super) fn check_ceph_health(q: &CheckContext) -> VerdictCheck {
     match q.view.rules.ceph {
         CephSetup::None => q.not_applicable(CheckName::CephHealth, "declared: no Ceph"),
         CephSetup::External => q.not_applicable(CheckName::CephHealth, "declared: Ceph on other machines"),
-        CephSetup::Hyperconverged => q.answer(CheckName::CephHealth, &q.view.seen.ceph, find(q)),
+        CephSetup::Hyperconverged => q.finish_check(CheckName::CephHealth, &q.view.seen.ceph, evaluate_ceph_health(q)),
     }
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph()?;
+fn evaluate_ceph_health(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = q.view.ceph_status()?;
     let mut result = CheckResult::new(format!(
         "{} of {} monitors, {} OSDs, {} health codes",
         ceph.quorum.len(),
@@ -29,59 +30,60 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
         ceph.osds.len(),
         ceph.checks.len()
     ));
-    codes(q, ceph, &[], &mut result);
-    if let Err(unclean) = q.view.pgs_clean() {
-        result.block(unclean);
+    evaluate_health_codes(q, ceph, &[], &mut result);
+    if let Err(unclean) = q.view.ensure_pgs_clean() {
+        result.add_blocker(unclean);
     }
-    // Also those on the node itself: a host that is down already makes every other answer a yes.
-    let (missing, dead) = (ceph.missing(), ceph.dead());
+    // Include the node's own OSDs: if its host is already down, every other Ceph check would pass.
+    let (missing, dead) = (ceph.missing_osds(), ceph.dead_osds());
     if !missing.is_empty() {
-        result.block(Wait::OsdsDown { osds: missing });
+        result.add_blocker(Wait::OsdsDown { osds: missing });
     }
     if !dead.is_empty() {
-        result.warn(Wait::OsdsDead { osds: dead });
+        result.add_warning(Wait::OsdsDead { osds: dead });
     }
-    managers(q, ceph, &mut result)?;
-    match q.view.monitors_without(q.node) {
+    evaluate_managers(q, ceph, &mut result)?;
+    match q.view.monitors_left_without(q.node) {
         Ok(left) if left * 2 > ceph.monitors.len() => {}
-        Ok(left) => result.block(Wait::MonsAfter { left, monitors: ceph.monitors.len() }),
-        Err(unknown) => result.block(unknown),
+        Ok(left) => result.add_blocker(Wait::MonsAfter { left, monitors: ceph.monitors.len() }),
+        Err(unknown) => result.add_blocker(unknown),
     }
     Ok(result)
 }
 
-/// What Ceph's health codes say, as the one table judges them. `expected`: codes that are the very reason of the work.
-pub(super) fn codes(q: &Question, ceph: &CephView, expected: &[&str], result: &mut CheckResult) {
+/// Adds a warning or a refusal for each of Ceph's health codes that matters. `expected` lists the codes that are the
+/// reason for the work.
+pub(super) fn evaluate_health_codes(q: &CheckContext, ceph: &CephView, expected: &[&str], result: &mut CheckResult) {
     for (code, health) in &ceph.checks {
         let reason = || Wait::CephHealth { code: code.clone(), summary: health.text_with_muted() };
-        match counts(code, health.muted, &q.view.rules.limits.ceph_benign) {
-            Counts::Nothing | Counts::Elsewhere => {}
-            Counts::Warning => result.warn(reason()),
+        match health_impact(code, health.muted, &q.view.rules.limits.ceph_benign) {
+            HealthImpact::Nothing | HealthImpact::Elsewhere => {}
+            HealthImpact::Warning => result.add_warning(reason()),
             _ if expected.contains(&code.as_str()) => {
-                // A disk that is changed because it is slow makes requests hang: that is worth a word, and no more.
-                if OF_A_BAD_DISK.contains(&code.as_str()) {
-                    result.warn(reason());
+                // A disk that is being replaced for slowness makes requests hang, which only deserves a warning.
+                if FAILING_DISK_CODES.contains(&code.as_str()) {
+                    result.add_warning(reason());
                 }
             }
-            Counts::No | Counts::Danger => result.block(reason()),
+            HealthImpact::No | HealthImpact::Danger => result.add_blocker(reason()),
         }
     }
 }
 
-/// One manager has to work on elsewhere: without any, it is unknown what may stop.
-fn managers(q: &Question, ceph: &CephView, result: &mut CheckResult) -> Result<(), Wait> {
+/// A Ceph manager must keep running on another node; without one, Ceph cannot say what may stop.
+fn evaluate_managers(q: &CheckContext, ceph: &CephView, result: &mut CheckResult) -> Result<(), Wait> {
     let mut unknown = BTreeSet::new();
     let mut stays = false;
     for manager in ceph.standby_mgrs.iter().chain(&ceph.active_mgr) {
-        match q.view.leaves(&format!("mgr.{manager}"), q.node)? {
+        match q.view.daemon_stops_with_node(&format!("mgr.{manager}"), q.node)? {
             Some(leaves) => stays |= !leaves,
             None => drop(unknown.insert(manager)),
         }
     }
     if ceph.active_mgr.is_none() || !stays && unknown.is_empty() {
-        result.block(Wait::NoStandbyMgr);
+        result.add_blocker(Wait::NoStandbyMgr);
     } else if !stays {
-        result.block(nowhere("manager", &unknown.into_iter().collect::<Vec<_>>()));
+        result.add_blocker(unknown_daemon_host("manager", &unknown.into_iter().collect::<Vec<_>>()));
     }
     Ok(())
 }

@@ -1,43 +1,49 @@
-//! Does a channel live on the node that is to leave? Then no person gets the notice about what silenced it.
+//! Checks whether a notification channel runs on the node that is to leave. If it goes down, nobody would be told.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::notice::{ChannelHome, ChannelName};
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::notice::{ChannelHost, ChannelName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{count, list};
+use pitlane_model::words::{format_count, format_list};
 
-use super::question::{CheckResult, Question};
-use crate::view::View;
+use super::context::{CheckContext, CheckResult};
+use crate::view::DecisionView;
 
-/// `None`: no channel depends on this cluster, so there is nothing to ask.
-pub(super) fn check(q: &Question) -> Option<Check> {
+/// `None` if no channel depends on this cluster.
+pub(super) fn check_channels(q: &CheckContext) -> Option<VerdictCheck> {
     let homes = &q.view.rules.notify.homes;
-    (!homes.is_empty()).then(|| q.answer(CheckName::Channels, &q.view.seen.pve.first, find(q)))
+    (!homes.is_empty()).then(|| q.finish_check(CheckName::Channels, &q.view.seen.pve.first, evaluate_channels(q)))
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
+fn evaluate_channels(q: &CheckContext) -> Result<CheckResult, Wait> {
     let rules = &q.view.rules.notify;
     let lost = channels_on(q.node, q.view)?;
     if lost.is_empty() {
-        return Ok(CheckResult::new(format!("none of {} lives on it", count(rules.homes.len(), "channel"))));
+        return Ok(CheckResult::new(format!("none of {} lives on it", format_count(rules.homes.len(), "channel"))));
     }
-    let mut result = CheckResult::new(format!("{} on it", list(&lost)));
-    let deaf = !rules.page.is_empty() && rules.page.iter().all(|name| lost.contains(&name));
+    let mut result = CheckResult::new(format!("{} on it", format_list(&lost)));
+    let loses_all_pagers = !rules.page.is_empty() && rules.page.iter().all(|name| lost.contains(&name));
     for channel in lost {
         let wait = Wait::ChannelOnNode { channel: channel.clone(), node: q.node.clone() };
-        if deaf && rules.page.contains(channel) { result.block(wait) } else { result.warn(wait) }
+        if loses_all_pagers && rules.page.contains(channel) {
+            result.add_blocker(wait)
+        } else {
+            result.add_warning(wait)
+        }
     }
     Ok(result)
 }
 
+/// The channels that run on the node, or in a guest on it.
+///
 /// # Errors
-/// The cluster cannot be seen.
-pub fn channels_on<'a>(node: &NodeName, view: &View<'a>) -> Result<Vec<&'a ChannelName>, Wait> {
+/// The cluster is not observed.
+pub fn channels_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<&'a ChannelName>, Wait> {
     let cluster = view.cluster()?;
-    let here = |home: &ChannelHome| match home {
-        ChannelHome::Node(home) => home == node,
-        // A guest moves with the others, and is deaf on the way; when it stays, it goes down with the node.
-        ChannelHome::Guest(guest) => cluster.guests.get(guest).is_some_and(|row| &row.node == node),
+    let here = |home: &ChannelHost| match home {
+        ChannelHost::Node(home) => home == node,
+        // A channel in a guest is interrupted while the guest moves, or goes down with the node if it stays.
+        ChannelHost::Guest(guest) => cluster.guests.get(guest).is_some_and(|row| &row.node == node),
     };
     Ok(view.rules.notify.homes.iter().filter(|(_, home)| here(home)).map(|(name, _)| name).collect())
 }

@@ -1,16 +1,17 @@
-//! Can every running guest leave at all? Devices, local CD images and containers that may not restart keep it here.
+//! Checks that every running guest can leave. Devices, local CD images and a ban on restarting containers can prevent
+//! that.
 
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
-use super::question::{CheckResult, Question};
+use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check(q: &Question) -> Check {
-    q.answer(CheckName::Guests, &q.view.seen.pve.first, find(q))
+pub(super) fn check_guests(q: &CheckContext) -> VerdictCheck {
+    q.finish_check(CheckName::Guests, &q.view.seen.pve.first, evaluate_guests(q))
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let planned = q.planned()?;
+fn evaluate_guests(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = q.plan_result()?;
     let plan = &planned.plan;
     let mut result = CheckResult::new(format!(
         "{} to move, {} that HA moves, {} to shut down, {} stay stopped",
@@ -21,14 +22,14 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     ));
     for stuck in &planned.stuck {
         if matches!(stuck, Wait::Unmovable { .. }) {
-            result.block(stuck.clone());
+            result.add_blocker(stuck.clone());
         }
     }
     for warning in &planned.warnings {
-        result.warn(warning.clone());
+        result.add_warning(warning.clone());
     }
     for warning in crate::recovery::old_cloudinit_warnings(plan, q.view) {
-        result.warn(warning);
+        result.add_warning(warning);
     }
     Ok(result)
 }

@@ -1,29 +1,29 @@
-//! Does every filesystem keep a metadata server? An active one on the node needs a standby elsewhere.
+//! Checks that every CephFS filesystem keeps a metadata server. An active one on the node needs a standby elsewhere.
 
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 
-use super::question::{CheckResult, Question};
-use crate::view::nowhere;
+use super::context::{CheckContext, CheckResult};
+use crate::view::unknown_daemon_host;
 
-pub(super) fn check(q: &Question) -> Check {
+pub(super) fn check_metadata_servers(q: &CheckContext) -> VerdictCheck {
     let name = CheckName::Mds;
     if !q.view.has_ceph() {
         return q.not_applicable(name, "declared: no Ceph on the members");
     }
-    if q.view.ceph().is_ok_and(|ceph| ceph.mds.is_empty()) {
+    if q.view.ceph_status().is_ok_and(|ceph| ceph.mds.is_empty()) {
         return q.not_applicable(name, "Ceph has no filesystem");
     }
-    q.answer(name, &q.view.seen.ceph, find(q))
+    q.finish_check(name, &q.view.seen.ceph, evaluate_metadata_servers(q))
 }
 
-/// One whose machine is unknown is counted here if it serves, and not counted elsewhere if it stands by.
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph()?;
+/// A metadata server whose machine is unknown is assumed to be on this node.
+fn evaluate_metadata_servers(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = q.view.ceph_status()?;
     let (mut here, mut standing_by, mut unknown) = (Vec::new(), 0, Vec::new());
     for mds in &ceph.mds {
-        let leaves = q.view.leaves(&format!("mds.{}", mds.name), q.node)?;
+        let leaves = q.view.daemon_stops_with_node(&format!("mds.{}", mds.name), q.node)?;
         if leaves.is_none() {
             unknown.push(&mds.name);
         }
@@ -35,13 +35,13 @@ fn find(q: &Question) -> Result<CheckResult, Wait> {
     }
     let mut result = CheckResult::new(format!(
         "{} active on it, {} elsewhere",
-        count(here.len(), "metadata server"),
-        count(standing_by, "standby")
+        format_count(here.len(), "metadata server"),
+        format_count(standing_by, "standby")
     ));
     if here.len() > standing_by {
-        result.block(match unknown.as_slice() {
+        result.add_blocker(match unknown.as_slice() {
             [] => Wait::NoStandbyMds { filesystems: here.into_iter().collect() },
-            some => nowhere("metadata server", some),
+            some => unknown_daemon_host("metadata server", some),
         });
     }
     Ok(result)

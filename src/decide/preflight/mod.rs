@@ -1,4 +1,5 @@
-//! "May this node leave now, yes or no, and why." One file per question. Unknown is no.
+//! The verdict: whether a node may leave service, and why. Each check has its own file. An unknown fact counts as a
+//! refusal.
 
 mod alarms;
 mod budgets;
@@ -7,82 +8,82 @@ mod ceph_flags;
 mod ceph_health;
 mod ceph_versions;
 mod channel;
+mod context;
+mod foreign_moves;
 mod guests;
 mod ha;
 mod in_place;
-mod itself;
 mod locks;
 mod mds;
-mod movers;
 mod n_plus_one;
 mod neighbours;
 mod ok_to_stop;
+mod own_host;
 mod privileges;
 mod processors;
-mod question;
 mod quorum;
 mod recoverability;
 mod redundancy;
 mod storage;
 mod window;
 
-pub use budgets::holding;
+pub use budgets::blocking_budgets;
 pub use channel::channels_on;
-pub(super) use in_place::judge as judge_in_place;
+use context::CheckContext;
+pub(super) use in_place::judge_in_place;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
 use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::Wait;
-pub use privileges::NEEDED as NEEDED_PRIVILEGES;
-use question::Question;
-pub(super) use window::{Hour, hour, only_the_hour, outside};
+pub use privileges::REQUIRED_PRIVILEGES;
+pub(super) use window::{WindowOpen, find_open_window, is_only_window_closed, next_window_wait};
 
-use super::plan::{Planned, plan};
-use super::view::View;
+use super::plan::{PlanWithProblems, plan_drain};
+use super::view::DecisionView;
 
-/// Answers every question about `node`, and gives the plan that goes with the answer.
-pub fn judge(
+/// Runs every check for `node`, and returns the verdict with its plan.
+pub fn verdict_and_plan(
     node: &NodeName,
     case: Option<&Case>,
     policy: &Policy,
-    view: &View,
-) -> (Verdict, Result<Planned, Wait>) {
-    let question = Question { node, case, view, planned: plan(node, case, policy, view) };
+    view: &DecisionView,
+) -> (Verdict, Result<PlanWithProblems, Wait>) {
+    let question = CheckContext { node, case, view, planned: plan_drain(node, case, policy, view) };
     let mut checks = vec![
-        quorum::check(&question),
-        budgets::check(&question),
-        privileges::check(&question),
-        alarms::check(&question),
-        ha::check(&question),
-        ha::candidates(&question),
-        guests::check(&question),
-        locks::check(&question),
-        capacity::check(&question),
-        n_plus_one::check(&question),
-        ceph_health::check(&question),
-        ceph_flags::check(&question),
-        ok_to_stop::check(&question),
-        redundancy::check(&question),
-        ceph_versions::check(&question),
-        mds::check(&question),
-        processors::check(&question),
-        movers::check(&question),
-        neighbours::check(&question),
-        itself::check(&question, policy),
+        quorum::check_quorum(&question),
+        budgets::check_budgets(&question),
+        privileges::check_privileges(&question),
+        alarms::check_alarms(&question),
+        ha::check_ha(&question),
+        ha::check_ha_candidates(&question),
+        guests::check_guests(&question),
+        locks::check_locks(&question),
+        capacity::check_capacity(&question),
+        n_plus_one::check_n_plus_one(&question),
+        ceph_health::check_ceph_health(&question),
+        ceph_flags::check_ceph_flags(&question),
+        ok_to_stop::check_ok_to_stop(&question),
+        redundancy::check_redundancy(&question),
+        ceph_versions::check_ceph_versions(&question),
+        mds::check_metadata_servers(&question),
+        processors::check_processors(&question),
+        foreign_moves::check_foreign_moves(&question),
+        neighbours::check_neighbours(&question),
+        own_host::check_own_host(&question, policy),
     ];
-    checks.extend(storage::check(&question));
-    checks.extend(channel::check(&question));
-    let (recoverability, cards) = recoverability::check(&question);
+    checks.extend(storage::check_served_storage(&question));
+    checks.extend(channel::check_channels(&question));
+    let (recoverability, cards) = recoverability::check_recoverability(&question);
     checks.push(recoverability);
-    checks.push(window::check(&question, Ok(policy)));
+    checks.push(window::check_window(&question, Ok(policy)));
     let verdict = Verdict { node: node.clone(), at: view.now, checks, cards };
     let planned = question.planned.map(|mut planned| {
         planned.plan.warnings = verdict.warnings().filter(|wait| !wait.passing()).cloned().collect();
         planned
             .plan
             .warnings
-            .extend(case.and_then(|case| super::resolve::unknown_domain::warning(case, view)));
+            .extend(case.and_then(|case| super::resolve::unknown_domain::unknown_domain_warning(case, view)));
         planned
     });
     (verdict, planned)

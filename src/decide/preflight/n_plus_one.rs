@@ -1,30 +1,31 @@
-//! With the node out, does the cluster survive the loss of any one more? A three-node cluster cannot; that is a warning.
+//! Checks that the cluster survives the loss of any one more node while this one is out. A three-node cluster cannot,
+//! so by default this is only a warning.
 
 use pitlane_model::rules::NPlusOne;
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 
-use super::question::{CheckResult, Question};
+use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check(q: &Question) -> Check {
+pub(super) fn check_n_plus_one(q: &CheckContext) -> VerdictCheck {
     if q.view.rules.packing.n_plus_one == NPlusOne::Off {
         return q.not_applicable(CheckName::NPlusOne, "switched off in the configuration");
     }
-    q.answer(CheckName::NPlusOne, &q.view.seen.pve.first, find(q))
+    q.finish_check(CheckName::NPlusOne, &q.view.seen.pve.first, evaluate_n_plus_one(q))
 }
 
-/// The planner looked at it when it made the plan: only HA's guests count, because only HA starts guests by itself.
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let planned = q.planned()?;
-    let (open, _) = crate::live::rooms(q.node, q.view)?;
+/// Reports the planner's N+1 result. Only HA guests count, because only HA restarts guests automatically.
+fn evaluate_n_plus_one(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = q.plan_result()?;
+    let (open, _) = crate::live::target_rooms(q.node, q.view)?;
     let mut result =
-        CheckResult::new(format!("the loss of each of {} looked at", count(open.len(), "other node")));
+        CheckResult::new(format!("the loss of each of {} looked at", format_count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {
         let no_spare = Wait::NoSpareFor { lost: lost.clone(), guests: guests.clone() };
         match q.view.rules.packing.n_plus_one {
-            NPlusOne::Required => result.block(no_spare),
-            _ => result.warn(no_spare),
+            NPlusOne::Required => result.add_blocker(no_spare),
+            _ => result.add_warning(no_spare),
         }
     }
     Ok(result)

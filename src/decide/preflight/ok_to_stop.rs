@@ -1,58 +1,58 @@
-//! Do all placement groups stay available when all OSDs of the host stop together? One joint question: asked one by
-//! one they may all pass and fail together.
+//! Checks that all placement groups stay available when all OSDs of the host stop. Ceph is asked about them together,
+//! because each may pass alone while the set fails.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::{CephView, OkToStop, Osd};
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
-use super::question::{CheckResult, Question};
+use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check(q: &Question) -> Check {
+pub(super) fn check_ok_to_stop(q: &CheckContext) -> VerdictCheck {
     let name = CheckName::OkToStop;
     if !q.view.has_ceph() {
         return q.not_applicable(name, "declared: no Ceph on the members");
     }
-    match q.view.host(q.node) {
+    match q.view.crush_host(q.node) {
         Ok(None) => q.not_applicable(name, "the node carries no OSD"),
         Ok(Some(host)) => match q.view.seen.ok_to_stop.get(host) {
-            Some(seen) => q.answer(name, seen, find(q)),
-            None => q.answer(name, &q.view.seen.ceph, find(q)),
+            Some(seen) => q.finish_check(name, seen, evaluate_host_ok_to_stop(q)),
+            None => q.finish_check(name, &q.view.seen.ceph, evaluate_host_ok_to_stop(q)),
         },
-        Err(_) => q.answer(name, &q.view.seen.ceph, find(q)),
+        Err(_) => q.finish_check(name, &q.view.seen.ceph, evaluate_host_ok_to_stop(q)),
     }
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph()?;
-    let Some(host) = q.view.host(q.node)? else {
+fn evaluate_host_ok_to_stop(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = q.view.ceph_status()?;
+    let Some(host) = q.view.crush_host(q.node)? else {
         return Err(Wait::HostUnknown { node: q.node.clone() });
     };
-    let stop = q.view.ok_to_stop(host)?;
-    let osds: BTreeSet<OsdId> = ceph.osds_of(host).map(|(id, _)| *id).collect();
+    let stop = q.view.host_ok_to_stop(host)?;
+    let osds: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     let mut result = CheckResult::new(format!(
         "{} OSDs together, {} placement groups stay available",
         stop.asked.len(),
         stop.ok_pgs
     ));
-    // It is asked together with what others of ours took out.
+    // The query may also include the OSDs that other cases have taken out.
     if !osds.is_subset(&stop.asked) {
-        // The tree changed between the two answers: the yes is about other OSDs.
-        result.block(Wait::HostUnknown { node: q.node.clone() });
+        // The CRUSH tree changed between the two queries, so Ceph's answer is about other OSDs.
+        result.add_blocker(Wait::HostUnknown { node: q.node.clone() });
     }
     if !stop.ok {
-        result.block(Wait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
-    } else if counted_nothing(&osds, stop, ceph) {
-        result.block(Wait::EmptyAnswer { host: host.clone() });
+        result.add_blocker(Wait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
+    } else if is_suspiciously_empty(&osds, stop, ceph) {
+        result.add_blocker(Wait::EmptyAnswer { host: host.clone() });
     }
     Ok(result)
 }
 
-/// "Yes", and no placement group was counted although these OSDs should hold some. Ceph says the same of OSDs that are down
-/// already. New and emptied ones hold nothing, and their host is the safest to leave.
-pub(super) fn counted_nothing(osds: &BTreeSet<OsdId>, answer: &OkToStop, ceph: &CephView) -> bool {
+/// Whether Ceph said yes without counting any placement group, although these OSDs should hold some. It does that for
+/// OSDs that are already down. New and emptied OSDs hold none, so that answer is fine for them.
+pub(super) fn is_suspiciously_empty(osds: &BTreeSet<OsdId>, answer: &OkToStop, ceph: &CephView) -> bool {
     let clean = ceph.unclean_pgs().is_empty();
     let should_hold = |id: &OsdId| {
         let out = |osd: &Osd| !osd.r#in && clean || osd.up && answer.empty;

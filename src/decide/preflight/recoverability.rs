@@ -1,36 +1,36 @@
-//! If the node, or what lies under its guests, were lost now: what could be brought back? A guest without a good backup
-//! elsewhere is a warning before the drain, and a no where the configuration asks for one.
+//! Checks what could be recovered if the node, or its guests' storage, were lost. A guest without a good backup
+//! elsewhere causes a warning, or a refusal if the configuration requires backups.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{Card, LastBackup, ReplicaState};
-use pitlane_model::rules::Required;
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::recovery::{LastBackup, RecoverabilityCard, ReplicaState};
+use pitlane_model::rules::BackupRequired;
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{BackupLack, ReplicationIllness, Wait};
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 
-use super::question::{CheckResult, Question};
-use crate::recovery::verdict::cards;
+use super::context::{CheckContext, CheckResult};
+use crate::recovery::verdict::verdict_cards;
 
-/// The answer, and the cards that it was read from.
-pub(super) fn check(q: &Question) -> (Check, Vec<Card>) {
-    let cards = cards(q.node, q.view);
-    let result = cards.as_ref().map_err(Wait::clone).map(|cards| find(q, cards));
+/// Returns the check, and the cards that it is based on.
+pub(super) fn check_recoverability(q: &CheckContext) -> (VerdictCheck, Vec<RecoverabilityCard>) {
+    let cards = verdict_cards(q.node, q.view);
+    let result = cards.as_ref().map_err(Wait::clone).map(|cards| evaluate_recoverability(q, cards));
     let source = q.view.seen.surveys.get(q.node).map(|survey| &survey.stores);
     let check = match source {
-        Some(stores) => q.answer(CheckName::Recoverability, stores, result),
-        None => q.answer(CheckName::Recoverability, &q.view.seen.pve.first, result),
+        Some(stores) => q.finish_check(CheckName::Recoverability, stores, result),
+        None => q.finish_check(CheckName::Recoverability, &q.view.seen.pve.first, result),
     };
     (check, cards.unwrap_or_default())
 }
 
-fn find(q: &Question, cards: &[Card]) -> CheckResult {
+fn evaluate_recoverability(q: &CheckContext, cards: &[RecoverabilityCard]) -> CheckResult {
     let good = cards.iter().filter(|card| matches!(card.backup, LastBackup::Good { .. })).count();
     let replicated = cards.iter().filter(|card| !card.replicas.is_empty()).count();
     let mut result = CheckResult::new(format!(
         "{good} of {} with a good backup elsewhere, {replicated} replicated",
-        count(cards.len(), "guest")
+        format_count(cards.len(), "guest")
     ));
     let mut lacking: BTreeMap<BackupLack, Vec<GuestId>> = BTreeMap::new();
     let mut ill: BTreeMap<ReplicationIllness, Vec<GuestId>> = BTreeMap::new();
@@ -53,30 +53,30 @@ fn find(q: &Question, cards: &[Card]) -> CheckResult {
             lacking.entry(lack).or_default().push(card.guest);
         }
         replicas_unseen = replicas_unseen.or(card.replicas_unseen.as_ref());
-        let illness = card.replicas.iter().find_map(|replica| match replica.state {
+        let problem = card.replicas.iter().find_map(|replica| match replica.state {
             ReplicaState::Current => None,
             ReplicaState::Failing { .. } => Some(ReplicationIllness::Failing),
             ReplicaState::Late => Some(ReplicationIllness::Late),
             ReplicaState::Disabled | ReplicaState::Never => Some(ReplicationIllness::Off),
         });
-        if let Some(illness) = illness {
-            ill.entry(illness).or_default().push(card.guest);
+        if let Some(problem) = problem {
+            ill.entry(problem).or_default().push(card.guest);
         }
     }
-    let required = q.view.rules.limits.recovery.required == Required::Yes;
-    let mut report = |wait: Wait| if required { result.block(wait) } else { result.warn(wait) };
+    let required = q.view.rules.limits.recovery.required == BackupRequired::Yes;
+    let mut report = |wait: Wait| if required { result.add_blocker(wait) } else { result.add_warning(wait) };
     if let Some((why, unanswered)) = unseen {
         report(Wait::BackupsUnseen { why: why.clone(), unanswered });
     }
     for (lack, guests) in lacking {
         report(Wait::NoGoodBackup { guests, lack });
     }
-    // A replica is no backup: it follows every mistake. So it never blocks, and never stands in for one.
+    // A replica is no backup, because it copies every mistake. So it never blocks a drain and never replaces a backup.
     if let Some(why) = replicas_unseen {
-        result.warn(Wait::ReplicationUnseen { why: why.clone() });
+        result.add_warning(Wait::ReplicationUnseen { why: why.clone() });
     }
     for (ill, guests) in ill {
-        result.warn(Wait::ReplicationIll { guests, ill });
+        result.add_warning(Wait::ReplicationIll { guests, ill });
     }
     result
 }

@@ -1,37 +1,38 @@
-//! How many copies of each pool stay while the host is down? ok-to-stop says yes with the last copy left; we do not.
+//! Checks how many copies of each pool remain while the host is down. Ceph's ok-to-stop passes with only the last copy
+//! left; this check warns about that.
 
-use pitlane_model::observed::Pool;
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::observed::CephPool;
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::question::{CheckResult, Question};
-use crate::cluster_needs::ceph::{copies_after_leaving, last};
+use super::context::{CheckContext, CheckResult};
+use crate::cluster_needs::ceph::{copies_after_leaving, min_copies_for_data};
 
-pub(super) fn check(q: &Question) -> Check {
+pub(super) fn check_redundancy(q: &CheckContext) -> VerdictCheck {
     let name = CheckName::Redundancy;
     if !q.view.has_ceph() {
         return q.not_applicable(name, "declared: no Ceph on the members");
     }
-    if q.view.host(q.node).is_ok_and(|host| host.is_none()) {
+    if q.view.crush_host(q.node).is_ok_and(|host| host.is_none()) {
         return q.not_applicable(name, "the node carries no OSD");
     }
-    q.answer(name, &q.view.seen.ceph, find(q))
+    q.finish_check(name, &q.view.seen.ceph, evaluate_redundancy(q))
 }
 
-fn find(q: &Question) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph()?;
-    let host = q.view.host(q.node)?;
-    let left = |pool: &Pool| copies_after_leaving(ceph, pool, host);
-    let mut result = CheckResult::new(list(
+fn evaluate_redundancy(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = q.view.ceph_status()?;
+    let host = q.view.crush_host(q.node)?;
+    let left = |pool: &CephPool| copies_after_leaving(ceph, pool, host);
+    let mut result = CheckResult::new(format_list(
         ceph.pools.iter().map(|pool| format!("{} keeps {} of {} copies", pool.name, left(pool), pool.size)),
     ));
     for pool in &ceph.pools {
         let have = left(pool);
         if have < pool.min_size {
-            result.block(Wait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size });
-        } else if have <= last(pool) || have == pool.min_size {
-            result.warn(Wait::NoSpareCopy { pool: pool.name.clone(), have });
+            result.add_blocker(Wait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size });
+        } else if have <= min_copies_for_data(pool) || have == pool.min_size {
+            result.add_warning(Wait::NoSpareCopy { pool: pool.name.clone(), have });
         }
     }
     Ok(result)

@@ -1,155 +1,164 @@
-//! Is this an hour at which the policy lets work begin, and is it open for as long as the drain takes?
+//! Checks that the policy's calendar allows work to begin, and stays open for as long as the drain takes.
 //!
-//! Asked before a node leaves or disks are served, and never again: what runs goes on when the window closes, and giving
-//! back, calling off, telling and paging wait for no hour. Asked anew each turn, so a clock that is set, or a calendar that is
-//! read again, counts from then on.
+//! The calendar matters only before a drain or a service in place begins. Running work continues when the window
+//! closes, and returning, cancelling and notifying never wait for it. It is evaluated in every turn, so a changed clock
+//! or calendar applies at once.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::alert::Episode;
-use pitlane_model::calendar::{Calendar, FAR_DAYS, Shut, Span};
+use pitlane_model::alert::AlertEpisode;
+use pitlane_model::calendar::{Calendar, CalendarClosure, FAR_DAYS, OpenSpan};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::PolicyName;
 use pitlane_model::rules::Policy;
 use pitlane_model::seen::Seen;
-use pitlane_model::time::{Period, Time, age};
-use pitlane_model::verdict::{Check, CheckName};
+use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
-use super::question::{CheckResult, Question};
-use crate::faults::believed;
-use crate::time_box::clock_agrees;
-use crate::view::View;
+use super::context::{CheckContext, CheckResult};
+use crate::faults::fault_confirmation;
+use crate::time_box::is_clock_trusted;
+use crate::view::DecisionView;
 
-/// `own`: the policy of the case, or of the drain that is asked about.
-pub(super) fn check(q: &Question, own: Result<&Policy, Wait>) -> Check {
+/// `own` is the policy of the case, or of the drain that is being asked about.
+pub(super) fn check_window(q: &CheckContext, own: Result<&Policy, Wait>) -> VerdictCheck {
     let own = match own {
         Ok(own) => own,
-        Err(gone) => return q.answer(CheckName::Window, &Seen::<()>::NotAsked, Err(gone)),
+        Err(gone) => return q.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(gone)),
     };
     if q.case.is_some_and(|case| !matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })) {
         return q.not_applicable(CheckName::Window, "the work has begun");
     }
     let forecast = q.planned.as_ref().ok().and_then(|planned| planned.plan.forecast);
     let needs = Duration::from_secs(forecast.map_or(0, |forecast| forecast.secs));
-    match hour(q.case, own, needs, q.view) {
-        Ok(Hour { calendar: None, policy }) => {
+    match find_open_window(q.case, own, needs, q.view) {
+        Ok(WindowOpen { calendar: None, policy }) => {
             let reading = format!("the policy {policy} lets work begin at any hour");
             q.not_applicable(CheckName::Window, &reading)
         }
-        Ok(Hour { calendar: Some(calendar), .. }) => q.answer(
+        Ok(WindowOpen { calendar: Some(calendar), .. }) => q.finish_check(
             CheckName::Window,
             &Seen::<()>::NotAsked,
-            Ok(CheckResult::new(reading(&calendar, q.view.now))),
+            Ok(CheckResult::new(describe_window(&calendar, q.view.now))),
         ),
-        Err(Closed { calendar: Some(calendar), wait }) => {
-            let mut result = CheckResult::new(reading(&calendar, q.view.now));
-            result.block(wait);
-            q.answer(CheckName::Window, &Seen::<()>::NotAsked, Ok(result))
+        Err(WindowClosed { calendar: Some(calendar), wait }) => {
+            let mut result = CheckResult::new(describe_window(&calendar, q.view.now));
+            result.add_blocker(wait);
+            q.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Ok(result))
         }
-        Err(Closed { calendar: None, wait }) => q.answer(CheckName::Window, &Seen::<()>::NotAsked, Err(wait)),
+        Err(WindowClosed { calendar: None, wait }) => {
+            q.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(wait))
+        }
     }
 }
 
-/// How long it stays as it is: true of this turn only, so no part of a reason.
-fn reading(calendar: &Calendar, now: Time) -> String {
+/// Says how long the window stays open or closed. That changes in every turn, so it is not part of a reason.
+fn describe_window(calendar: &Calendar, now: Time) -> String {
     let name = &calendar.name;
-    let left = |then: Time| Period::secs(age(then, now).as_secs());
-    match calendar.first(now, |_| true) {
+    let left = |then: Time| Period::secs(age_at(then, now).as_secs());
+    match calendar.find_open_span(now, |_| true) {
         None => format!("{name} is closed"),
-        Some(Span { opens, .. }) if opens > now => format!("{name} is closed for another {}", left(opens)),
-        Some(Span { closes: Some(closes), .. }) => {
-            format!("{name} is open for another {}, until {}", left(closes), calendar.moment(closes))
+        Some(OpenSpan { opens, .. }) if opens > now => format!("{name} is closed for another {}", left(opens)),
+        Some(OpenSpan { closes: Some(closes), .. }) => {
+            format!("{name} is open for another {}, until {}", left(closes), calendar.local_moment(closes))
         }
-        Some(Span { closes: None, .. }) => {
+        Some(OpenSpan { closes: None, .. }) => {
             format!("{name} is open, and does not close within {FAR_DAYS} days")
         }
     }
 }
 
-/// Nothing but the hour stands in the way: a plan can be shown and agreed to, and begins when it opens.
-pub(crate) fn only_the_hour(reasons: &[Wait]) -> bool {
+/// Whether the calendar is the only obstacle. The plan can then be shown and approved, and begins when the window
+/// opens.
+pub(crate) fn is_only_window_closed(reasons: &[Wait]) -> bool {
     let hour = |wait: &Wait| matches!(wait, Wait::OutsideWindow { .. });
     !reasons.is_empty() && reasons.iter().all(hour)
 }
 
-/// Work may begin now: because this policy names no calendar, or because its calendar is open.
+/// Permission to begin work, because this policy has no calendar or its calendar is open.
 #[derive(Clone, Debug)]
-pub(crate) struct Hour {
+pub(crate) struct WindowOpen {
     pub policy: PolicyName,
     calendar: Option<Calendar>,
 }
 
-/// It may not.
+/// Why the calendars do not allow work to begin.
 #[derive(Clone, Debug)]
-pub(crate) struct Closed {
+pub(crate) struct WindowClosed {
     pub wait: Wait,
-    /// `None`: the hour is unknown.
+    /// `None` if the current time is in doubt.
     calendar: Option<Box<Calendar>>,
 }
 
-/// May work that takes so long begin at this hour? The most urgent of what is wrong with the node speaks: a fan that only
-/// warns waits for no hour that a fan which is critical need not wait for.
+/// Checks whether work that takes `needs` may begin at this time. The most permissive policy among the node's faults
+/// applies, so a critical fan alarm is not delayed by the calendar of a fan warning.
 ///
 /// # Errors
-/// It may not; and when it may, as far as the calendars say.
-pub(crate) fn hour(case: Option<&Case>, own: &Policy, needs: Duration, view: &View) -> Result<Hour, Closed> {
-    let mut speaking = vec![own];
-    speaking.extend(case.into_iter().flat_map(|case| others(case, own, view)));
-    if let Some(policy) = speaking.iter().find(|policy| policy.respond.when.is_none()) {
-        return Ok(Hour { policy: policy.name.clone(), calendar: None });
+/// It may not begin; the error says when it may, if the calendars tell.
+pub(crate) fn find_open_window(
+    case: Option<&Case>,
+    own: &Policy,
+    needs: Duration,
+    view: &DecisionView,
+) -> Result<WindowOpen, WindowClosed> {
+    let mut applicable = vec![own];
+    applicable.extend(case.into_iter().flat_map(|case| other_applicable_policies(case, own, view)));
+    if let Some(policy) = applicable.iter().find(|policy| policy.respond.when.is_none()) {
+        return Ok(WindowOpen { policy: policy.name.clone(), calendar: None });
     }
-    let unsure = Closed { wait: Wait::ClockUnsure, calendar: None };
-    if !clock_agrees(view) {
+    let unsure = WindowClosed { wait: Wait::ClockUnsure, calendar: None };
+    if !is_clock_trusted(view) {
         return Err(unsure);
     }
-    let mut soonest: Option<(Time, Closed)> = None;
-    for policy in speaking {
+    let mut soonest: Option<(Time, WindowClosed)> = None;
+    for policy in applicable {
         let Some(calendar) = &policy.respond.when else { continue };
-        match outside(calendar, needs, view.now) {
-            None => return Ok(Hour { policy: policy.name.clone(), calendar: Some(calendar.clone()) }),
+        match next_window_wait(calendar, needs, view.now) {
+            None => return Ok(WindowOpen { policy: policy.name.clone(), calendar: Some(calendar.clone()) }),
             Some((opens, wait)) if soonest.as_ref().is_none_or(|(sooner, _)| opens < *sooner) => {
-                soonest = Some((opens, Closed { wait, calendar: Some(Box::new(calendar.clone())) }));
+                soonest = Some((opens, WindowClosed { wait, calendar: Some(Box::new(calendar.clone())) }));
             }
             Some(_) => {}
         }
     }
-    // There is at least one calendar: a policy without one has returned above.
+    // `soonest` is always set here, because a policy without a calendar has returned above.
     Err(soonest.map_or(unsure, |(_, closed)| closed))
 }
 
-/// Why work that takes so long may not begin by this calendar, and from when on it may. `None`: it may.
-pub(crate) fn outside(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
-    let fits = calendar.first(now, |span| span.lasts() >= needs).map(|span| span.opens);
+/// From when this calendar allows work that takes `needs`, and the wait until then. `None` if it may begin at once.
+pub(crate) fn next_window_wait(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
+    let fits = calendar.find_open_span(now, |span| span.duration() >= needs).map(|span| span.opens);
     if fits == Some(now) {
         return None;
     }
-    // The length is given as a reason only where it makes a difference.
-    let short = calendar.opens_at(now) != fits;
-    let shut = Shut {
+    // Mention the work's duration only if it makes a difference.
+    let short = calendar.next_opening(now) != fits;
+    let shut = CalendarClosure {
         calendar: calendar.name.clone(),
-        opens: fits.map(|at| calendar.moment(at)),
+        opens: fits.map(|at| calendar.local_moment(at)),
         needs: short.then(|| Period::secs(needs.as_secs())),
-        why: calendar.why_closed(now).map(str::to_owned),
+        why: calendar.closure_reason(now).map(str::to_owned),
     };
     Some((fits.unwrap_or(Time::MAX), Wait::OutsideWindow { shut }))
 }
 
-/// Policies of other faults of the case that are believed by themselves and want the same of the node, no less freely.
-fn others<'a>(case: &Case, own: &Policy, view: &View<'a>) -> Vec<&'a Policy> {
-    // A fault that cannot be placed now allows no earlier hour.
-    let faults = case.faults.iter().filter_map(|key| view.fault(key).ok().flatten());
+/// The policies of the case's other faults that are confirmed on their own, ask for the same action, and have a mode
+/// that is at least as automatic.
+fn other_applicable_policies<'a>(case: &Case, own: &Policy, view: &DecisionView<'a>) -> Vec<&'a Policy> {
+    // A fault that cannot be determined in this turn does not allow an earlier start.
+    let faults = case.faults.iter().filter_map(|key| view.find_fault(key).ok().flatten());
     let mut found: Vec<&'a Policy> = Vec::new();
     for fault in faults {
-        for (policy, theirs) in by_policy(fault, view) {
+        for (policy, theirs) in split_by_policy(fault, view) {
             let alike = policy.name != own.name
                 && policy.class == fault.key.class
                 && policy.respond.action == own.respond.action
-                && view.rules.mode_of(policy) >= view.rules.mode_of(own)
+                && view.rules.effective_mode(policy) >= view.rules.effective_mode(own)
                 && crate::resolve::unknown_domain::is_confirmed_by_own_alerts(&theirs, view);
-            if alike && theirs.fires() && believed(&theirs, policy, view.now).is_some() {
+            if alike && theirs.is_firing() && fault_confirmation(&theirs, policy, view.now).is_some() {
                 found.push(policy);
             }
         }
@@ -157,12 +166,12 @@ fn others<'a>(case: &Case, own: &Policy, view: &View<'a>) -> Vec<&'a Policy> {
     found
 }
 
-/// The fault as each policy would have it that takes some of its alerts, in the order of the policies.
-fn by_policy<'a>(fault: &Fault, view: &View<'a>) -> impl Iterator<Item = (&'a Policy, Fault)> {
+/// Splits a fault's episodes by the policy that matches them, in the order of the policies.
+fn split_by_policy<'a>(fault: &Fault, view: &DecisionView<'a>) -> impl Iterator<Item = (&'a Policy, Fault)> {
     let policies = &view.rules.policies;
-    let mut taken: BTreeMap<usize, Vec<Episode>> = BTreeMap::new();
+    let mut taken: BTreeMap<usize, Vec<AlertEpisode>> = BTreeMap::new();
     for episode in &fault.episodes {
-        if let Some(at) = policies.iter().position(|policy| policy.wants(&episode.labels)) {
+        if let Some(at) = policies.iter().position(|policy| policy.matches_alert(&episode.labels)) {
             taken.entry(at).or_default().push(episode.clone());
         }
     }

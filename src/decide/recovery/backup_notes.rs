@@ -1,9 +1,10 @@
-//! Whom the notes of a backup name. A job fills them from its template, by default `{{guestname}}`; people write free text.
+//! Determines which guest a backup's notes name. A backup job fills them from its template, by default `{{guestname}}`;
+//! people write free text.
 
 use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Named {
+pub enum NotesSubject {
     ThisGuest,
     AnotherGuest,
     Nobody,
@@ -11,26 +12,24 @@ pub enum Named {
 
 const GUEST_NAME: &str = "{{guestname}}";
 
-/// `names`: the guest's, present and former. `templates`: of the jobs that write to the backup's storage.
-pub fn whom(notes: &str, names: &[&str], templates: &BTreeSet<String>) -> Named {
+/// `names` are the guest's current and former names. `templates` come from the jobs that write to the backup's storage.
+pub fn subject_of_notes(notes: &str, names: &[&str], templates: &BTreeSet<String>) -> NotesSubject {
     let notes = notes.trim().to_lowercase();
-    let (naming, others): (Vec<_>, Vec<_>) = templates
-        .iter()
-        .map(|template| first_line(template))
-        .partition(|template| template.contains(GUEST_NAME));
+    let (naming, others): (Vec<_>, Vec<_>) =
+        templates.iter().map(|template| first_line(template)).partition(|template| template.contains(GUEST_NAME));
     let names_guest = |name: &&str| {
         let name = name.to_lowercase();
         contains_word(&notes, &name)
-            || naming.iter().any(|template| fits(&template.replace(GUEST_NAME, &name), &notes))
+            || naming.iter().any(|template| matches_template(&template.replace(GUEST_NAME, &name), &notes))
     };
     if names.iter().filter(|name| !name.is_empty()).any(names_guest) {
-        Named::ThisGuest
-    } else if notes.is_empty() || others.iter().any(|template| fits(template, &notes)) {
-        Named::Nobody
-    } else if naming.iter().any(|template| fits(template, &notes)) || !is_free_text(&notes) {
-        Named::AnotherGuest
+        NotesSubject::ThisGuest
+    } else if notes.is_empty() || others.iter().any(|template| matches_template(template, &notes)) {
+        NotesSubject::Nobody
+    } else if naming.iter().any(|template| matches_template(template, &notes)) || !is_free_text(&notes) {
+        NotesSubject::AnotherGuest
     } else {
-        Named::Nobody
+        NotesSubject::Nobody
     }
 }
 
@@ -49,8 +48,8 @@ fn contains_word(text: &str, word: &str) -> bool {
     })
 }
 
-/// Each `{{variable}}` of the template stands for one name.
-fn fits(template: &str, notes: &str) -> bool {
+/// Whether the notes match the template, where each `{{variable}}` stands for one name.
+fn matches_template(template: &str, notes: &str) -> bool {
     let mut parts = template.split("{{");
     let mut rests = BTreeSet::from_iter(notes.strip_prefix(parts.next().unwrap_or_default()));
     for part in parts {
@@ -65,7 +64,8 @@ fn fits(template: &str, notes: &str) -> bool {
     rests.contains("")
 }
 
-/// Several plain words or numbers, as in "before the upgrade to 9.1": no list, and nothing that looks like a host name.
+/// Whether the notes are several plain words or numbers, like "before the upgrade to 9.1", with no list and nothing
+/// like a host name.
 fn is_free_text(notes: &str) -> bool {
     let is_plain = |word: &str| {
         let word = word.trim_end_matches(['.', '!']);
@@ -76,7 +76,7 @@ fn is_free_text(notes: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::Named::{AnotherGuest, Nobody, ThisGuest};
+    use super::NotesSubject::{AnotherGuest, Nobody, ThisGuest};
     use super::*;
 
     #[test]
@@ -97,7 +97,7 @@ mod tests {
             (" ", None, Nobody),
         ] {
             let templates = template.into_iter().map(str::to_owned).collect();
-            assert_eq!(whom(notes, &["shop", "old-shop"], &templates), named, "{notes}");
+            assert_eq!(subject_of_notes(notes, &["shop", "old-shop"], &templates), named, "{notes}");
         }
     }
 }

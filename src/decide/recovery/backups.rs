@@ -1,21 +1,22 @@
-//! Which backup of a guest counts: the newest that is its own, finished, survives the fault, is not broken, and can be decrypted.
+//! Chooses a guest's backup: the newest that belongs to it, is complete, survives the failure, is not corrupt, and can
+//! be decrypted.
 //!
-//! Never a guess: what the token may not list is "not observable", with the privilege that is missing.
+//! Nothing is guessed: what the token may not list is reported as not observable, with the missing privilege.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Privileges, Store, storage_of};
+use pitlane_model::observed::{StorageDefinition, TokenPrivileges, storage_of};
 use pitlane_model::recovery::{BackupCopy, FoundBackup, LastBackup};
 use pitlane_model::rules::RecoveryLimits;
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::time::{Period, Time, age};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::{Period, Time, age_at};
 
-use super::ownership::{BackupOwner, Ownership};
+use super::ownership::{BackupOwner, BackupOwnership};
 
-/// A node with all its own storages, and these shared ones.
-pub struct Loss {
+/// What a failure takes away: a node with all its local storages, and the shared `storages`.
+pub struct LostResources {
     pub node: NodeName,
     /// Shared storages whose server is that node.
     pub served: BTreeSet<String>,
@@ -23,21 +24,21 @@ pub struct Loss {
 }
 
 pub struct BackupStores<'a> {
-    pub stores: &'a BTreeMap<String, Store>,
-    pub privileges: &'a Privileges,
+    pub stores: &'a BTreeMap<String, StorageDefinition>,
+    pub privileges: &'a TokenPrivileges,
     pub limits: &'a RecoveryLimits,
 }
 
-pub struct Choice<'c> {
+pub struct BackupChoice<'c> {
     pub best: Option<&'c BackupCopy>,
-    /// Why the best one may be another guest's.
+    /// Why the best backup may belong to another guest.
     pub doubt: Option<String>,
-    /// Newer than the best one; newest first.
-    pub passed_over: Vec<(&'c BackupCopy, Flaw)>,
+    /// The backups that are newer than the best one, newest first, with why each was skipped.
+    pub passed_over: Vec<(&'c BackupCopy, BackupFlaw)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Flaw {
+pub enum BackupFlaw {
     #[error("{0}")]
     OutOfReach(String),
     #[error("its verification failed")]
@@ -54,69 +55,62 @@ pub enum Flaw {
     Doubtful(String),
 }
 
-impl Choice<'_> {
-    /// For the guest's line in a plan.
-    pub fn notes(&self) -> Vec<String> {
-        let passed_over =
-            self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
+impl BackupChoice<'_> {
+    /// Notes on skipped and doubtful backups, for the guest's entry in a recovery plan.
+    pub fn plan_notes(&self) -> Vec<String> {
+        let passed_over = self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
         let doubt = self.best.zip(self.doubt.as_ref());
-        let doubt = doubt
-            .map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
+        let doubt = doubt.map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
         passed_over.chain(doubt).collect()
     }
 }
 
 impl BackupStores<'_> {
-    /// A verified backup that is young enough and lacks no disk goes before a newer one that is not verified. `veto`: the caller's own reasons.
-    pub fn choose<'c>(
+    /// Prefers a verified backup that is recent enough and has all disks to a newer unverified one. `veto` gives the
+    /// caller's own reasons to reject a backup.
+    pub fn choose_backup<'c>(
         &self,
         owner: &BackupOwner,
         copies: &'c [BackupCopy],
-        loss: &Loss,
+        loss: &LostResources,
         now: Time,
         veto: impl Fn(&BackupCopy) -> Option<String>,
-    ) -> Choice<'c> {
-        let mut all: Vec<_> =
-            copies.iter().map(|copy| (copy, self.flaw(owner, copy, loss, veto(copy)))).collect();
+    ) -> BackupChoice<'c> {
+        let mut all: Vec<_> = copies.iter().map(|copy| (copy, self.find_flaw(owner, copy, loss, veto(copy)))).collect();
         all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some()));
         let proven = |copy: &BackupCopy| {
-            let has_all_disks =
-                owner.guest.history.added_disks.values().all(|lacked_at| copy.backup.at > *lacked_at);
+            let has_all_disks = owner.guest.history.added_disks.values().all(|lacked_at| copy.backup.at > *lacked_at);
             has_all_disks
                 && copy.backup.verified == Some(true)
-                && found(copy, now).age <= self.limits.backup_max_age
+                && to_found_backup(copy, now).age <= self.limits.backup_max_age
         };
         let verified = all.iter().position(|(copy, flaw)| flaw.is_none() && proven(copy));
         let at = verified.or_else(|| all.iter().position(|(_, flaw)| flaw.is_none()));
-        let at = at.or_else(|| all.iter().position(|(_, flaw)| matches!(flaw, Some(Flaw::Doubtful(_)))));
+        let at = at.or_else(|| all.iter().position(|(_, flaw)| matches!(flaw, Some(BackupFlaw::Doubtful(_)))));
         let best = at.map(|at| all[at].0);
         let doubt = at.and_then(|at| match all[at].1.take() {
-            Some(Flaw::Doubtful(why)) => Some(why),
+            Some(BackupFlaw::Doubtful(why)) => Some(why),
             _ => None,
         });
         all.truncate(at.unwrap_or(all.len()));
-        Choice {
+        BackupChoice {
             best,
             doubt,
-            passed_over: all
-                .into_iter()
-                .map(|(copy, flaw)| (copy, flaw.unwrap_or(Flaw::Unverified)))
-                .collect(),
+            passed_over: all.into_iter().map(|(copy, flaw)| (copy, flaw.unwrap_or(BackupFlaw::Unverified))).collect(),
         }
     }
 
-    /// The choice as a card says it.
-    pub fn last_backup(&self, guest: GuestId, choice: &Choice, loss: &Loss, now: Time) -> LastBackup {
+    /// Summarises the choice for the guest's card.
+    pub fn last_backup(&self, guest: GuestId, choice: &BackupChoice, loss: &LostResources, now: Time) -> LastBackup {
         let unseen = |survives: bool| {
-            let names = self.stores.keys().filter(|name| self.risk(name, loss).is_none() == survives);
+            let names = self.stores.keys().filter(|name| self.shared_fate_reason(name, loss).is_none() == survives);
             names.into_iter().find_map(|name| {
                 let backups = &self.stores.get(name)?.backups;
-                let unanswered =
-                    matches!(backups, Seen::Unknown { why } if !matches!(why, Trouble::Refused(_)));
-                Some(LastBackup::Unseen { why: self.unseen(name, guest)?, unanswered })
+                let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
+                Some(LastBackup::Unseen { why: self.why_unlisted(name, guest)?, unanswered })
             })
         };
-        let best = choice.best.map(|copy| found(copy, now));
+        let best = choice.best.map(|copy| to_found_backup(copy, now));
         if let Some(found) = best.clone().filter(|found| found.age <= self.limits.backup_max_age) {
             return match choice.doubt.clone() {
                 None => LastBackup::Good { found },
@@ -126,73 +120,72 @@ impl BackupStores<'_> {
         let flawed = choice
             .passed_over
             .iter()
-            .filter(|(_, flaw)| matches!(flaw, Flaw::OutOfReach(_) | Flaw::Broken | Flaw::ForeignKey))
-            .min_by_key(|(_, flaw)| matches!(flaw, Flaw::OutOfReach(_)));
-        let hidden =
-            hidden_storages(self.privileges).map(|why| LastBackup::Unseen { why, unanswered: false });
+            .filter(|(_, flaw)| matches!(flaw, BackupFlaw::OutOfReach(_) | BackupFlaw::Broken | BackupFlaw::ForeignKey))
+            .min_by_key(|(_, flaw)| matches!(flaw, BackupFlaw::OutOfReach(_)));
+        let hidden = why_storages_hidden(self.privileges).map(|why| LastBackup::Unseen { why, unanswered: false });
         match (best, hidden.or_else(|| unseen(true)), flawed) {
-            // A younger one may be where we cannot look.
+            // A newer backup may exist on a storage that cannot be listed.
             (_, Some(unseen), _) => unseen,
             (Some(found), ..) => LastBackup::Old { found },
-            (.., Some((copy, Flaw::Broken))) => LastBackup::Broken { found: found(copy, now) },
-            (.., Some((copy, Flaw::ForeignKey))) => LastBackup::ForeignKey { found: found(copy, now) },
-            (.., Some((copy, flaw))) => LastBackup::AtRisk { found: found(copy, now), why: flaw.to_string() },
-            // What is hidden on a storage at risk counts for nothing, but "none" would be a lie.
+            (.., Some((copy, BackupFlaw::Broken))) => LastBackup::Broken { found: to_found_backup(copy, now) },
+            (.., Some((copy, BackupFlaw::ForeignKey))) => LastBackup::ForeignKey { found: to_found_backup(copy, now) },
+            (.., Some((copy, flaw))) => LastBackup::AtRisk { found: to_found_backup(copy, now), why: flaw.to_string() },
+            // A backup on an unlisted storage at risk would not count, but reporting "none" could be wrong.
             (.., None) => unseen(false).unwrap_or(LastBackup::Missing),
         }
     }
 
-    fn flaw(
+    fn find_flaw(
         &self,
         owner: &BackupOwner,
         copy: &BackupCopy,
-        loss: &Loss,
+        loss: &LostResources,
         veto: Option<String>,
-    ) -> Option<Flaw> {
+    ) -> Option<BackupFlaw> {
         let (store, backup) = (self.stores.get(&copy.store), &copy.backup);
         let key = store.and_then(|store| store.key.as_deref());
-        let doubt = match owner.ownership(backup, store) {
-            Ownership::Foreign(why) => return Some(Flaw::Foreign(why)),
-            Ownership::Doubtful(why) => Some(Flaw::Doubtful(why)),
-            Ownership::Own => None,
+        let doubt = match owner.classify_backup(backup, store) {
+            BackupOwnership::Foreign(why) => return Some(BackupFlaw::Foreign(why)),
+            BackupOwnership::Doubtful(why) => Some(BackupFlaw::Doubtful(why)),
+            BackupOwnership::Own => None,
         };
-        match self.risk(&copy.store, loss) {
-            _ if backup.is_unfinished() => Some(Flaw::Unfinished),
-            Some(why) => Some(Flaw::OutOfReach(why)),
-            None if backup.verified == Some(false) => Some(Flaw::Broken),
-            None if !decrypts(key, backup.key.as_deref()) => Some(Flaw::ForeignKey),
-            None => veto.map(Flaw::OutOfReach).or(doubt),
+        match self.shared_fate_reason(&copy.store, loss) {
+            _ if backup.is_unfinished() => Some(BackupFlaw::Unfinished),
+            Some(why) => Some(BackupFlaw::OutOfReach(why)),
+            None if backup.verified == Some(false) => Some(BackupFlaw::Broken),
+            None if !may_decrypt(key, backup.key.as_deref()) => Some(BackupFlaw::ForeignKey),
+            None => veto.map(BackupFlaw::OutOfReach).or(doubt),
         }
     }
 
     /// Why this storage may hold backups of the guest that are not listed.
-    pub fn unseen(&self, name: &str, guest: GuestId) -> Option<String> {
+    pub fn why_unlisted(&self, name: &str, guest: GuestId) -> Option<String> {
         match &self.stores.get(name)?.backups {
             Seen::NotAsked => None,
             Seen::Unknown { why } => Some(format!("{name}: {why}")),
-            Seen::Known { .. } => self.lacks(storage_of(name), guest),
+            Seen::Known { .. } => self.missing_privilege(storage_of(name), guest),
         }
     }
 
-    fn lacks(&self, storage: &str, guest: GuestId) -> Option<String> {
+    fn missing_privilege(&self, storage: &str, guest: GuestId) -> Option<String> {
         let (storage, vm) = (format!("/storage/{storage}"), format!("/vms/{guest}"));
-        let allows = |privilege, path: &str| self.privileges.allows(privilege, path);
+        let allows = |privilege, path: &str| self.privileges.has_privilege(privilege, path);
         if allows("Datastore.Allocate", &storage) {
             None
         } else if !allows("Datastore.AllocateSpace", &storage) {
             Some(format!("our token lacks Datastore.AllocateSpace on {storage}"))
         } else {
-            // The same text for all guests where it is missing for all.
+            // If the privilege is missing for all guests, name `/vms`, so that all get the same text.
             let path = if allows("VM.Backup", "/vms") { &vm } else { "/vms" };
             (!allows("VM.Backup", &vm)).then(|| format!("our token lacks VM.Backup on {path}"))
         }
     }
 
-    /// Why what lies on this storage is lost with the guest.
-    pub fn risk(&self, name: &str, loss: &Loss) -> Option<String> {
-        let (store, Loss { node, served, storages }) = (self.stores.get(name)?, loss);
+    /// Why this storage's content would be lost together with the guest.
+    pub fn shared_fate_reason(&self, name: &str, loss: &LostResources) -> Option<String> {
+        let (store, LostResources { node, served, storages }) = (self.stores.get(name)?, loss);
         if !store.shared {
-            return store.is_on(node).then(|| format!("that lies on {node} itself"));
+            return store.is_available_on(node).then(|| format!("that lies on {node} itself"));
         }
         if storages.contains(name) {
             return Some("the guest's disks lie there, too".to_owned());
@@ -201,14 +194,13 @@ impl BackupStores<'_> {
             return Some(format!("its server is {node} itself"));
         }
         let base = store.base.as_ref()?;
-        let shares =
-            |disk: &&String| self.stores.get(*disk).is_some_and(|other| other.base.as_ref() == Some(base));
+        let shares = |disk: &&String| self.stores.get(*disk).is_some_and(|other| other.base.as_ref() == Some(base));
         storages.iter().find(shares).map(|disk| format!("it is on {base}, like {disk} under the guest"))
     }
 }
 
-/// Both are fingerprints, perhaps shortened, or `1` where Proxmox knows none.
-fn decrypts(key: Option<&str>, encrypted_with: Option<&str>) -> bool {
+/// Each argument is a fingerprint, possibly shortened, or `1` if Proxmox does not know it.
+fn may_decrypt(key: Option<&str>, encrypted_with: Option<&str>) -> bool {
     match (key, encrypted_with) {
         (_, None) | (Some("1"), _) | (Some(_), Some("1")) => true,
         (None, Some(_)) => false,
@@ -216,15 +208,16 @@ fn decrypts(key: Option<&str>, encrypted_with: Option<&str>) -> bool {
     }
 }
 
-/// Storages that the token may not see are missing in the list, in silence; that some are listed proves nothing.
-pub fn hidden_storages(privileges: &Privileges) -> Option<String> {
+/// Why storages may be missing from the list. Proxmox silently omits those that the token may not see, so a non-empty
+/// list proves nothing.
+pub fn why_storages_hidden(privileges: &TokenPrivileges) -> Option<String> {
     let sees = ["Datastore.Audit", "Datastore.AllocateSpace"];
-    let sees_all = sees.iter().any(|privilege| privileges.allows(privilege, "/storage"));
+    let sees_all = sees.iter().any(|privilege| privileges.has_privilege(privilege, "/storage"));
     (!sees_all).then(|| "our token lacks Datastore.Audit on /storage".to_owned())
 }
 
-fn found(BackupCopy { store, backup }: &BackupCopy, now: Time) -> FoundBackup {
-    let age = Period::mins(age(now, backup.at).as_secs() / 60);
+fn to_found_backup(BackupCopy { store, backup }: &BackupCopy, now: Time) -> FoundBackup {
+    let age = Period::mins(age_at(now, backup.at).as_secs() / 60);
     FoundBackup { store: store.clone(), at: backup.at, age, bytes: backup.bytes, verified: backup.verified }
 }
 
@@ -236,11 +229,9 @@ mod tests {
     fn a_token_that_sees_one_storage_may_miss_the_one_with_the_backups() {
         let sees = |path: &str, privilege: &str| {
             let granted = [(path.to_owned(), [privilege.to_owned()].into())].into();
-            hidden_storages(&Privileges { granted }).is_none()
+            why_storages_hidden(&TokenPrivileges { granted }).is_none()
         };
-        assert!(
-            !sees("/storage/local", "Datastore.Audit") && !sees("/storage/local", "Datastore.AllocateSpace")
-        );
+        assert!(!sees("/storage/local", "Datastore.Audit") && !sees("/storage/local", "Datastore.AllocateSpace"));
         assert!(sees("/storage", "Datastore.Audit") && sees("/", "Datastore.AllocateSpace"));
     }
 
@@ -255,7 +246,7 @@ mod tests {
             (Some("aa:bb"), Some("aa:bc"), false),
             (None, Some("1"), false),
         ] {
-            assert_eq!(decrypts(key, used), fits, "{key:?} {used:?}");
+            assert_eq!(may_decrypt(key, used), fits, "{key:?} {used:?}");
         }
     }
 }

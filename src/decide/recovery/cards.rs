@@ -1,78 +1,78 @@
-//! The cards of a cluster: each guest's line in the plan for its node's death, with what is wrong with it.
+//! A cluster's recovery cards: each guest's entry in the plan for its node's failure, with the problems found.
 
 use std::cmp::Reverse;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{Colour, GuestCard, PlanLine};
-use pitlane_model::time::{Period, Time, age};
+use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore};
+use pitlane_model::time::{Period, Time, age_at};
 
-use super::facts::Facts;
-use super::findings::Subject;
-use super::rooms::Rooms;
-use super::ways::WayFinder;
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use super::findings::CardInputs;
+use super::restore_planner::RestorePlanner;
 use super::{forecast, plan};
 
-/// Of one node or of all, the most harmful first.
-pub fn of(only: Option<&NodeName>, facts: &Facts) -> Vec<GuestCard> {
-    let (rooms, mut cards) = (Rooms::new(facts), Vec::new());
+/// The cards of one node or of all nodes, the worst first.
+pub fn guest_cards(only: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
+    let (rooms, mut cards) = (RecoveryCapacity::new(facts), Vec::new());
     for node in facts.nodes.keys().filter(|node| only.is_none_or(|only| only == *node)) {
-        let plan = plan::on_paper(node, &rooms, facts);
-        let back = forecast::of(&plan, &[], plan.since, facts);
-        cards.extend(plan.lines.into_iter().map(|line| {
-            let back_in = back.get(&line.will.guest).map(|at| Period::whole_minutes(age(*at, plan.since)));
-            card(line, back_in, plan.since, &rooms, facts)
+        let plan = plan::hypothetical_outage(node, &rooms, facts);
+        let back = forecast::forecast_recovery(&plan, &[], plan.since, facts);
+        cards.extend(plan.lines.into_iter().map(|restore| {
+            let back_in =
+                back.get(&restore.recovery_info.guest).map(|at| Period::rounded_up_to_minutes(age_at(*at, plan.since)));
+            build_card(restore, back_in, plan.since, &rooms, facts)
         }));
     }
     cards.sort_by_key(|card| {
-        (
-            card.colour,
-            card.findings.first().map(|finding| finding.kind),
-            card.back_in.map(Reverse),
-            card.guest,
-        )
+        (card.colour, card.findings.first().map(|finding| finding.kind), card.back_in.map(Reverse), card.guest)
     });
     cards
 }
 
-fn card(
-    PlanLine { will, way, .. }: PlanLine,
-    back_in: Option<Period>,
+fn build_card(
+    GuestRestore { recovery_info, restore_plan, .. }: GuestRestore,
+    recovery_time: Option<Period>,
     at: Time,
-    rooms: &Rooms,
-    facts: &Facts,
+    capacity: &RecoveryCapacity,
+    facts: &RecoveryFacts,
 ) -> GuestCard {
-    let loss = facts.loss_of(&will.node, will.setup.storages());
-    let finder = WayFinder { will: &will, loss: &loss, at, failed: &[], rooms, facts };
-    let choice = finder.choice();
-    let backup = facts.stores().last_backup(will.guest, &choice, &loss, at);
+    let loss = facts.loss_of_node(&recovery_info.node, recovery_info.setup.disk_storages());
+    let finder = RestorePlanner { will: &recovery_info, loss: &loss, at, failed: &[], capacity, facts };
+    let choice = finder.choose_backup();
+    let backup = facts.backup_stores().last_backup(recovery_info.guest, &choice, &loss, at);
     let findings =
-        Subject { finder: &finder, way: &way, back_in, choice: &choice, backup: &backup }.findings();
-    // A new guest has until its first backup is due.
-    let new = will
+        CardInputs { finder: &finder, restore_plan: &restore_plan, recovery_time, choice: &choice, backup: &backup }
+            .findings();
+    // A new guest's card does not turn red before its first backup is due.
+    let new = recovery_info
         .created_at
-        .is_some_and(|created| age(at, created) < facts.view.rules.limits.recovery.backup_max_age.0);
+        .is_some_and(|created| age_at(at, created) < facts.view.rules.limits.recovery.backup_max_age.0);
     let colour = match findings.first() {
-        None => Colour::Green,
+        None => CardColour::Green,
         Some(worst)
-            if worst.kind.is_red() && will.runs && !new && !facts.rules.accept.contains(&will.guest) =>
+            if worst.kind.is_red()
+                && recovery_info.runs
+                && !new
+                && !facts.rules.accept.contains(&recovery_info.guest) =>
         {
-            Colour::Red
+            CardColour::Red
         }
-        Some(_) => Colour::Yellow,
+        Some(_) => CardColour::Yellow,
     };
     GuestCard {
-        guest: will.guest,
-        name: will.name,
-        node: will.node,
-        owner: will.owner,
+        guest: recovery_info.guest,
+        name: recovery_info.name,
+        node: recovery_info.node,
+        owner: recovery_info.owner,
         colour,
-        lost: way.data.lost(at, &way.without),
-        way_back: way,
-        back_in,
+        lost: restore_plan.data.describe_loss(at, &restore_plan.without),
+        way_back: restore_plan,
+        back_in: recovery_time,
         backup,
         findings,
-        disks: will.setup.disks,
-        start_order: will.setup.start_order,
-        network: will.setup.network,
+        disks: recovery_info.setup.disks,
+        start_order: recovery_info.setup.start_order,
+        network: recovery_info.setup.network,
     }
 }

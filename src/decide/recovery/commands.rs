@@ -1,19 +1,20 @@
-//! The commands that a person pastes. A block may be pasted late, twice or on the wrong node, so it checks first, and ends at its
-//! first failure. The move of the guest's file is the interlock: the cluster's file system lets only one person make it.
+//! The recovery commands that a person pastes. A block may be pasted late, twice or on the wrong node, so it checks its
+//! preconditions and stops at the first failure. Moving the guest's configuration file is the interlock: the cluster
+//! file system lets only one person do it.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
-use pitlane_model::plain::shell_word as word;
-use pitlane_model::recovery::{Outage, PlanLine, Way, Will};
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
+use pitlane_model::sanitize::shell_word as word;
 
 use super::adjustments;
-use super::facts::Facts;
-use super::find_backup::find_backup;
+use super::facts::RecoveryFacts;
+use super::find_backup::find_backup_commands;
 
-const PARKED_AT: &str = "%Y%m%d%H%M";
+const PARKED_TIME_FORMAT: &str = "%Y%m%d%H%M";
 
-/// One block for root's shell on that node.
-pub fn on(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
+/// Wraps the commands into one block for root's shell on `node`.
+pub fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
     let here = format!("test \"$(hostname -s)\" = {}", word(node.as_str()));
     let mut block = vec!["( set -e; trap 'echo \"STOPPED at: $BASH_COMMAND\"' ERR".to_owned()];
     block.extend([here].into_iter().chain(commands).map(|command| format!("  {command}")));
@@ -21,71 +22,95 @@ pub fn on(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<St
     block
 }
 
-/// `listed`: the guest's file is still in the line's folder. `locked`: a task that died has left its lock.
-pub fn bring_back(
-    line: &PlanLine,
+/// The block that recovers one guest. `listed` means that its configuration file is still in the folder of
+/// `line.folder`; `locked`, that a dead task left its lock.
+pub fn recovery_block(
+    restore: &GuestRestore,
     target: &NodeName,
     listed: bool,
     locked: bool,
     outage: &Outage,
-    facts: &Facts,
+    facts: &RecoveryFacts,
 ) -> Vec<String> {
-    let (will, id, program) = (&line.will, line.will.guest, line.will.kind.program());
-    let (old, lost) = (file(will, &line.folder), facts.lost_disks(will, &facts.loss(outage)));
-    let mut all = Vec::from_iter(outage.offline().then(|| still_offline(&outage.node)));
-    // A disk may have been moved to a safer storage since the will was read.
-    let checked = lost.iter().enumerate().filter(|(n, disk)| *n == 0 || line.way.without.contains(&disk.key));
+    let (recovery_info, id, program) =
+        (&restore.recovery_info, restore.recovery_info.guest, restore.recovery_info.kind.cli_command());
+    let (old, lost) =
+        (config_path(recovery_info, &restore.folder), facts.lost_disks(recovery_info, &facts.loss_in_outage(outage)));
+    let mut all = Vec::from_iter(outage.is_node_offline().then(|| assert_offline_command(&outage.node)));
+    // A disk may have been moved to a safer storage since the configuration was saved.
+    let checked =
+        lost.iter().enumerate().filter(|(n, disk)| *n == 0 || restore.restore_plan.without.contains(&disk.key));
     all.extend(
-        checked.filter(|_| listed && line.failed.is_empty()).map(|(_, disk)| {
-            format!("grep -m1 ^{}: {old} | grep -qF {}", word(&disk.key), word(&disk.volume))
-        }),
+        checked
+            .filter(|_| listed && restore.failed.is_empty())
+            .map(|(_, disk)| format!("grep -m1 ^{}: {old} | grep -qF {}", word(&disk.key), word(&disk.volume))),
     );
-    match &line.way.way {
-        Way::Restore { from, volume, .. } => all.extend(find_backup(will, from, volume.as_ref())),
-        Way::Replica { job } => all.extend(same_age(will, job, &line.way.without, facts)),
+    match &restore.restore_plan.way {
+        RestoreMethod::Restore { from, volume, .. } => {
+            all.extend(find_backup_commands(recovery_info, from, volume.as_ref()))
+        }
+        RestoreMethod::Replica { job } => {
+            all.extend(assert_same_snapshot_commands(recovery_info, job, &restore.restore_plan.without, facts))
+        }
         _ => {}
     }
-    if listed && !(outage.offline() && line.folder == outage.node) {
-        all.extend(stopped(will, &line.folder, line.folder == outage.node));
+    if listed && !(outage.is_node_offline() && restore.folder == outage.node) {
+        all.extend(ensure_stopped_commands(recovery_info, &restore.folder, restore.folder == outage.node));
     }
-    all.extend(hold_jobs(will));
-    if let Way::Restore { to, .. } = &line.way.way {
-        all.extend(park(line, &line.folder, outage).into_iter().filter(|_| listed));
-        all.extend(free_cloudinit(will, to));
-        all.push(restore(will.kind, &id.to_string(), to));
-        // That may have taken hours, and the node's own disks are newer.
-        all.extend(outage.offline().then(|| still_offline(&outage.node)));
+    all.extend(disable_replication_commands(recovery_info));
+    if let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way {
+        all.extend(park_commands(restore, &restore.folder, outage).into_iter().filter(|_| listed));
+        all.extend(free_cloudinit_commands(recovery_info, to));
+        all.push(restore_command(recovery_info.kind, &id.to_string(), to));
+        // Check again that the node is offline: the restore may have taken hours, and its own disks are newer.
+        all.extend(outage.is_node_offline().then(|| assert_offline_command(&outage.node)));
     } else {
-        all.extend((&line.folder != target).then(|| format!("mv {old} {}", file(will, target))));
+        all.extend((&restore.folder != target).then(|| format!("mv {old} {}", config_path(recovery_info, target))));
         all.extend(locked.then(|| format!("{program} unlock {id}")));
     }
-    all.extend(adjust_and_start(line, target, outage, facts));
-    on(target, all)
+    all.extend(adjust_and_start_commands(restore, target, outage, facts));
+    shell_block(target, all)
 }
 
-/// The rest of a block that stopped when the guest was on `node` already. `None`: only the start is left.
-pub fn finish(line: &PlanLine, node: &NodeName, outage: &Outage, facts: &Facts) -> Option<Vec<String>> {
-    if line.way.target.as_ref() != Some(node) || adjustments::of(line, node, outage, facts).is_empty() {
+/// The rest of a block that stopped after the guest had reached `node`. `None` if only the start is left.
+pub fn remaining_block(
+    restore: &GuestRestore,
+    node: &NodeName,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Option<Vec<String>> {
+    if restore.restore_plan.target.as_ref() != Some(node)
+        || adjustments::adjustment_commands(restore, node, outage, facts).is_empty()
+    {
         return None;
     }
-    let checks = outage.offline().then(|| still_offline(&outage.node)).into_iter();
-    let checks = checks.chain(stopped(&line.will, node, false));
-    Some(on(node, checks.chain(adjust_and_start(line, node, outage, facts))))
+    let checks = outage.is_node_offline().then(|| assert_offline_command(&outage.node)).into_iter();
+    let checks = checks.chain(ensure_stopped_commands(&restore.recovery_info, node, false));
+    Some(shell_block(node, checks.chain(adjust_and_start_commands(restore, node, outage, facts))))
 }
 
-fn adjust_and_start(line: &PlanLine, node: &NodeName, outage: &Outage, facts: &Facts) -> Vec<String> {
-    let mut all = adjustments::of(line, node, outage, facts);
-    all.extend((line.will.runs && line.way.obstacle.is_none()).then(|| start(&line.will)));
+fn adjust_and_start_commands(
+    restore: &GuestRestore,
+    node: &NodeName,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Vec<String> {
+    let mut all = adjustments::adjustment_commands(restore, node, outage, facts);
+    all.extend(
+        (restore.recovery_info.runs && restore.restore_plan.obstacle.is_none())
+            .then(|| start_command(&restore.recovery_info)),
+    );
     all
 }
 
-/// A restore creates the cloud-init drive under a fixed name, and fails if the storage has one already: the guest's own on a
-/// shared storage, or one from an earlier recovery. While the ID belongs to a guest, the drive may be in use.
-fn free_cloudinit(will: &Will, storage: &str) -> Vec<String> {
-    if will.setup.cloudinit.is_none() {
+/// A restore creates the cloud-init drive under a fixed name, and fails if the storage already has one: the guest's own
+/// on a shared storage, or one from an earlier recovery. It is freed only if no guest has the ID, because it could be
+/// in use.
+fn free_cloudinit_commands(recovery_info: &GuestRecoveryInfo, storage: &str) -> Vec<String> {
+    if recovery_info.setup.cloudinit.is_none() {
         return Vec::new();
     }
-    let (id, storage) = (will.guest, word(storage));
+    let (id, storage) = (recovery_info.guest, word(storage));
     let listed = format!("pvesm list {storage} --vmid {id} | grep -oE '^\\S+vm-{id}-cloudinit\\S*'");
     vec![
         format!("test -z \"$(find /etc/pve/nodes -name {id}.conf)\""),
@@ -93,77 +118,89 @@ fn free_cloudinit(will: &Will, storage: &str) -> Vec<String> {
     ]
 }
 
-pub fn file(will: &Will, node: &NodeName) -> String {
-    word(&format!("/etc/pve/nodes/{node}/{}", file_in_node(will)))
+pub fn config_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
+    word(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
 }
 
-fn file_in_node(will: &Will) -> String {
-    let folder = if will.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
-    format!("{folder}/{}.conf", will.guest)
+fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
+    let folder = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
+    format!("{folder}/{}.conf", recovery_info.guest)
 }
 
 /// The guest's path in the API, for `pvesh`.
-pub fn api_path(will: &Will, node: &NodeName) -> String {
-    let half = if will.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-    word(&format!("/nodes/{node}/{half}/{}", will.guest))
+pub fn api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
+    let half = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
+    word(&format!("/nodes/{node}/{half}/{}", recovery_info.guest))
 }
 
-/// Each try has a name of its own, so that no parked file replaces another.
-pub fn parked(will: &Will, node: &NodeName, outage: &Outage, tries: usize) -> String {
-    format!("{}.parked-{}-{tries}", file(will, node), outage.since.strftime(PARKED_AT))
+/// Each try gets its own name, so that no parked file replaces another.
+pub fn parked_path(recovery_info: &GuestRecoveryInfo, node: &NodeName, outage: &Outage, tries: usize) -> String {
+    format!("{}.parked-{}-{tries}", config_path(recovery_info, node), outage.since.strftime(PARKED_TIME_FORMAT))
 }
 
-/// The parked file that has the configuration from before the fault. After failed tries there may be several.
-pub fn first_parked(line: &PlanLine, outage: &Outage) -> String {
-    if line.failed.is_empty() {
-        return parked(&line.will, &line.folder, outage, 0);
+/// The parked file with the configuration from before the failure. After failed tries there may be several parked
+/// files.
+pub fn first_parked_path(restore: &GuestRestore, outage: &Outage) -> String {
+    if restore.failed.is_empty() {
+        return parked_path(&restore.recovery_info, &restore.folder, outage, 0);
     }
-    let (file, at) = (file_in_node(&line.will), outage.since.strftime(PARKED_AT));
+    let (file, at) = (relative_config_path(&restore.recovery_info), outage.since.strftime(PARKED_TIME_FORMAT));
     format!("\"$(ls -tr /etc/pve/nodes/*/{file}.parked-{at}-* | head -n 1)\"")
 }
 
-/// A file that is not called `ID.conf` is no guest: its ID is free, and its node does not start it.
-pub fn park(line: &PlanLine, node: &NodeName, outage: &Outage) -> [String; 2] {
-    move_file(&file(&line.will, node), &parked(&line.will, node, outage, line.failed.len()))
+/// Renames the configuration file away from `ID.conf`, which frees the ID and keeps the node from starting the guest.
+pub fn park_commands(restore: &GuestRestore, node: &NodeName, outage: &Outage) -> [String; 2] {
+    move_file_commands(
+        &config_path(&restore.recovery_info, node),
+        &parked_path(&restore.recovery_info, node, outage, restore.failed.len()),
+    )
 }
 
-/// `mv -n` reports success when it moves nothing.
-pub fn move_file(from: &str, to: &str) -> [String; 2] {
+/// Tests for the target first, because `mv -n` reports success even when it moves nothing.
+pub fn move_file_commands(from: &str, to: &str) -> [String; 2] {
     [format!("test ! -e {to}"), format!("mv {from} {to}")]
 }
 
-pub fn start(will: &Will) -> String {
-    format!("{} start {}", will.kind.program(), will.guest)
+pub fn start_command(recovery_info: &GuestRecoveryInfo) -> String {
+    format!("{} start {}", recovery_info.kind.cli_command(), recovery_info.guest)
 }
 
-/// After the move a job turns round, and its first run overwrites the old disks.
-pub fn hold_jobs(will: &Will) -> impl Iterator<Item = String> {
-    will.replicas.iter().map(|job| format!("pvesr disable {}", word(&job.job)))
+/// Disables the guest's replication jobs. After the move they would reverse direction, and their first run would
+/// overwrite the old disks.
+pub fn disable_replication_commands(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
+    recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", word(&job.job)))
 }
 
-pub fn still_offline(node: &NodeName) -> String {
+pub fn assert_offline_command(node: &NodeName) -> String {
     format!("grep -q {} /etc/pve/.members", word(&format!("\"{node}\": .*\"online\": 0")))
 }
 
-/// The stop's own result says nothing: it fails for a stopped container, and succeeds for a machine that hangs in its disks.
-pub fn stopped(will: &Will, node: &NodeName, stop: bool) -> Vec<String> {
-    let status = format!("{}/status", api_path(will, node));
+/// Checks the guest's status, because the stop's own result is unreliable: it fails for a stopped container, and
+/// succeeds for a machine that hangs on its disks.
+pub fn ensure_stopped_commands(recovery_info: &GuestRecoveryInfo, node: &NodeName, stop: bool) -> Vec<String> {
+    let status = format!("{}/status", api_path(recovery_info, node));
     let check = format!("pvesh get {status}/current --output-format json | grep -q '\"status\":\"stopped\"'");
     stop.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
 }
 
-/// Disks are sent one after the other, so a death in between leaves them at different times. The snapshot's name has the time.
-fn same_age(will: &Will, job: &str, without: &[String], facts: &Facts) -> Vec<String> {
-    let datasets = will
+/// Checks that all replicated disks have the same snapshot, whose name holds its time. Disks are sent one after
+/// another, so a failure in between leaves them at different times.
+fn assert_same_snapshot_commands(
+    recovery_info: &GuestRecoveryInfo,
+    job: &str,
+    without: &[String],
+    facts: &RecoveryFacts,
+) -> Vec<String> {
+    let datasets = recovery_info
         .setup
         .disks
         .iter()
-        .filter(|disk| !without.contains(&disk.key) && !facts.cluster.is_shared(disk.storage()))
+        .filter(|disk| !without.contains(&disk.key) && !facts.cluster.is_shared(disk.storage_name()))
         .map(|disk| {
-            let pool = facts.cluster.stores.get(disk.storage()).and_then(|store| store.pool.as_deref());
+            let pool = facts.cluster.stores.get(disk.storage_name()).and_then(|store| store.pool.as_deref());
             word(&format!(
                 "{}/{}",
-                pool.unwrap_or(disk.storage()),
+                pool.unwrap_or(disk.storage_name()),
                 disk.volume.rsplit([':', '/']).next().unwrap_or_default()
             ))
         });
@@ -171,27 +208,26 @@ fn same_age(will: &Will, job: &str, without: &[String], facts: &Facts) -> Vec<St
     let Some((first, others)) = datasets.split_first() else { return Vec::new() };
     let snapshots = word(&format!("@__replicate_{job}_.*"));
     let mut all = vec![
-        format!(
-            "copied() {{ zfs list -H -t snapshot -o name \"$1\" | grep -o {snapshots} | sort | tail -n 1; }}"
-        ),
+        format!("copied() {{ zfs list -H -t snapshot -o name \"$1\" | grep -o {snapshots} | sort | tail -n 1; }}"),
         format!("test -n \"$(copied {first})\""),
     ];
     all.extend(others.iter().map(|other| format!("test \"$(copied {first})\" = \"$(copied {other})\"")));
     all
 }
 
-/// Into a free ID. The option that overwrites a guest would free its old disks and replicas before the first byte is copied.
-pub fn restore(kind: GuestKind, id: &str, to: &str) -> String {
+/// Restores into a free ID. The option that overwrites a guest would free its old disks and replicas before the first
+/// byte is copied.
+pub fn restore_command(kind: GuestKind, id: &str, to: &str) -> String {
     match kind {
         GuestKind::Qemu => format!("qmrestore \"$backup\" {id} --storage {}", word(to)),
         GuestKind::Lxc => format!("pct restore {id} \"$backup\" --storage {}", word(to)),
     }
 }
 
-pub fn set_ha(will: &Will, state: &str) -> String {
+pub fn set_ha_state_command(recovery_info: &GuestRecoveryInfo, state: &str) -> String {
     format!(
         "ha-manager set {}:{} --state {state}",
-        if will.kind == GuestKind::Lxc { "ct" } else { "vm" },
-        will.guest
+        if recovery_info.kind == GuestKind::Lxc { "ct" } else { "vm" },
+        recovery_info.guest
     )
 }

@@ -1,41 +1,41 @@
-//! What a plan is made from: the wills, and the members as they are seen now or were seen last.
+//! The input of a recovery plan: the recovery catalog, and the members as they are currently or were last observed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Disk, NodeRow};
-use pitlane_model::recovery::{ClusterSetup, Outage, RecoveryRules, Will, Wills};
+use pitlane_model::observed::{GuestDisk, NodeStatus};
+use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo, Outage, RecoveryCatalog, RecoveryRules};
 
-use super::backups::{BackupStores, Loss};
+use super::backups::{BackupStores, LostResources};
 use super::node_loss::{NodeLosses, add_served_storages};
-use crate::cluster_needs::storage_servers::Server;
-use crate::view::View;
+use crate::cluster_needs::storage_servers::StorageServer;
+use crate::view::DecisionView;
 
-pub struct Facts<'a> {
-    pub view: &'a View<'a>,
+pub struct RecoveryFacts<'a> {
+    pub view: &'a DecisionView<'a>,
     pub rules: &'a RecoveryRules,
-    pub wills: &'a BTreeMap<GuestId, Will>,
+    pub guests: &'a BTreeMap<GuestId, GuestRecoveryInfo>,
     pub cluster: &'a ClusterSetup,
-    pub nodes: &'a BTreeMap<NodeName, NodeRow>,
-    /// Storage → the guest of this cluster that serves it.
-    pub servers: BTreeMap<&'a str, &'a Will>,
+    pub nodes: &'a BTreeMap<NodeName, NodeStatus>,
+    /// For each storage that a guest of this cluster serves, that guest.
+    pub servers: BTreeMap<&'a str, &'a GuestRecoveryInfo>,
     pub losses: NodeLosses<'a>,
 }
 
-impl<'a> Facts<'a> {
-    pub fn new(wills: &'a Wills, view: &'a View<'a>) -> Self {
-        let (Wills { cluster, guests }, rules) = (wills, &view.rules.recovery);
-        let nodes = view.seen.pve.first.any_age().map_or(&cluster.nodes, |seen| &seen.nodes);
-        let losses = NodeLosses::new(wills, nodes, view);
+impl<'a> RecoveryFacts<'a> {
+    pub fn new(catalog: &'a RecoveryCatalog, view: &'a DecisionView<'a>) -> Self {
+        let (RecoveryCatalog { cluster, guests }, rules) = (catalog, &view.rules.recovery);
+        let nodes = view.seen.pve.first.last_value().map_or(&cluster.nodes, |seen| &seen.nodes);
+        let losses = NodeLosses::new(catalog, nodes, view);
         let servers = losses.servers.iter().filter_map(|(name, server)| match server {
-            Server::Guest(id) => Some((*name, guests.get(id)?)),
-            Server::Node(_) => None,
+            StorageServer::Guest(id) => Some((*name, guests.get(id)?)),
+            StorageServer::Node(_) => None,
         });
         let servers = servers.collect();
-        Self { view, rules, wills: guests, cluster, nodes, servers, losses }
+        Self { view, rules, guests, cluster, nodes, servers, losses }
     }
 
-    pub fn stores(&self) -> BackupStores<'a> {
+    pub fn backup_stores(&self) -> BackupStores<'a> {
         BackupStores {
             stores: &self.cluster.stores,
             privileges: &self.cluster.privileges,
@@ -43,30 +43,28 @@ impl<'a> Facts<'a> {
         }
     }
 
-    pub fn loss_of(&self, node: &NodeName, storages: BTreeSet<String>) -> Loss {
+    pub fn loss_of_node(&self, node: &NodeName, storages: BTreeSet<String>) -> LostResources {
         let served = self.losses.servers.keys().filter(|name| self.losses.is_served_by(name, node));
-        Loss { node: node.clone(), served: served.map(|name| (*name).to_owned()).collect(), storages }
+        LostResources { node: node.clone(), served: served.map(|name| (*name).to_owned()).collect(), storages }
     }
 
-    /// A shared storage that other nodes still use is not lost: only this node's path to it is.
-    pub fn loss(&self, outage: &Outage) -> Loss {
+    /// A shared storage that other nodes still use is not lost; only this node's connection to it is.
+    pub fn loss_in_outage(&self, outage: &Outage) -> LostResources {
         let used = |name: &String| {
-            self.nodes
-                .values()
-                .any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
+            self.nodes.values().any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
         };
         let lost = outage.storages.iter().filter(|name| !used(name)).chain(&outage.declared);
         let mut loss =
-            self.loss_of(&outage.node, lost.filter(|name| self.cluster.is_shared(name)).cloned().collect());
-        if outage.offline() {
+            self.loss_of_node(&outage.node, lost.filter(|name| self.cluster.is_shared(name)).cloned().collect());
+        if outage.is_node_offline() {
             add_served_storages(&mut loss, self);
         }
         loss
     }
 
     /// The disks that no other node can reach.
-    pub fn lost_disks<'w>(&self, will: &'w Will, loss: &Loss) -> Vec<&'w Disk> {
+    pub fn lost_disks<'w>(&self, recovery_info: &'w GuestRecoveryInfo, loss: &LostResources) -> Vec<&'w GuestDisk> {
         let lost = |storage: &str| !self.cluster.is_shared(storage) || loss.storages.contains(storage);
-        will.setup.disks.iter().filter(|disk| lost(disk.storage())).collect()
+        recovery_info.setup.disks.iter().filter(|disk| lost(disk.storage_name())).collect()
     }
 }

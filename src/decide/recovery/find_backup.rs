@@ -1,67 +1,66 @@
-//! The commands with which a block finds its backup. They run before anything is changed.
+//! Builds the shell commands that locate a guest's backup. In a restore, they run before anything is changed.
 
 use pitlane_model::observed::GuestKind;
-use pitlane_model::plain::shell_word as word;
-use pitlane_model::recovery::Will;
-use pitlane_model::time::{Time, to_the_second};
+use pitlane_model::recovery::GuestRecoveryInfo;
+use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::time::{Time, format_timestamp};
 
-/// Sets `$backup`, and fails if the storage does not list it or its configuration is another guest's. `volume` is `None` where
-/// pitlane cannot list backups.
-pub fn find_backup(will: &Will, from: &str, volume: Option<&String>) -> Vec<String> {
-    let list = format!("pvesm list {} --content backup --vmid {}", word(from), will.guest);
-    let Some(volume) = volume else { return find_newest(will, from, &list) };
-    let mut commands = vec![
-        format!("backup=$({list} | grep -oF {} | tail -n 1)", word(volume)),
-        "test -n \"$backup\"".to_owned(),
-    ];
-    commands
-        .extend(identity_check(will, "$backup").map(|check| format!("backup_is_of_this_guest=$({check})")));
+/// Returns commands that set `$backup`. They fail if the storage does not list the backup, or if its configuration
+/// belongs to another guest. `volume` is `None` if pitlane cannot list backups.
+pub fn find_backup_commands(recovery_info: &GuestRecoveryInfo, from: &str, volume: Option<&String>) -> Vec<String> {
+    let list = format!("pvesm list {} --content backup --vmid {}", word(from), recovery_info.guest);
+    let Some(volume) = volume else { return find_newest_commands(recovery_info, from, &list) };
+    let mut commands =
+        vec![format!("backup=$({list} | grep -oF {} | tail -n 1)", word(volume)), "test -n \"$backup\"".to_owned()];
+    commands.extend(
+        identity_check_command(recovery_info, "$backup").map(|check| format!("backup_is_of_this_guest=$({check})")),
+    );
     commands
 }
 
-/// Names of backups sort by their time. The fourth column is the size, which is 1 for an unfinished one.
-fn find_newest(will: &Will, from: &str, list: &str) -> Vec<String> {
-    let (snapshot, archive) = match will.kind {
+/// Backup names sort by time. The fourth column of `pvesm list` is the size, which is 1 for an unfinished backup.
+fn find_newest_commands(recovery_info: &GuestRecoveryInfo, from: &str, list: &str) -> Vec<String> {
+    let (snapshot, archive) = match recovery_info.kind {
         GuestKind::Qemu => ("/vm/", "/vzdump-qemu-"),
         GuestKind::Lxc => ("/ct/", "/vzdump-lxc-"),
     };
-    let mut commands = vec![format!(
-        "backups=$({list} | awk '$4 != 1 {{print $1}}' | grep -E '{snapshot}|{archive}' | sort -r)"
-    )];
-    // A backup server names snapshots in UTC; vzdump names archives in the node's own time.
-    commands.extend(not_before(will).map(|at| {
+    let mut commands =
+        vec![format!("backups=$({list} | awk '$4 != 1 {{print $1}}' | grep -E '{snapshot}|{archive}' | sort -r)")];
+    // Proxmox Backup Server names snapshots in UTC; vzdump names archives in the node's local time.
+    commands.extend(earliest_backup_time(recovery_info).map(|at| {
         format!(
             "backups=$(echo \"$backups\" | awk -v s={} -v a={}\"$(date -d @{} +%Y_%m_%d-%H_%M_%S)\" '$0 >= (/vzdump-/ ? a : s)')",
-            word(&format!("{from}:backup{snapshot}{}/{}", will.guest, to_the_second(at))),
-            word(&format!("{from}:backup{archive}{}-", will.guest)),
+            word(&format!("{from}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
+            word(&format!("{from}:backup{archive}{}-", recovery_info.guest)),
             at.as_second()
         )
     }));
     commands.extend([
-        match identity_check(will, "$one") {
-            Some(check) => format!(
-                "backup=$(for one in $backups; do if {check} >/dev/null; then echo \"$one\"; break; fi; done)"
-            ),
+        match identity_check_command(recovery_info, "$one") {
+            Some(check) => {
+                format!("backup=$(for one in $backups; do if {check} >/dev/null; then echo \"$one\"; break; fi; done)")
+            }
             None => "backup=$(echo \"$backups\" | head -n 1)".to_owned(),
         },
         "test -n \"$backup\"".to_owned(),
-        r#"echo "Backup: $backup, $(pvesm extractconfig "$backup" | grep -m1 -E '^(name|hostname):')""#
-            .to_owned(),
+        r#"echo "Backup: $backup, $(pvesm extractconfig "$backup" | grep -m1 -E '^(name|hostname):')""#.to_owned(),
     ]);
     commands
 }
 
-/// A guest that pitlane saw appear may have been restored from an older backup; where that can be checked, it is.
-fn not_before(will: &Will) -> Option<Time> {
-    let identity = &will.setup.identity;
-    let is_new = will.history.predecessor.is_some() || identity.unique_values().is_empty();
-    identity.ctime.max(will.history.absent_at.filter(|_| is_new))
+/// The earliest time at which a backup can belong to this guest. A guest that pitlane saw appear may have been restored
+/// from an older backup, so the time of its appearance counts only if it reuses another guest's ID or has no UUID or
+/// MAC address to check.
+fn earliest_backup_time(recovery_info: &GuestRecoveryInfo) -> Option<Time> {
+    let identity = &recovery_info.setup.identity;
+    let is_new = recovery_info.history.predecessor.is_some() || identity.unique_values().is_empty();
+    identity.ctime.max(recovery_info.history.absent_at.filter(|_| is_new))
 }
 
-/// Succeeds if the backup's configuration has the guest's UUID, or else one of its MAC addresses.
-fn identity_check(will: &Will, backup: &str) -> Option<String> {
-    let mut values = will.setup.identity.unique_values();
-    values.extend(&will.history.former_macs);
+/// Returns a command that succeeds if the backup's configuration contains the guest's UUID or one of its MAC addresses.
+fn identity_check_command(recovery_info: &GuestRecoveryInfo, backup: &str) -> Option<String> {
+    let mut values = recovery_info.setup.identity.unique_values();
+    values.extend(&recovery_info.history.former_macs);
     let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), word(value)]).collect();
     (!values.is_empty()).then(|| format!("pvesm extractconfig \"{backup}\" | grep -iF{patterns}"))
 }

@@ -1,78 +1,80 @@
-//! What is wrong with one card, and what to do. The texts name no ages, so that guests with the same finding can be listed together.
+//! The findings on a guest's recovery card, each with its remedy. The texts contain no ages, so that guests with the
+//! same finding can be listed together.
 
 use pitlane_model::recovery::{
-    DataState, Finding, FindingKind as Kind, LastBackup, ReplicaState, Way, WayBack,
+    DataState, FindingKind as Kind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
 };
 use pitlane_model::time::Period;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::backups::{Choice, Flaw, hidden_storages};
-use super::ways::WayFinder;
-use super::{jobs, verdict};
+use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
+use super::restore_planner::RestorePlanner;
+use super::{backup_jobs, verdict};
 
-pub struct Subject<'a> {
-    /// For the loss of the node and of all storages under the guest.
-    pub finder: &'a WayFinder<'a>,
-    pub choice: &'a Choice<'a>,
+pub struct CardInputs<'a> {
+    /// Assumes the loss of the node and of all storages that the guest uses.
+    pub finder: &'a RestorePlanner<'a>,
+    pub choice: &'a BackupChoice<'a>,
     pub backup: &'a LastBackup,
-    /// After the loss of the node alone.
-    pub way: &'a WayBack,
-    pub back_in: Option<Period>,
+    /// The restore plan if only the node is lost.
+    pub restore_plan: &'a RestorePlan,
+    pub recovery_time: Option<Period>,
 }
 
-fn finding(kind: Kind, text: String, remedy: &str) -> Option<Finding> {
-    Some(Finding { kind, text, remedy: remedy.to_owned() })
+fn some_finding(kind: Kind, text: String, remedy: &str) -> Option<RecoveryFinding> {
+    Some(RecoveryFinding { kind, text, remedy: remedy.to_owned() })
 }
 
-impl Subject<'_> {
-    /// The most harmful first.
-    pub fn findings(&self) -> Vec<Finding> {
-        let WayFinder { will, loss, facts, .. } = self.finder;
-        let job = jobs::finding(
-            will,
+impl CardInputs<'_> {
+    /// Returns all findings, the most harmful first.
+    pub fn findings(&self) -> Vec<RecoveryFinding> {
+        let RestorePlanner { will: recovery_info, loss, facts, .. } = self.finder;
+        let job = backup_jobs::backup_job_finding(
+            recovery_info,
             loss,
             matches!(self.backup, LastBackup::Good { .. } | LastBackup::Doubtful { .. }),
             facts,
         );
         let mut all = vec![
-            self.backup(),
-            self.doubtful(),
-            self.unreadable(),
-            self.trial(),
+            self.backup_finding(),
+            self.doubtful_backup_finding(),
+            self.unreadable_backup_finding(),
+            self.restore_test_finding(),
             job,
-            self.replication(),
-            self.not_backed_up(),
-            self.newer_than_backup(),
+            self.replication_finding(),
+            self.excluded_disk_finding(),
+            self.newer_disk_finding(),
         ];
-        all.extend(super::node_loss_texts::findings(will, facts));
-        // Without the storages it is not known which disks are local.
-        if hidden_storages(&facts.cluster.privileges).is_none() {
-            all.extend([self.way(), self.not_replicated(), self.ha(), self.time()]);
-            all.extend(self.way.doubts.iter().map(|doubt| {
-                finding(
-                    Kind::MayNotStart,
-                    format!("it may not start elsewhere: {}", doubt.reason),
-                    &doubt.remedy,
-                )
+        all.extend(super::node_loss_texts::node_loss_findings(recovery_info, facts));
+        // If storages are hidden from the API token, it is unknown which disks are local.
+        if why_storages_hidden(&facts.cluster.privileges).is_none() {
+            all.extend([
+                self.restore_plan_finding(),
+                self.unreplicated_disk_finding(),
+                self.ha_local_disk_finding(),
+                self.recovery_time_finding(),
+            ]);
+            all.extend(self.restore_plan.doubts.iter().map(|doubt| {
+                some_finding(Kind::MayNotStart, format!("it may not start elsewhere: {}", doubt.reason), &doubt.remedy)
             }));
         }
-        all.push(super::ways::firmware_state_finding(will, self.way));
-        let mut all: Vec<Finding> = all.into_iter().flatten().collect();
+        all.push(super::restore_planner::firmware_state_finding(recovery_info, self.restore_plan));
+        let mut all: Vec<RecoveryFinding> = all.into_iter().flatten().collect();
         all.sort_by_key(|finding| finding.kind);
         all
     }
 
-    fn way(&self) -> Option<Finding> {
-        match &self.way.way {
-            Way::None { why } => finding(
+    fn restore_plan_finding(&self) -> Option<RecoveryFinding> {
+        match &self.restore_plan.way {
+            RestoreMethod::None { why } => some_finding(
                 Kind::NoWayBack,
                 format!("no way back: {why}"),
                 "give it shared disks, a replica, or a backup elsewhere with room to restore it",
             ),
-            _ => finding(
+            _ => some_finding(
                 Kind::CannotStart,
-                format!("it cannot start elsewhere: {}", self.way.obstacle.as_ref()?),
-                self.way
+                format!("it cannot start elsewhere: {}", self.restore_plan.obstacle.as_ref()?),
+                self.restore_plan
                     .remedy
                     .as_deref()
                     .unwrap_or("provide that on another node, or list the guest in recovery.accept"),
@@ -80,32 +82,31 @@ impl Subject<'_> {
         }
     }
 
-    fn backup(&self) -> Option<Finding> {
-        let (kind, elsewhere) =
-            (Kind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
+    fn backup_finding(&self) -> Option<RecoveryFinding> {
+        let (kind, elsewhere) = (Kind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
         match self.backup {
             LastBackup::Good { .. }
             | LastBackup::Doubtful { .. }
             | LastBackup::Broken { .. }
             | LastBackup::ForeignKey { .. } => None,
-            LastBackup::Missing => finding(kind, "it has no backup".to_owned(), elsewhere),
+            LastBackup::Missing => some_finding(kind, "it has no backup".to_owned(), elsewhere),
             LastBackup::AtRisk { found, why } => {
-                finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
+                some_finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
             }
             LastBackup::Old { found } => {
                 let max = self.finder.facts.view.rules.limits.recovery.backup_max_age;
-                finding(
+                some_finding(
                     kind,
                     format!("its newest good backup, on {}, is older than {max}", found.store),
                     "see why its backup job fails, or raise limits.backup_max_age",
                 )
             }
-            LastBackup::Unseen { why, unanswered: true } => finding(
+            LastBackup::Unseen { why, unanswered: true } => some_finding(
                 Kind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 pitlane_model::wait::BackupLack::unseen_remedy(true),
             ),
-            LastBackup::Unseen { why, .. } => finding(
+            LastBackup::Unseen { why, .. } => some_finding(
                 Kind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 "look at them by hand; docs/ACCESS.md names the rights that let pitlane list them",
@@ -113,123 +114,128 @@ impl Subject<'_> {
         }
     }
 
-    fn doubtful(&self) -> Option<Finding> {
+    fn doubtful_backup_finding(&self) -> Option<RecoveryFinding> {
         let newer = self.choice.passed_over.iter().find_map(|(copy, flaw)| match flaw {
-            Flaw::Doubtful(why) => {
+            BackupFlaw::Doubtful(why) => {
                 Some(format!("a newer backup on {} may be another guest's: {why}", copy.store))
             }
-            // With a good backup of its own before it, somebody else still writes under its ID.
-            Flaw::Foreign(why) if self.choice.best.is_some() => {
+            // The guest has an older good backup of its own, so somebody else is still writing backups under its ID.
+            BackupFlaw::Foreign(why) if self.choice.best.is_some() => {
                 Some(format!("a newer backup on {} is another guest's: {why}", copy.store))
             }
             _ => None,
         });
         let own = self.choice.best.zip(self.choice.doubt.as_ref());
-        let own =
-            own.map(|(copy, why)| format!("its backup on {} may be another guest's: {why}", copy.store));
-        finding(
+        let own = own.map(|(copy, why)| format!("its backup on {} may be another guest's: {why}", copy.store));
+        some_finding(
             Kind::BackupDoubtful,
             own.or(newer)?,
             "back it up now; give each cluster its own namespace or directory",
         )
     }
 
-    fn unreadable(&self) -> Option<Finding> {
+    fn unreadable_backup_finding(&self) -> Option<RecoveryFinding> {
         self.choice.passed_over.iter().find_map(|(copy, flaw)| {
             let remedy = match flaw {
-                Flaw::Broken => "back it up again, and look at the backup server's disks",
-                Flaw::ForeignKey => "give the storage that key, or back it up again; keep a copy of the key outside the cluster",
+                BackupFlaw::Broken => "back it up again, and look at the backup server's disks",
+                BackupFlaw::ForeignKey => {
+                    "give the storage that key, or back it up again; keep a copy of the key outside the cluster"
+                }
                 _ => return None,
             };
-            finding(Kind::BackupUnreadable, format!("a recent backup on {} cannot be restored: {flaw}", copy.store), remedy)
+            some_finding(
+                Kind::BackupUnreadable,
+                format!("a recent backup on {} cannot be restored: {flaw}", copy.store),
+                remedy,
+            )
         })
     }
 
-    fn trial(&self) -> Option<Finding> {
+    fn restore_test_finding(&self) -> Option<RecoveryFinding> {
         let (guest, trials) = (self.finder.will.guest, &self.finder.facts.view.state.trials);
         let last = trials
             .iter()
             .filter(|trial| trial.guest == guest)
             .max_by_key(|trial| trial.at)
             .filter(|last| last.took.is_none())?;
-        finding(
+        some_finding(
             Kind::TrialFailed,
             format!("its last trial restore, from {}, failed", last.from),
             &format!("mend the cause and try again: pitlane recovery trial {guest}"),
         )
     }
 
-    fn replication(&self) -> Option<Finding> {
-        let WayFinder { will, at, facts, .. } = self.finder;
+    fn replication_finding(&self) -> Option<RecoveryFinding> {
+        let RestorePlanner { will: recovery_info, at, facts, .. } = self.finder;
         let limits = &facts.view.rules.limits.recovery;
-        let look = format!("see pvesr status on {}", will.node);
-        will.replicas.iter().find_map(|job| {
-            let (state, remedy) = match verdict::replica(job, *at, limits).state {
+        let remedy_text = format!("see pvesr status on {}", recovery_info.node);
+        recovery_info.replicas.iter().find_map(|job| {
+            let (state, remedy) = match verdict::replica_status(job, *at, limits).state {
                 ReplicaState::Current => return None,
-                ReplicaState::Disabled => ("is switched off".to_owned(), "switch it on in Datacenter, Replication; that overwrites the guest's disks on the job's target"),
-                ReplicaState::Failing { .. } => ("fails".to_owned(), look.as_str()),
-                ReplicaState::Never => ("has never run".to_owned(), look.as_str()),
-                ReplicaState::Late => (format!("is more than {} behind", limits.replication_max_lag), "let it run more often, or raise limits.replication_max_lag"),
+                ReplicaState::Disabled => (
+                    "is switched off".to_owned(),
+                    "switch it on in Datacenter, Replication; that overwrites the guest's disks on the job's target",
+                ),
+                ReplicaState::Failing { .. } => ("fails".to_owned(), remedy_text.as_str()),
+                ReplicaState::Never => ("has never run".to_owned(), remedy_text.as_str()),
+                ReplicaState::Late => (
+                    format!("is more than {} behind", limits.replication_max_lag),
+                    "let it run more often, or raise limits.replication_max_lag",
+                ),
             };
-            finding(Kind::Replication, format!("its replication to {} {state}", list(&job.target)), remedy)
+            some_finding(Kind::Replication, format!("its replication to {} {state}", format_list(&job.target)), remedy)
         })
     }
 
-    fn not_replicated(&self) -> Option<Finding> {
-        let WayFinder { will, facts, .. } = self.finder;
-        will.replicas.first()?;
-        // A disk that is in no backup either is meant to be lost: swap, a cache.
-        let disk =
-            will.setup.disks.iter().find(|disk| {
-                !disk.replicated && disk.backed_up && !facts.cluster.is_shared(disk.storage())
-            })?;
-        finding(
+    fn unreplicated_disk_finding(&self) -> Option<RecoveryFinding> {
+        let RestorePlanner { will: recovery_info, facts, .. } = self.finder;
+        recovery_info.replicas.first()?;
+        // A disk that is also excluded from backups is disposable, such as swap or a cache.
+        let disk = recovery_info
+            .setup
+            .disks
+            .iter()
+            .find(|disk| !disk.replicated && disk.backed_up && !facts.cluster.is_shared(disk.storage_name()))?;
+        some_finding(
             Kind::DiskNotReplicated,
             format!("its replica lacks {}", disk.key),
             "clear \"Skip replication\" on that disk",
         )
     }
 
-    fn not_backed_up(&self) -> Option<Finding> {
+    fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
         let disk = self.finder.will.setup.disks.iter().find(|disk| !disk.backed_up)?;
-        finding(
+        some_finding(
             Kind::DiskNotBackedUp,
             format!("its backups lack {}", disk.key),
             "set \"Backup\" on that disk, if its data matters",
         )
     }
 
-    fn newer_than_backup(&self) -> Option<Finding> {
-        let (will, data) = (self.finder.will, DataState::AsOf(self.choice.best?.backup.at));
-        let disk = will.setup.disks.iter().find(|disk| disk.backed_up && !will.is_in_backup(disk, data))?;
-        finding(
-            Kind::DiskNotBackedUp,
-            format!("its backup is older than its disk {}", disk.key),
-            "back it up now",
-        )
+    fn newer_disk_finding(&self) -> Option<RecoveryFinding> {
+        let (recovery_info, data) = (self.finder.will, DataState::AsOf(self.choice.best?.backup.at));
+        let disk =
+            recovery_info.setup.disks.iter().find(|disk| disk.backed_up && !recovery_info.is_in_backup(disk, data))?;
+        some_finding(Kind::DiskNotBackedUp, format!("its backup is older than its disk {}", disk.key), "back it up now")
     }
 
-    fn ha(&self) -> Option<Finding> {
-        let text = (self.finder.will.ha && self.way.way != Way::Ha)
+    fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {
+        let text = (self.finder.will.ha && self.restore_plan.way != RestoreMethod::Ha)
             .then_some("HA would move it to a node that lacks its local disks")?;
-        finding(
-            Kind::HaOnLocalDisk,
-            text.to_owned(),
-            "give it shared or replicated disks, or take it out of HA",
-        )
+        some_finding(Kind::HaOnLocalDisk, text.to_owned(), "give it shared or replicated disks, or take it out of HA")
     }
 
-    fn time(&self) -> Option<Finding> {
-        if let (None, Some(basis)) = (self.way.takes, &self.way.basis) {
-            return finding(Kind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
+    fn recovery_time_finding(&self) -> Option<RecoveryFinding> {
+        if let (None, Some(basis)) = (self.restore_plan.takes, &self.restore_plan.basis) {
+            return some_finding(Kind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
         }
         let promised = self
             .finder
             .facts
             .rules
-            .promise(self.finder.will)
-            .filter(|promised| self.back_in > Some(*promised))?;
-        finding(
+            .promised_recovery_time(self.finder.will)
+            .filter(|promised| self.recovery_time > Some(*promised))?;
+        some_finding(
             Kind::TooSlow,
             format!("it needs longer than the promised {promised}"),
             "give it a replica or shared disks",

@@ -1,89 +1,102 @@
-//! When each guest is back. Restores from one server wait for each other, so their times add up. Starts do not wait for restores.
+//! Forecasts when each guest of an outage will run again. Restores from one backup server run in sequence, so their
+//! times add up. Guests that only need a start do not wait for restores.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{Outage, PlanLine, Way};
-use pitlane_model::time::{Time, after};
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod};
+use pitlane_model::time::{Time, time_after};
 
-use super::facts::Facts;
+use super::facts::RecoveryFacts;
 use super::node_loss::has_no_forecast;
 
-/// A line that is late still needs this part of its time.
-const LATE_PART: u32 = 5;
-/// Later than this after the death, HA has failed and its time is unknown.
-pub const HA_WITHIN: Duration = Duration::from_secs(600);
+/// An overdue restore is assumed to need its planned duration divided by this number, counted from the present.
+const OVERDUE_DIVISOR: u32 = 5;
+/// If HA has not restarted a guest this long after its node failed, HA counts as failed and no time is forecast.
+pub const HA_RESTART_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Guest → when it is back, where that is known.
-pub type Forecast = BTreeMap<GuestId, Time>;
+/// The time at which each guest runs again, where it is known.
+pub type RecoveryForecast = BTreeMap<GuestId, Time>;
 
-/// Server of backups (`None`: the person who pastes) → when it is free (`None`: unknown).
-type Queues<'a> = BTreeMap<Option<&'a String>, Option<Time>>;
+/// When each backup server is free (`None`: unknown). The key `None` stands for the operator who runs the commands.
+type RestoreQueues<'a> = BTreeMap<Option<&'a String>, Option<Time>>;
 
-/// If people go on at `now`. `earlier`: outages whose restores come first.
-pub fn of(outage: &Outage, earlier: &[Outage], now: Time, facts: &Facts) -> Forecast {
-    let mut queues = Queues::new();
-    for other in earlier.iter().filter(|other| other.begun_by.is_some() && other.cause_lasts()) {
-        run(other, now, &mut queues, facts);
+/// Forecasts the recovery, assuming that the operators continue at `now`. The restores of the `earlier` outages run
+/// first.
+pub fn forecast_recovery(outage: &Outage, earlier: &[Outage], now: Time, facts: &RecoveryFacts) -> RecoveryForecast {
+    let mut queues = RestoreQueues::new();
+    for other in earlier.iter().filter(|other| other.begun_by.is_some() && other.is_cause_present()) {
+        schedule_restores(other, now, &mut queues, facts);
     }
-    run(outage, now, &mut queues, facts)
+    schedule_restores(outage, now, &mut queues, facts)
 }
 
-fn run<'a>(outage: &'a Outage, now: Time, queues: &mut Queues<'a>, facts: &Facts<'a>) -> Forecast {
-    let mut back: Forecast = outage
+fn schedule_restores<'a>(
+    outage: &'a Outage,
+    now: Time,
+    queues: &mut RestoreQueues<'a>,
+    facts: &RecoveryFacts<'a>,
+) -> RecoveryForecast {
+    let mut back: RecoveryForecast = outage
         .lines
         .iter()
-        .filter_map(|line| Some((line.will.guest, line.back_at().or(line.running_since)?)))
+        .filter_map(|restore| Some((restore.recovery_info.guest, restore.recovered_at().or(restore.running_since)?)))
         .collect();
     let open = outage
         .lines
         .iter()
-        .filter(|line| line.end.is_none() && line.running_since.is_none() && line.has_way());
+        .filter(|restore| restore.end.is_none() && restore.running_since.is_none() && restore.has_restore_method());
     let mut open: Vec<_> = open.collect();
-    open.sort_by_key(|line| line.started_at.unwrap_or(Time::MAX));
-    for (n, line) in open.iter().enumerate() {
-        let takes = line.way.takes.map(|takes| takes.0);
-        let end = |begins: Option<Time>| Some(after(begins?, takes?).max(after(now, takes? / LATE_PART)));
-        let ends = if line.way.way == Way::Ha {
-            end(outage.offline_since.filter(|since| now < after(*since, HA_WITHIN)))
+    open.sort_by_key(|restore| restore.started_at.unwrap_or(Time::MAX));
+    for (n, restore) in open.iter().enumerate() {
+        let takes = restore.restore_plan.takes.map(|takes| takes.0);
+        let end =
+            |begins: Option<Time>| Some(time_after(begins?, takes?).max(time_after(now, takes? / OVERDUE_DIVISOR)));
+        let ends = if restore.restore_plan.way == RestoreMethod::Ha {
+            end(outage.offline_since.filter(|since| now < time_after(*since, HA_RESTART_TIMEOUT)))
         } else {
             let mut needed =
-                open[..n].iter().filter(|other| line.started_at.is_none() && waits_for(line, other, facts));
-            let ready = needed.try_fold(line.started_at.unwrap_or(now), |at, other| {
-                Some(at.max(*back.get(&other.will.guest)?))
+                open[..n].iter().filter(|other| restore.started_at.is_none() && must_wait_for(restore, other, facts));
+            let ready = needed.try_fold(restore.started_at.unwrap_or(now), |at, other| {
+                Some(at.max(*back.get(&other.recovery_info.guest)?))
             });
-            let free = queues.entry(server(line, facts)).or_insert(Some(Time::MIN));
+            let free = queues.entry(backup_server(restore, facts)).or_insert(Some(Time::MIN));
             let ends = end(ready.zip(*free).map(|(ready, free)| ready.max(free)));
-            // While a line waits for another, the person goes on with the next.
-            *free = if server(line, facts).is_some() && ready.is_some() {
+            // While one guest waits for another, the operator continues with the next guest.
+            *free = if backup_server(restore, facts).is_some() && ready.is_some() {
                 ends
             } else {
                 end(free.map(|free| free.max(now)))
             };
             ends
         };
-        let ends = ends
-            .filter(|_| !(outage.offline() && has_no_forecast(&line.will, &line.way, &outage.node, facts)));
-        back.extend(ends.filter(|_| line.way.obstacle.is_none()).map(|at| (line.will.guest, at)));
+        let ends = ends.filter(|_| {
+            !(outage.is_node_offline()
+                && has_no_forecast(&restore.recovery_info, &restore.restore_plan, &outage.node, facts))
+        });
+        back.extend(
+            ends.filter(|_| restore.restore_plan.obstacle.is_none()).map(|at| (restore.recovery_info.guest, at)),
+        );
     }
     back
 }
 
-fn server<'a>(line: &'a PlanLine, facts: &Facts<'a>) -> Option<&'a String> {
-    let Way::Restore { from, .. } = &line.way.way else { return None };
+fn backup_server<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Option<&'a String> {
+    let RestoreMethod::Restore { from, .. } = &restore.restore_plan.way else { return None };
     facts.cluster.stores.get(from).and_then(|store| store.base.as_ref()).or(Some(from))
 }
 
-/// The other one is needed by all, serves a storage of this one, or comes before it in its owner's start order.
-pub fn waits_for(line: &PlanLine, other: &PlanLine, facts: &Facts) -> bool {
+/// Whether `line` must wait for `other`: all guests need `other`, or it serves a storage of `line`, or it comes earlier
+/// in the owner's start order.
+pub fn must_wait_for(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let serves =
-        |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.will.guest);
-    let order = |line: &PlanLine| line.will.setup.start_order.unwrap_or(u32::MAX);
-    facts.rules.first.contains(&other.will.guest)
-        || match &line.way.way {
-            Way::Restore { from, to, .. } => serves(from) || serves(to),
-            _ => line.will.setup.disks.iter().any(|disk| serves(disk.storage())),
+        |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.recovery_info.guest);
+    let order = |restore: &GuestRestore| restore.recovery_info.setup.start_order.unwrap_or(u32::MAX);
+    facts.rules.first.contains(&other.recovery_info.guest)
+        || match &restore.restore_plan.way {
+            RestoreMethod::Restore { from, to, .. } => serves(from) || serves(to),
+            _ => restore.recovery_info.setup.disks.iter().any(|disk| serves(disk.storage_name())),
         }
-        || (line.will.owner == other.will.owner && order(other) < order(line))
+        || (restore.recovery_info.owner == other.recovery_info.owner && order(other) < order(restore))
 }

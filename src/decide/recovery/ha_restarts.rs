@@ -1,92 +1,101 @@
-//! Where HA starts the guests of a dead node, by the rules that were saved with the guests' configurations. HA looks neither at
-//! memory nor at what a guest needs, so the node that it chooses may be unable to run the guest.
+//! Predicts where HA restarts the guests of a dead node, using the HA rules saved with the guests' configurations. HA
+//! considers neither memory nor a guest's requirements, so the node that it chooses may be unable to run the guest.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaRules;
-use pitlane_model::recovery::Will;
+use pitlane_model::recovery::GuestRecoveryInfo;
 
-use super::facts::Facts;
-use super::rooms::Rooms;
-use crate::ha::{self, BasicScheduler, Forecast};
-use crate::placement::{Arrival, Unmet};
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use crate::ha::{self, BasicScheduler, HaForecast};
+use crate::placement::{ArrivalMethod, UnmetRequirement};
 
 pub struct HaRestarts<'a> {
-    /// `None`: they could never be read.
+    /// `None` if the HA rules have never been read successfully.
     rules: Option<&'a HaRules>,
     in_service: BTreeSet<&'a NodeName>,
-    /// For each node's death, where the scheduler can be predicted.
-    forecasts: BTreeMap<&'a NodeName, Forecast>,
+    /// HA's placement after the failure of each node, if the scheduler can be predicted.
+    forecasts: BTreeMap<&'a NodeName, HaForecast>,
 }
 
 impl<'a> HaRestarts<'a> {
-    pub fn new(in_service: BTreeSet<&'a NodeName>, facts: &Facts<'a>) -> Self {
+    pub fn new(in_service: BTreeSet<&'a NodeName>, facts: &RecoveryFacts<'a>) -> Self {
         let rules = facts.view.ha_rules().ok().or(facts.cluster.ha_rules.as_ref());
-        let (managed, unmanaged): (Vec<&Will>, Vec<_>) =
-            facts.wills.values().filter(|will| will.runs).partition(|will| will.ha);
-        let places = managed.iter().map(|will| (will.guest, vec![&will.node])).collect();
-        let scheduler = rules
-            .and_then(|rules| BasicScheduler::new(rules, places, unmanaged.iter().map(|will| &will.node)));
+        let (managed, unmanaged): (Vec<&GuestRecoveryInfo>, Vec<_>) = facts
+            .guests
+            .values()
+            .filter(|recovery_info| recovery_info.runs)
+            .partition(|recovery_info| recovery_info.ha);
+        let places = managed.iter().map(|recovery_info| (recovery_info.guest, vec![&recovery_info.node])).collect();
+        let scheduler = rules.and_then(|rules| {
+            BasicScheduler::new(rules, places, unmanaged.iter().map(|recovery_info| &recovery_info.node))
+        });
         let mut by_node: BTreeMap<&NodeName, Vec<_>> = BTreeMap::new();
-        for will in managed {
-            by_node.entry(&will.node).or_default().push((will.guest, will.kind));
+        for recovery_info in managed {
+            by_node.entry(&recovery_info.node).or_default().push((recovery_info.guest, recovery_info.kind));
         }
         let forecast = |(node, guests): (&'a NodeName, Vec<_>)| {
             let others = in_service.iter().copied().filter(|other| *other != node).collect();
-            Some((node, scheduler.as_ref()?.distribute(guests.into_iter(), &others)))
+            Some((node, scheduler.as_ref()?.distribute_guests(guests.into_iter(), &others)))
         };
         let forecasts = by_node.into_iter().filter_map(forecast).collect();
         Self { rules, in_service, forecasts }
     }
 
-    /// The nodes that HA's rules allow.
+    /// Returns the nodes on which HA's rules allow the guest to restart.
     ///
     /// # Errors
-    /// There is none, with the reason.
-    pub fn candidates(&self, will: &Will) -> Result<BTreeSet<&'a NodeName>, String> {
+    /// The reason, if there is no such node.
+    pub fn allowed_nodes(&self, recovery_info: &GuestRecoveryInfo) -> Result<BTreeSet<&'a NodeName>, String> {
         if let Some(why) =
-            self.forecasts.get(&will.node).and_then(|forecast| forecast.stalls.get(&will.guest))
+            self.forecasts.get(&recovery_info.node).and_then(|forecast| forecast.stalls.get(&recovery_info.guest))
         {
             return Err(why.clone());
         }
-        let others = self.in_service.iter().copied().filter(|node| **node != will.node).collect();
-        ha::allowed_among(will.guest, &others, self.rules.unwrap_or(&HaRules::default()))
+        let others = self.in_service.iter().copied().filter(|node| **node != recovery_info.node).collect();
+        ha::allowed_by_node_rules(recovery_info.guest, &others, self.rules.unwrap_or(&HaRules::default()))
     }
 
-    pub fn predicted(&self, will: &Will) -> Option<&NodeName> {
-        self.forecasts.get(&will.node)?.to.get(&will.guest)
+    pub fn predicted_node(&self, recovery_info: &GuestRecoveryInfo) -> Option<&NodeName> {
+        self.forecasts.get(&recovery_info.node)?.to.get(&recovery_info.guest)
     }
 }
 
-/// What keeps HA from starting the guest, and what may. `replicas`: the only nodes that have its disks, if these are local.
-pub fn find_obstacles(will: &Will, replicas: Option<&BTreeSet<&NodeName>>, rooms: &Rooms) -> Vec<Unmet> {
-    let unmet = |reason, remedy: &str, is_certain| Unmet { reason, remedy: remedy.to_owned(), is_certain };
-    let candidates = match rooms.ha.candidates(will) {
+/// Returns what certainly or possibly keeps HA from starting the guest. If its disks are local, `replicas` holds the
+/// only nodes that have them.
+pub fn find_obstacles(
+    recovery_info: &GuestRecoveryInfo,
+    replicas: Option<&BTreeSet<&NodeName>>,
+    rooms: &RecoveryCapacity,
+) -> Vec<UnmetRequirement> {
+    let unmet = |reason, remedy: &str, is_certain| UnmetRequirement { reason, remedy: remedy.to_owned(), is_certain };
+    let candidates = match rooms.ha.allowed_nodes(recovery_info) {
         Ok(candidates) => candidates,
         Err(why) => return vec![unmet(format!("HA has no place for it: {why}"), "change the HA rule", true)],
     };
-    let Some(expected) = rooms.expected_by_ha(will) else { return Vec::new() };
-    let needs = rooms.needs(will, Arrival::StartByHa);
+    let Some(expected) = rooms.expected_ha_target(recovery_info) else { return Vec::new() };
+    let needs = rooms.guest_needs(recovery_info, ArrivalMethod::StartByHa);
     let unfit = |node: &NodeName| {
         let lacks_disks = replicas.is_some_and(|nodes| !nodes.contains(node));
         let remedy = "give it an HA rule with only its own node and those of its replicas";
         lacks_disks
             .then(|| unmet(format!("{node} has no replica of its disks"), remedy, true))
-            .or_else(|| rooms.unmet_on(&needs, node))
+            .or_else(|| rooms.unmet_requirement(&needs, node))
     };
-    // After a failed start HA tries one more node, so an unfit node is fatal only where no fit one is left.
+    // After a failed start HA tries one more node, so an unsuitable node is fatal only if no suitable one is left.
     let fit = [&expected].into_iter().chain(candidates.iter().copied()).find(|node| unfit(node).is_none());
     let Some(fit) = fit else {
-        return Vec::from_iter(rooms.obstacle_to(will, &needs, &expected).or_else(|| unfit(&expected)));
+        return Vec::from_iter(rooms.start_obstacle(recovery_info, &needs, &expected).or_else(|| unfit(&expected)));
     };
-    let mut all = Vec::from_iter(rooms.obstacle_to(will, &needs, fit));
+    let mut all = Vec::from_iter(rooms.start_obstacle(recovery_info, &needs, fit));
     all.extend(candidates.iter().find_map(|node| Some((node, unfit(node)?))).map(|(node, why)| {
         let remedy = format!("{}; or keep it off {node} with an HA rule", why.remedy);
         let remedy = if replicas.is_some_and(|nodes| !nodes.contains(node)) { &why.remedy } else { &remedy };
         unmet(format!("HA may choose {node} first, but {}", why.reason), remedy, false)
     }));
-    all.extend(rooms.doubts(&needs, fit));
+    all.extend(rooms.start_doubts(&needs, fit));
     if rooms.ha.rules.is_none() {
         let remedy = "give the token Sys.Audit on /, or wait for the next reading";
         all.push(unmet("HA's rules could not be read".to_owned(), remedy, false));

@@ -1,62 +1,70 @@
-//! A plan for a tired person: what comes first, and for each guest the one thing to do now.
+//! Turns an outage into instructions for an operator: what to do first, and the single next action for each guest.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::Guest;
 use pitlane_model::recovery::{
-    Advice, DataState, LineEnd, LineState, LineView, Outage, PlanLine, RecoveryPlan, Way,
+    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryInstruction, RecoveryPlan,
+    RestoreMethod, RestoreResult,
 };
-use pitlane_model::time::{age, to_the_second};
-use pitlane_model::words::{count, list, upper};
+use pitlane_model::time::{age_at, format_timestamp};
+use pitlane_model::words::{capitalize_first, format_count, format_list};
 
-use super::facts::Facts;
-use super::forecast::{self, Forecast, HA_WITHIN};
-use super::lines::ha_state;
-use super::rooms::Rooms;
-use super::{backup_reading, commands, home, lost_quorum, news, node_loss_texts, plan, witnesses};
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use super::forecast::{self, HA_RESTART_TIMEOUT, RecoveryForecast};
+use super::progress::ha_state;
+use super::{
+    announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, plan, power_off_evidence,
+};
 
-const TAKE_FROM_HA: &str =
+const REMOVE_FROM_HA_TEXT: &str =
     "HA cannot bring it back. Take it from HA, as root on any member; then this line shows the next step:";
 
-/// Of the node's outage, or else for the day on which it dies.
-pub fn of(node: &NodeName, facts: &Facts) -> Option<RecoveryPlan> {
+/// Returns the recovery plan for the node's open outage or, if there is none, the plan for a hypothetical failure of
+/// the node.
+pub fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
     let (view, outages) = (facts.view, &facts.view.state.outages);
     let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
-    let Some(at) = outages
-        .iter()
-        .rposition(|outage| &outage.node == node && !outage.closed && !(offline && outage.is_past()))
+    let Some(at) =
+        outages.iter().rposition(|outage| &outage.node == node && !outage.closed && !(offline && outage.is_past()))
     else {
-        return facts.nodes.contains_key(node).then(|| on_paper(node, offline, facts));
+        return facts.nodes.contains_key(node).then(|| hypothetical_plan(node, offline, facts));
     };
     let outage = &outages[at];
-    let reader = Reader {
+    let reader = InstructionBuilder {
         outage,
         facts,
-        cleared: witnesses::cleared(outage, view),
-        back: news::expected(outage, &outages[..at], facts),
+        may_run_commands: power_off_evidence::may_run_commands(outage, view),
+        forecast: announcements::announceable_forecast(outage, &outages[..at], facts),
     };
     let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.closed);
-    let open = outage.lines.iter().any(|line| line.end.is_none());
+    let open = outage.lines.iter().any(|restore| restore.end.is_none());
     Some(RecoveryPlan {
         node: node.clone(),
         at: view.now,
         headline: outage.headline(),
         since: Some(outage.since),
-        offline: outage.offline(),
+        offline: outage.is_node_offline(),
         case: outage.case,
         begun: outage.begun_by.is_some(),
-        first: if open { reader.first() } else { Vec::from_iter(lost_quorum::advice(facts)) },
-        witnesses: if open && outage.offline() { witnesses::of(outage, view) } else { Vec::new() },
-        lines: outage.lines.iter().map(|line| reader.line(line)).collect(),
+        first: if open { reader.first_steps() } else { Vec::from_iter(lost_quorum::lost_quorum_advice(facts)) },
+        witnesses: if open && outage.is_node_offline() {
+            power_off_evidence::collect_evidence(outage, view)
+        } else {
+            Vec::new()
+        },
+        lines: outage.lines.iter().map(|restore| reader.guest_instructions(restore)).collect(),
         home: of_node
-            .filter_map(|outage| Some(home::of(outage, view.cluster().ok()?, facts)))
+            .filter_map(|outage| Some(failback::failback_advice(outage, view.cluster().ok()?, facts)))
             .flatten()
             .collect(),
     })
 }
 
-fn on_paper(node: &NodeName, offline: bool, facts: &Facts) -> RecoveryPlan {
-    let outage = plan::on_paper(node, &Rooms::new(facts), facts);
-    let reader = Reader { outage: &outage, facts, cleared: false, back: Forecast::new() };
+fn hypothetical_plan(node: &NodeName, offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {
+    let outage = plan::hypothetical_outage(node, &RecoveryCapacity::new(facts), facts);
+    let reader =
+        InstructionBuilder { outage: &outage, facts, may_run_commands: false, forecast: RecoveryForecast::new() };
     let rule = format!(
         "The commands are comments. Remove the # only when the cluster has quorum and you have seen that {node} is off: a node that is \
          only cut off goes on writing."
@@ -65,70 +73,70 @@ fn on_paper(node: &NodeName, offline: bool, facts: &Facts) -> RecoveryPlan {
         node: node.clone(),
         at: outage.since,
         headline: if offline {
-            outage.cause()
+            outage.describe_cause()
         } else {
-            format!("If {node} dies: the plan for {}", count(outage.lines.len(), "guest"))
+            format!("If {node} dies: the plan for {}", format_count(outage.lines.len(), "guest"))
         },
         since: None,
         offline,
         case: None,
         begun: false,
-        first: blind(facts)
+        first: no_quorum_advice(facts)
             .into_iter()
-            .chain(lost_quorum::advice_beforehand(node, facts))
-            .chain(node_loss_texts::advice(&facts.loss(&outage), facts))
-            .chain([Advice::new(rule, [])])
+            .chain(lost_quorum::advance_quorum_advice(node, facts))
+            .chain(node_loss_texts::node_loss_advice(&facts.loss_in_outage(&outage), facts))
+            .chain([RecoveryInstruction::new(rule, [])])
             .collect(),
         witnesses: Vec::new(),
-        lines: outage.lines.iter().map(|line| reader.line(line)).collect(),
+        lines: outage.lines.iter().map(|restore| reader.guest_instructions(restore)).collect(),
         home: Vec::new(),
     }
 }
 
-fn blind(facts: &Facts) -> Option<Advice> {
+fn no_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
     let text = "Do nothing until the cluster has quorum: bring members back. Do not lower the expected votes, because the other side may be at work.";
-    lost_quorum::advice(facts)
-        .or_else(|| facts.view.cluster().err().map(|wait| Advice::new(format!("{wait}. {text}"), [])))
+    lost_quorum::lost_quorum_advice(facts)
+        .or_else(|| facts.view.cluster().err().map(|wait| RecoveryInstruction::new(format!("{wait}. {text}"), [])))
 }
 
-struct Reader<'a> {
+struct InstructionBuilder<'a> {
     outage: &'a Outage,
-    facts: &'a Facts<'a>,
-    cleared: bool,
-    back: Forecast,
+    facts: &'a RecoveryFacts<'a>,
+    may_run_commands: bool,
+    forecast: RecoveryForecast,
 }
 
-impl Reader<'_> {
-    fn first(&self) -> Vec<Advice> {
+impl InstructionBuilder<'_> {
+    fn first_steps(&self) -> Vec<RecoveryInstruction> {
         let (outage, node) = (self.outage, &self.outage.node);
-        if let Some(blind) = blind(self.facts) {
-            return vec![blind];
-        } else if !outage.cause_lasts() {
-            return vec![Advice::new("The plan has stopped. Paste nothing from an older copy of it.", [])];
+        if let Some(advice) = no_quorum_advice(self.facts) {
+            return vec![advice];
+        } else if !outage.is_cause_present() {
+            return vec![RecoveryInstruction::new("The plan has stopped. Paste nothing from an older copy of it.", [])];
         }
         let mut all = Vec::new();
-        if outage.offline() {
-            all.extend(node_loss_texts::advice(&self.facts.loss(outage), self.facts));
+        if outage.is_node_offline() {
+            all.extend(node_loss_texts::node_loss_advice(&self.facts.loss_in_outage(outage), self.facts));
         }
-        if outage.begun_by.is_none() && (outage.down().next().is_some() || !outage.offline()) {
-            let when = if outage.offline() {
+        if outage.begun_by.is_none() && (outage.guests_still_down().next().is_some() || !outage.is_node_offline()) {
+            let when = if outage.is_node_offline() {
                 "If the guests are really down"
             } else {
                 "If the storage will not be back soon"
             };
-            all.push(Advice::new(
+            all.push(RecoveryInstruction::new(
                 format!("{when}, begin. That opens the case, and tells customers and the status page:"),
                 [format!("pitlane recovery begin {node}")],
             ));
         }
-        if outage.offline() && !self.cleared {
+        if outage.is_node_offline() && !self.may_run_commands {
             let text = format!(
                 "Without proof the commands are comments. Switch {node} off, read the serial number on it, and say so:"
             );
-            all.push(Advice::new(text, [format!("pitlane recovery off {node} --serial SERIAL")]));
+            all.push(RecoveryInstruction::new(text, [format!("pitlane recovery off {node} --serial SERIAL")]));
         }
-        if self.cleared {
-            let hangs = if outage.offline() {
+        if self.may_run_commands {
+            let hangs = if outage.is_node_offline() {
                 String::new()
             } else {
                 format!(
@@ -139,89 +147,93 @@ impl Reader<'_> {
                 "Paste the blocks in their order. While a restore runs, go on with the lines that need none. pitlane sees by itself when a \
                  guest is back.{hangs} If a replica or backup is no good: pitlane recovery failed GUEST --reason WHY"
             );
-            all.push(Advice::new(text, []));
+            all.push(RecoveryInstruction::new(text, []));
         }
         all
     }
 
-    fn line(&self, line: &PlanLine) -> LineView {
-        if let Some(waiting) = backup_reading::waiting_line(line, self.outage, self.facts) {
+    fn guest_instructions(&self, restore: &GuestRestore) -> GuestRestoreView {
+        if let Some(waiting) = backup_reading::waiting_line(restore, self.outage, self.facts) {
             return waiting;
         }
-        let (will, way) = (&line.will, &line.way);
-        let (state, todo) = match line.end {
-            Some((LineEnd::Skipped, _)) => (LineState::Skipped, None),
-            Some(_) => (LineState::Done, None),
+        let (recovery_info, way) = (&restore.recovery_info, &restore.restore_plan);
+        let (state, todo) = match restore.end {
+            Some((RestoreResult::Skipped, _)) => (GuestRestoreState::Skipped, None),
+            Some(_) => (GuestRestoreState::Done, None),
             None => {
-                let (state, todo) = self.todo(line);
+                let (state, todo) = self.next_action(restore);
                 (state, Some(todo))
             }
         };
-        let mut notes = Vec::from_iter((!will.runs).then(|| "it was off, and stays off".to_owned()));
+        let mut notes = Vec::from_iter((!recovery_info.runs).then(|| "it was off, and stays off".to_owned()));
         let planned = state.is_open()
-            && (self.outage.hits(will) || matches!(state, LineState::UnderWay | LineState::LeftToHa));
+            && (self.outage.affects_guest(recovery_info)
+                || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa));
         if planned {
             notes.extend(
-                will.stopped_at
-                    .filter(|_| will.runs)
-                    .map(|at| format!("it stopped at {}; skip it if that was meant", to_the_second(at))),
+                recovery_info
+                    .stopped_at
+                    .filter(|_| recovery_info.runs)
+                    .map(|at| format!("it stopped at {}; skip it if that was meant", format_timestamp(at))),
             );
-            let earlier = self.outage.down().take_while(|other| other.will.guest != will.guest);
+            let earlier =
+                self.outage.guests_still_down().take_while(|other| other.recovery_info.guest != recovery_info.guest);
             let needed: Vec<_> = earlier
-                .filter(|other| way.target.is_some() && forecast::waits_for(line, other, self.facts))
-                .map(|other| other.will.guest)
+                .filter(|other| way.target.is_some() && forecast::must_wait_for(restore, other, self.facts))
+                .map(|other| other.recovery_info.guest)
                 .collect();
-            notes.extend((!needed.is_empty()).then(|| format!("wait for {}", list(needed))));
+            notes.extend((!needed.is_empty()).then(|| format!("wait for {}", format_list(needed))));
             notes.extend(way.obstacle.iter().map(|why| format!("before it can start, mend this: {why}")));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
-            notes.extend(backup_reading::notes(line, self.outage, self.facts));
+            notes.extend(backup_reading::backup_list_notes(restore, self.outage, self.facts));
         }
         let stays = state.is_open() && !planned;
-        LineView {
-            guest: will.guest,
-            name: will.name.clone(),
-            owner: will.owner.clone(),
+        GuestRestoreView {
+            guest: recovery_info.guest,
+            name: recovery_info.name.clone(),
+            owner: recovery_info.owner.clone(),
             state,
-            way: if stays { format!("stays on {}", will.node) } else { line.way_taken() },
+            way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: way.takes.filter(|_| !stays),
-            back_at: self.back.get(&will.guest).copied().filter(|_| !stays),
+            back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),
             lost: match stays {
-                true => DataState::Whole.lost(self.outage.since, &[]),
-                false => line.data().lost(self.outage.since, &line.disks_lost()),
+                true => DataState::Whole.describe_loss(self.outage.since, &[]),
+                false => restore.recovered_data().describe_loss(self.outage.since, &restore.lost_disk_keys()),
             },
             notes,
             todo,
         }
     }
 
-    fn todo(&self, line: &PlanLine) -> (LineState, Advice) {
-        let (will, id, node) = (&line.will, line.will.guest, &self.outage.node);
+    fn next_action(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
+        let (recovery_info, id, node) = (&restore.recovery_info, restore.recovery_info.guest, &self.outage.node);
         let cluster = self.facts.view.cluster().ok();
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
-        // A copy that has not started is outdated once the guest's own disks are back.
-        let goes_on =
-            |row: &&Guest| self.outage.hits(will) || line.way.copy().is_none() || row.lock.is_some();
+        // Once the guest's own disks are back, a copy that has not started yet is outdated.
+        let goes_on = |row: &&Guest| {
+            self.outage.affects_guest(recovery_info) || restore.restore_plan.copy_id().is_none() || row.lock.is_some()
+        };
         if let Some(row) =
-            row.filter(|row| line.running_since.is_some() || (line.started_at.is_some() && goes_on(row)))
+            row.filter(|row| restore.running_since.is_some() || (restore.started_at.is_some() && goes_on(row)))
         {
-            let rest = commands::finish(line, &row.node, self.outage, self.facts);
-            return (LineState::UnderWay, under_way(line, row, rest));
-        } else if row.map_or(will.ha, |row| row.ha) && !unlisted {
-            return self.of_ha(line);
-        } else if !self.outage.hits(will) {
-            return self.at_home(line, row);
+            let rest = commands::remaining_block(restore, &row.node, self.outage, self.facts);
+            return (GuestRestoreState::UnderWay, in_progress_advice(restore, row, rest));
+        } else if row.map_or(recovery_info.ha, |row| row.ha) && !unlisted {
+            return self.next_action_for_ha(restore);
+        } else if !self.outage.affects_guest(recovery_info) {
+            return self.next_action_at_home(restore, row);
         }
-        let (Some(target), true) = (&line.way.target, line.has_way()) else {
-            let why = if let Way::None { why } = &line.way.way {
-                upper(why)
+        let (Some(target), true) = (&restore.restore_plan.target, restore.has_restore_method()) else {
+            let why = if let RestoreMethod::None { why } = &restore.restore_plan.way {
+                capitalize_first(why)
             } else {
                 "It has no target".to_owned()
             };
             let text = format!("{why}. Mend that, or repair {node}. To go on without it:");
             return (
-                LineState::NoWay,
-                Advice::new(text, [format!("pitlane recovery skip {id} --reason WHY")]),
+                GuestRestoreState::NoWay,
+                RecoveryInstruction::new(text, [format!("pitlane recovery skip {id} --reason WHY")]),
             );
         };
         let lock = row.and_then(|row| row.lock.as_deref());
@@ -230,109 +242,139 @@ impl Reader<'_> {
             _ if unlisted => "Its file is parked already. ",
             _ => "",
         };
-        let block = commands::bring_back(line, target, !unlisted, lock.is_some(), self.outage, self.facts);
-        self.if_cleared(Advice::new(format!("{first}As root on {target}:"), block))
+        let block = commands::recovery_block(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
+        self.comment_out_unless_cleared(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
     }
 
-    fn if_cleared(&self, mut advice: Advice) -> (LineState, Advice) {
-        if self.cleared {
-            return (LineState::Ready, advice);
+    fn comment_out_unless_cleared(&self, mut advice: RecoveryInstruction) -> (GuestRestoreState, RecoveryInstruction) {
+        if self.may_run_commands {
+            return (GuestRestoreState::Ready, advice);
         }
         advice.commands.iter_mut().for_each(|line| line.insert_str(0, "# "));
-        (LineState::Waits, advice)
+        (GuestRestoreState::Waits, advice)
     }
 
-    /// A file that is moved under HA stops HA for the whole cluster, so no command moves one.
-    fn of_ha(&self, line: &PlanLine) -> (LineState, Advice) {
-        let (will, view) = (&line.will, self.facts.view);
-        let state = ha_state(will.guest, self.facts);
+    /// The next action for an HA guest. Moving its configuration file would stop HA for the whole cluster, so no
+    /// command does that.
+    fn next_action_for_ha(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
+        let (recovery_info, view) = (&restore.recovery_info, self.facts.view);
+        let state = ha_state(recovery_info.guest, self.facts);
         let given_up = state == Some("error")
-            || (!will.ha && state == Some("stopped"))
-            || (!self.outage.offline() && self.outage.hits(will));
+            || (!recovery_info.ha && state == Some("stopped"))
+            || (!self.outage.is_node_offline() && self.outage.affects_guest(recovery_info));
         if given_up {
-            // From `error` HA accepts only `disabled`, and notices that within one of its rounds.
+            // From the state `error`, HA accepts only `disabled`, and needs one of its cycles to notice the change.
             let block = [
-                format!("{} && sleep 30 &&", commands::set_ha(will, "disabled")),
-                commands::set_ha(will, "ignored"),
+                format!("{} && sleep 30 &&", commands::set_ha_state_command(recovery_info, "disabled")),
+                commands::set_ha_state_command(recovery_info, "ignored"),
             ];
-            let advice = Advice::new(TAKE_FROM_HA, block);
-            return if state == Some("error") { (LineState::Ready, advice) } else { self.if_cleared(advice) };
+            let advice = RecoveryInstruction::new(REMOVE_FROM_HA_TEXT, block);
+            return if state == Some("error") {
+                (GuestRestoreState::Ready, advice)
+            } else {
+                self.comment_out_unless_cleared(advice)
+            };
         }
         let late = self.outage.announced
-            && will.runs
-            && self.outage.offline_since.is_some_and(|since| age(view.now, since) >= HA_WITHIN);
-        // A node that never returns from a reboot leaves its guests frozen, and a strict rule leaves them in recovery.
+            && recovery_info.runs
+            && self.outage.offline_since.is_some_and(|since| age_at(view.now, since) >= HA_RESTART_TIMEOUT);
+        // HA leaves guests in `freeze` if their node never returns from a reboot, and in `recovery` if a strict rule
+        // allows no node.
         if late && matches!(state, Some("freeze" | "recovery")) {
-            return self.if_cleared(Advice::new(TAKE_FROM_HA, [commands::set_ha(will, "ignored")]));
+            return self.comment_out_unless_cleared(RecoveryInstruction::new(
+                REMOVE_FROM_HA_TEXT,
+                [commands::set_ha_state_command(recovery_info, "ignored")],
+            ));
         }
-        let text = match line.way.way {
+        let text = match restore.restore_plan.way {
             _ if late => {
                 "HA is late: see ha-manager status, and whether it is armed. If a person has moved the file of an HA guest, put back the one that the master's log names."
             }
-            Way::Ha => "Never move the file of an HA guest: that stops HA for the whole cluster.",
+            RestoreMethod::Ha => "Never move the file of an HA guest: that stops HA for the whole cluster.",
             _ => {
                 "Do not move its file. HA will take it to a node without its disks; then this line shows the next step."
             }
         };
-        (if late { LineState::NoWay } else { LineState::LeftToHa }, Advice::new(text, []))
+        (if late { GuestRestoreState::NoWay } else { GuestRestoreState::LeftToHa }, RecoveryInstruction::new(text, []))
     }
 
-    /// Its own disks are back, and they are newer than any copy.
-    fn at_home(&self, line: &PlanLine, row: Option<&Guest>) -> (LineState, Advice) {
-        let (will, node) = (&line.will, &self.outage.node);
-        let (own, parked) = (commands::file(will, node), commands::parked(will, node, self.outage, 0));
+    /// The next action for a guest whose own disks are available again. They are newer than any copy.
+    fn next_action_at_home(
+        &self,
+        restore: &GuestRestore,
+        row: Option<&Guest>,
+    ) -> (GuestRestoreState, RecoveryInstruction) {
+        let (recovery_info, node) = (&restore.recovery_info, &self.outage.node);
+        let (own, parked) =
+            (commands::config_path(recovery_info, node), commands::parked_path(recovery_info, node, self.outage, 0));
         let back = match row {
             _ if self.facts.view.cluster().is_err() => {
-                return (LineState::Waits, Advice::new("The cluster cannot be seen.", []));
+                return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be seen.", []));
             }
-            Some(row) if &row.node == node && (will.setup.onboot || !will.runs) && row.lock.is_none() => {
+            Some(row)
+                if &row.node == node && (recovery_info.setup.onboot || !recovery_info.runs) && row.lock.is_none() =>
+            {
                 return (
-                    LineState::Waits,
-                    Advice::new(
+                    GuestRestoreState::Waits,
+                    RecoveryInstruction::new(
                         format!(
                             "It stays on {node}. If it should run and does not: {}",
-                            commands::start(will)
+                            commands::start_command(recovery_info)
                         ),
                         [],
                     ),
                 );
             }
             Some(row) if &row.node == node => Vec::from_iter(
-                row.lock.as_ref().map(|_| format!("{} unlock {}", will.kind.program(), will.guest)),
+                row.lock
+                    .as_ref()
+                    .map(|_| format!("{} unlock {}", recovery_info.kind.cli_command(), recovery_info.guest)),
             ),
-            None if line.failed.is_empty() && &line.folder == node => {
-                commands::move_file(&parked, &own).into()
+            None if restore.failed.is_empty() && &restore.folder == node => {
+                commands::move_file_commands(&parked, &own).into()
             }
             _ => {
                 let mut text = format!(
                     "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
                      one and use the oldest. Move the file to {own}, and start it there."
                 );
-                for disk in will.setup.disks.iter().filter(|disk| line.way.without.contains(&disk.key)) {
+                for disk in
+                    recovery_info.setup.disks.iter().filter(|disk| restore.restore_plan.without.contains(&disk.key))
+                {
                     text.push_str(&format!(" Before the start, see that {} is {}.", disk.key, disk.volume));
                 }
-                return (LineState::NoWay, Advice::new(text, []));
+                return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, []));
             }
         };
-        let block = commands::on(node, back.into_iter().chain(will.runs.then(|| commands::start(will))));
-        (LineState::Ready, Advice::new(format!("Its own disks are back. As root on {node}:"), block))
+        let block = commands::shell_block(
+            node,
+            back.into_iter().chain(recovery_info.runs.then(|| commands::start_command(recovery_info))),
+        );
+        (
+            GuestRestoreState::Ready,
+            RecoveryInstruction::new(format!("Its own disks are back. As root on {node}:"), block),
+        )
     }
 }
 
-/// `rest`: the steps of its block that come after the move or the restore, where there are more than the start.
-fn under_way(line: &PlanLine, row: &Guest, rest: Option<Vec<String>>) -> Advice {
-    let (id, node, restored) = (line.will.guest, &row.node, line.is_restore());
-    if line.running_since.is_some() {
-        return Advice::new(format!("It is on {node}; pitlane looks once more."), []);
+/// Advice for a guest whose recovery has begun. `rest` holds the commands that follow the move or restore, if there are
+/// any besides the start.
+fn in_progress_advice(restore: &GuestRestore, row: &Guest, rest: Option<Vec<String>>) -> RecoveryInstruction {
+    let (id, node, restored) = (restore.recovery_info.guest, &row.node, restore.is_from_backup());
+    if restore.running_since.is_some() {
+        return RecoveryInstruction::new(format!("It is on {node}; pitlane looks once more."), []);
     } else if restored && row.lock.is_some() {
-        let unlock = format!("{} unlock {id}", row.kind.program());
-        return Advice::new(format!("It is being restored on {node}. If no task runs there: {unlock}"), []);
+        let unlock = format!("{} unlock {id}", row.kind.cli_command());
+        return RecoveryInstruction::new(
+            format!("It is being restored on {node}. If no task runs there: {unlock}"),
+            [],
+        );
     }
-    let (start, done) = (commands::start(&line.will), format!("pitlane recovery done {id}"));
-    let finish = match (&rest, line.will.runs) {
+    let (start, done) = (commands::start_command(&restore.recovery_info), format!("pitlane recovery done {id}"));
+    let finish = match (&rest, restore.recovery_info.runs) {
         (None, true) => format!("{start} there"),
         (None, false) => done,
-        (Some(_), true) if line.way.obstacle.is_none() => "paste the rest of its block there".to_owned(),
+        (Some(_), true) if restore.restore_plan.obstacle.is_none() => "paste the rest of its block there".to_owned(),
         (Some(_), true) => format!("paste the rest of its block there, remove the obstacle, then {start}"),
         (Some(_), false) => format!("paste the rest of its block there, then {done}"),
     };
@@ -343,5 +385,5 @@ fn under_way(line: &PlanLine, row: &Guest, rest: Option<Vec<String>>) -> Advice 
     } else {
         format!("It is on {node} and does not run: {finish}.")
     };
-    Advice::new(text, rest.unwrap_or_default())
+    RecoveryInstruction::new(text, rest.unwrap_or_default())
 }

@@ -1,118 +1,119 @@
-//! The plan for a cluster that has lost quorum: Proxmox's `pvecm expected`, once a person has seen every missing member off.
+//! Advice for a cluster that has lost quorum: run `pvecm expected`, once an operator has confirmed that every missing
+//! member is off.
 //!
-//! Without quorum no other witness counts. A member that is only cut off may have quorum on its side, or get it in the same way.
+//! Without quorum no other evidence counts. A member that is only cut off may have quorum on its side, or get it with
+//! the same command.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::Opinion;
-use pitlane_model::recovery::{Advice, Outage};
-use pitlane_model::step::Switch;
-use pitlane_model::time::age;
+use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::recovery::{Outage, RecoveryInstruction};
+use pitlane_model::step::OnOff;
+use pitlane_model::time::age_at;
 use pitlane_model::wait::Source;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::facts::Facts;
-use super::lines::UNSEEN_MAX;
-use super::rooms::Rooms;
-use super::{commands, lines, plan, witnesses};
-use crate::view::View;
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use super::progress::MAX_OBSERVATION_GAP;
+use super::{commands, plan, power_off_evidence, progress};
+use crate::view::DecisionView;
 
-const WARNING: &str = "If a missing member runs after all, both sides may start the same guest and destroy its disks. Keep the \
+const SPLIT_BRAIN_WARNING: &str = "If a missing member runs after all, both sides may start the same guest and destroy its disks. Keep the \
                        missing members off until they can reach this one, and do not change the cluster's members meanwhile. A \
                        restart of corosync undoes the command.";
 
-/// What a member says that answers and has no quorum.
-fn minority<'a>(view: &View<'a>) -> Option<&'a Opinion> {
-    view.fresh(Source::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
+/// Returns the snapshot of the member that answers, if that member has no quorum.
+fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
+    view.require_fresh(Source::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
 }
 
-/// Opens the outage of a missing member, so that it can hold a person's word. Outages are otherwise seen only with quorum.
-pub fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &Facts) {
-    let is_missing = |cluster: &&Opinion| cluster.nodes.get(node).is_some_and(|row| !row.online);
-    let Some(cluster) = minority(facts.view).filter(is_missing) else { return };
+/// Opens an outage for a missing member, so that an operator's power-off confirmation can be stored in it. Otherwise
+/// outages are detected only with quorum.
+pub fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &RecoveryFacts) {
+    let is_missing = |cluster: &&ClusterSnapshot| cluster.nodes.get(node).is_some_and(|row| !row.online);
+    let Some(cluster) = snapshot_without_quorum(facts.view).filter(is_missing) else { return };
     let at = all.iter().position(|outage| &outage.node == node && !outage.is_past()).unwrap_or(all.len());
     if at == all.len() {
         all.push(Outage::new(node.clone(), facts.view.seen.blind_since.unwrap_or(facts.view.now)));
     }
     let outage = &mut all[at];
     outage.seen_at = facts.view.now;
-    lines::observe_cause(outage, cluster, facts);
-    plan::complete(outage, &mut Rooms::new(facts), facts, true);
+    progress::update_outage_cause(outage, cluster, facts);
+    plan::complete_restore_plans(outage, &mut RecoveryCapacity::new(facts), facts, true);
 }
 
-/// A person's word ends when the member shows up, or was not watched for long.
-pub fn watch(all: &mut [Outage], view: &View) {
-    let Some(cluster) = minority(view) else { return };
+/// Drops an operator's power-off confirmation if the member shows up or was not observed for too long.
+pub fn expire_off_confirmations(all: &mut [Outage], view: &DecisionView) {
+    let Some(cluster) = snapshot_without_quorum(view) else { return };
     for outage in all.iter_mut().filter(|outage| outage.seen_off_by.is_some()) {
-        let unseen = age(view.now, outage.seen_at);
-        if cluster.online(&outage.node)
-            || unseen > UNSEEN_MAX
-            || witnesses::power(&outage.node, view) == Ok(Switch::On)
+        let unseen = age_at(view.now, outage.seen_at);
+        if cluster.is_online(&outage.node)
+            || unseen > MAX_OBSERVATION_GAP
+            || power_off_evidence::verified_power_state(&outage.node, view) == Ok(OnOff::On)
         {
             outage.seen_off_by = None;
-        } else if unseen > UNSEEN_MAX / 5 {
+        } else if unseen > MAX_OBSERVATION_GAP / 5 {
             outage.seen_at = view.now;
         }
     }
 }
 
-/// The next step while the cluster has no quorum; `None` while it has, or cannot be seen.
-pub fn advice(facts: &Facts) -> Option<Advice> {
-    let (view, cluster) = (facts.view, minority(facts.view)?);
-    let (present, missing): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.online(node));
+/// Returns the next step for a cluster without quorum; `None` if it has quorum or cannot be observed.
+pub fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+    let (view, cluster) = (facts.view, snapshot_without_quorum(facts.view)?);
+    let (present, missing): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.is_online(node));
     missing.first()?;
     let is_seen_off = |node: &NodeName| {
-        let mut outages =
-            view.state.outages.iter().filter(|outage| &outage.node == node && !outage.is_past());
-        outages.any(|outage| outage.seen_off_by.is_some() && age(view.now, outage.seen_at) <= UNSEEN_MAX)
+        let mut outages = view.state.outages.iter().filter(|outage| &outage.node == node && !outage.is_past());
+        outages.any(|outage| outage.seen_off_by.is_some() && age_at(view.now, outage.seen_at) <= MAX_OBSERVATION_GAP)
     };
     let member = &cluster.member;
     let unconfirmed: Vec<_> = missing.iter().filter(|node| !is_seen_off(node)).collect();
     Some(if unconfirmed.is_empty() {
         let text = format!(
-            "{member} has no quorum, and a person has seen {} off. {WARNING} As root on {member}:",
-            list(&missing)
+            "{member} has no quorum, and a person has seen {} off. {SPLIT_BRAIN_WARNING} As root on {member}:",
+            format_list(&missing)
         );
-        Advice::new(text, lower_expected_votes(member, &present, &missing, facts))
+        RecoveryInstruction::new(text, expected_votes_commands(member, &present, &missing, facts))
     } else {
         let text = format!(
             "{member} has no quorum, so no guest can start, and nodes with guests of HA reset themselves. Bring members back if you \
              can. Do not lower the expected votes yet, because the other side may be at work. If they will not be back soon, switch \
              {} off, read the serial number on the machine, and say so; then this plan shows the next step:",
-            list(&unconfirmed)
+            format_list(&unconfirmed)
         );
-        Advice::new(
+        RecoveryInstruction::new(
             text,
             unconfirmed.iter().map(|node| format!("pitlane recovery off {node} --serial SERIAL")),
         )
     })
 }
 
-/// For the plan that is printed before the day, if this node's death will cost quorum.
-pub fn advice_beforehand(node: &NodeName, facts: &Facts) -> Option<Advice> {
-    let votes = facts.losses.quorum.get(node).filter(|_| minority(facts.view).is_none())?;
+/// Returns the advice for a plan printed in advance, if the failure of this node would cost quorum.
+pub fn advance_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+    let votes = facts.losses.quorum.get(node).filter(|_| snapshot_without_quorum(facts.view).is_none())?;
     let stays = |other: &&NodeName| *other != node && facts.nodes.get(*other).is_some_and(|row| row.online);
     let (present, missing): (Vec<_>, Vec<_>) = facts.nodes.keys().partition(stays);
     let member = present.first()?;
     let text = format!(
         "Without {node}, {} of {} votes stay: the cluster has no quorum, and no guest can start. Lower the expected votes only when \
-         you have seen {} off. {WARNING} As root on {member}:",
+         you have seen {} off. {SPLIT_BRAIN_WARNING} As root on {member}:",
         votes.left,
         votes.total,
-        list(&missing)
+        format_list(&missing)
     );
-    let block = lower_expected_votes(member, &present, &missing, facts);
-    Some(Advice::new(text, block.into_iter().map(|line| format!("# {line}"))))
+    let block = expected_votes_commands(member, &present, &missing, facts);
+    Some(RecoveryInstruction::new(text, block.into_iter().map(|line| format!("# {line}"))))
 }
 
-fn lower_expected_votes(
+fn expected_votes_commands(
     on: &NodeName,
     present: &[&NodeName],
     missing: &[&NodeName],
-    facts: &Facts,
+    facts: &RecoveryFacts,
 ) -> Vec<String> {
-    let votes_of =
-        |node: &&NodeName| facts.losses.votes.and_then(|votes| votes.nodes.get(*node)).copied().unwrap_or(1);
+    let votes_of = |node: &&NodeName| facts.losses.votes.and_then(|votes| votes.nodes.get(*node)).copied().unwrap_or(1);
     let expected = present.iter().map(votes_of).sum::<u32>().max(1);
-    let checks = missing.iter().map(|node| commands::still_offline(node));
-    commands::on(on, checks.chain([format!("pvecm expected {expected}")]))
+    let checks = missing.iter().map(|node| commands::assert_offline_command(node));
+    commands::shell_block(on, checks.chain([format!("pvecm expected {expected}")]))
 }

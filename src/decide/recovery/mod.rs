@@ -1,108 +1,120 @@
-//! Plan B. `wills` keeps what a dead node no longer tells, `plan` makes a plan from it, and `outages` follows the plan on the day.
-//! A guest's card is its line in the plan for a death that has not happened. Nothing here makes a step: people run the commands.
+//! Recovery from a dead node or storage. `wills` saves the guests' recovery info, which a dead node cannot provide;
+//! `plan` makes a recovery plan from it; `outages` tracks the plan during an outage. A guest's card is its entry in the
+//! plan for a hypothetical failure of its node. This module produces no steps: people run the commands.
 
 mod adjustments;
+mod announcements;
+mod backup_jobs;
 mod backup_notes;
 mod backup_reading;
 mod backups;
+mod capacity;
 mod cards;
+mod catalog;
 mod commands;
 mod facts;
+mod failback;
 mod find_backup;
 mod findings;
 mod forecast;
+mod guest_identity;
 mod ha_restarts;
-mod home;
 mod instructions;
-mod jobs;
-mod lines;
 mod lost_quorum;
-mod news;
 mod node_loss;
 mod node_loss_texts;
 mod outages;
 mod ownership;
 mod plan;
+mod power_off_evidence;
+mod progress;
 mod rates;
 mod red_cards;
 mod requests;
-mod rooms;
-mod succession;
-mod trial;
+mod restore_planner;
+mod restore_test;
 pub(super) mod vendor;
 pub(super) mod verdict;
-mod ways;
-mod wills;
-mod witnesses;
 
 use std::cmp::Reverse;
 
 pub use backup_reading::backups_requested_at;
-use facts::Facts;
-pub(super) use home::old_cloudinit_warnings;
-pub(super) use outages::Outages;
-pub use outages::needs_wills;
-use pitlane_model::observed::{Observed, Wish};
+pub use catalog::{CatalogReadPlan, CatalogReadings};
+use facts::RecoveryFacts;
+pub(super) use failback::old_cloudinit_warnings;
+pub(super) use outages::OutageTracker;
+pub use outages::needs_recovery_catalog;
+use pitlane_model::observed::{Observed, ReadPlan};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView, Wills};
+use pitlane_model::recovery::{RecoveryCatalog, RecoveryQuery, RecoveryView};
 use pitlane_model::rules::Rules;
-use pitlane_model::state::{Decision, State};
-pub(super) use requests::apply;
-pub use wills::{Readings, WillsDue};
+use pitlane_model::state::{StoredState, TurnDecision};
+pub(super) use requests::apply_recovery_request;
 
-use super::view::View;
+use super::view::DecisionView;
 
-/// A dead node's BMC is a witness: its power, and its list of parts for the serial number.
-pub fn wish(state: &State, wish: &mut Wish) {
-    for outage in state.outages.iter().filter(|outage| outage.offline() && !outage.closed) {
-        if outage.lines.iter().any(|line| line.end.is_none()) {
-            wish.bmc.insert(outage.node.clone());
-            wish.inventory.insert(outage.node.clone());
+/// Adds a dead node's BMC to the read plan: its power state is evidence, and its parts list gives the serial number.
+pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
+    for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.closed) {
+        if outage.lines.iter().any(|restore| restore.end.is_none()) {
+            read_plan.bmc.insert(outage.node.clone());
+            read_plan.inventory.insert(outage.node.clone());
         }
     }
 }
 
-/// The wills that have changed, and the notices about new red cards. They are committed together.
-pub fn renew(old: &Wills, readings: Readings, state: &State, seen: &Observed, rules: &Rules) -> Decision {
-    let (view, mut out) = (View::new(state, seen, rules), Decision::default());
-    let Some(mut new) = wills::renewed(old, readings, &view) else { return out };
-    red_cards::page(&mut new, &view, &mut out);
-    trial::remind(&mut new, &view, &mut out);
-    out.records.extend((new.cluster != old.cluster).then(|| new.cluster.put()));
-    let changed = new.guests.values().filter(|will| old.guests.get(&will.guest) != Some(will));
-    let gone = old.guests.values().filter(|will| !new.guests.contains_key(&will.guest));
-    out.records.extend(changed.map(|will| will.put()).chain(gone.map(|will| will.remove())));
+/// Returns the changed recovery info and the notices about new red cards, which are committed together.
+pub fn decide_catalog_update(
+    old: &RecoveryCatalog,
+    readings: CatalogReadings,
+    state: &StoredState,
+    seen: &Observed,
+    rules: &Rules,
+) -> TurnDecision {
+    let (view, mut out) = (DecisionView::new(state, seen, rules), TurnDecision::default());
+    let Some(mut new) = catalog::updated_catalog(old, readings, &view) else { return out };
+    red_cards::alert_on_red_cards(&mut new, &view, &mut out);
+    restore_test::remind_of_restore_test(&mut new, &view, &mut out);
+    out.records.extend((new.cluster != old.cluster).then(|| new.cluster.to_write()));
+    let changed =
+        new.guests.values().filter(|recovery_info| old.guests.get(&recovery_info.guest) != Some(recovery_info));
+    let gone = old.guests.values().filter(|recovery_info| !new.guests.contains_key(&recovery_info.guest));
+    out.records.extend(
+        changed
+            .map(|recovery_info| recovery_info.to_write())
+            .chain(gone.map(|recovery_info| recovery_info.to_removal())),
+    );
     out
 }
 
-/// It needs no sight of the cluster. For a node that is not known there is no plan.
-pub fn show(
+/// Works even if the cluster is not observed. An unknown node gets no plan.
+pub fn build_recovery_view(
     query: &RecoveryQuery,
-    wills: &Wills,
-    state: &State,
+    catalog: &RecoveryCatalog,
+    state: &StoredState,
     seen: &Observed,
     rules: &Rules,
 ) -> RecoveryView {
-    let view = View::new(state, seen, rules);
-    let last_known = seen.pve.first.any_age().is_none().then(|| with_dead_nodes_offline(wills, state));
-    let facts = Facts::new(last_known.as_ref().unwrap_or(wills), &view);
+    let view = DecisionView::new(state, seen, rules);
+    let last_known = seen.pve.first.last_value().is_none().then(|| with_dead_nodes_offline(catalog, state));
+    let facts = RecoveryFacts::new(last_known.as_ref().unwrap_or(catalog), &view);
     let mut trials = state.trials.clone();
     trials.sort_by_key(|trial| Reverse(trial.at));
     RecoveryView {
-        read_at: wills.cluster.read_at,
-        outages: state.shown_outages(),
-        cards: cards::of(query.node.as_ref(), &facts),
-        plan: query.node.as_ref().and_then(|node| instructions::of(node, &facts)),
-        trial: trial::next(query.trial, &facts),
+        read_at: catalog.cluster.read_at,
+        outages: state.outage_headlines(),
+        cards: cards::guest_cards(query.node.as_ref(), &facts),
+        plan: query.node.as_ref().and_then(|node| instructions::build_recovery_plan(node, &facts)),
+        trial: restore_test::next_restore_test(query.trial, &facts),
         trials,
     }
 }
 
-/// The saved list of members may be older than a node's death, and no plan may send a guest to that node.
-fn with_dead_nodes_offline(wills: &Wills, state: &State) -> Wills {
-    let mut wills = wills.clone();
-    for outage in state.outages.iter().filter(|outage| outage.offline() && !outage.closed) {
-        wills.cluster.nodes.entry(outage.node.clone()).and_modify(|row| row.online = false);
+/// The saved member list may predate a node's failure, and no plan may send a guest to that node.
+fn with_dead_nodes_offline(catalog: &RecoveryCatalog, state: &StoredState) -> RecoveryCatalog {
+    let mut catalog = catalog.clone();
+    for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.closed) {
+        catalog.cluster.nodes.entry(outage.node.clone()).and_modify(|row| row.online = false);
     }
-    wills
+    catalog
 }

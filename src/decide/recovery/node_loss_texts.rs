@@ -1,89 +1,98 @@
-//! What cards and plans say about the cluster's own losses when a node dies. `node_loss` finds them.
+//! The findings and advice that describe what the cluster itself loses when a node dies. `node_loss` computes those
+//! losses.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{Advice, Finding, FindingKind as Kind, Will};
-use pitlane_model::words::{guests, list};
+use pitlane_model::recovery::{FindingKind as Kind, GuestRecoveryInfo, RecoveryFinding, RecoveryInstruction};
+use pitlane_model::words::{format_guest_ids, format_list};
 
-use super::backups::Loss;
-use super::facts::Facts;
+use super::backups::LostResources;
+use super::facts::RecoveryFacts;
 use super::node_loss::storages_served_on;
-use crate::cluster_needs::ceph::CephStop;
+use crate::cluster_needs::ceph::CephStoppage;
 use crate::cluster_needs::replicated_storage::may_be_on_members;
-use crate::cluster_needs::storage_servers::Server;
+use crate::cluster_needs::storage_servers::StorageServer;
 
-const ADD_A_VOTE: &str =
+const ADD_VOTE_REMEDY: &str =
     "add a quorum device (pvecm qdevice setup) or a member, or bring back the votes that are missing";
 
-pub fn findings(will: &Will, facts: &Facts) -> [Option<Finding>; 4] {
-    [quorum(will, facts), ceph(will, facts), server(will, facts), replicated(will, facts)]
+pub fn node_loss_findings(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> [Option<RecoveryFinding>; 4] {
+    [
+        quorum_finding(recovery_info, facts),
+        ceph_finding(recovery_info, facts),
+        storage_server_finding(recovery_info, facts),
+        unknown_copies_finding(recovery_info, facts),
+    ]
 }
 
-fn finding(kind: Kind, text: String, remedy: &str) -> Option<Finding> {
-    Some(Finding { kind, text, remedy: remedy.to_owned() })
+fn some_finding(kind: Kind, text: String, remedy: &str) -> Option<RecoveryFinding> {
+    Some(RecoveryFinding { kind, text, remedy: remedy.to_owned() })
 }
 
-fn quorum(will: &Will, facts: &Facts) -> Option<Finding> {
+fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
     let losses = &facts.losses.quorum;
-    if let Some(votes) = losses.get(&will.node) {
+    if let Some(votes) = losses.get(&recovery_info.node) {
         let (left, total) = (votes.left, votes.total);
-        let text = format!(
-            "without its node {left} of {total} votes stay: the cluster has no quorum, and no guest can start"
-        );
-        return finding(Kind::QuorumLost, text, ADD_A_VOTE);
+        let text =
+            format!("without its node {left} of {total} votes stay: the cluster has no quorum, and no guest can start");
+        return some_finding(Kind::QuorumLost, text, ADD_VOTE_REMEDY);
     }
-    let (other, _) = losses.first_key_value().filter(|_| will.ha)?;
-    finding(
+    let (other, _) = losses.first_key_value().filter(|_| recovery_info.ha)?;
+    some_finding(
         Kind::NeedsAnotherMachine,
         format!("if {other} dies, the cluster has no quorum, and HA resets its node"),
-        ADD_A_VOTE,
+        ADD_VOTE_REMEDY,
     )
 }
 
-/// The guest stops wherever it runs, so the death of any node counts.
-fn ceph(will: &Will, facts: &Facts) -> Option<Finding> {
+/// A stopped Ceph storage stops the guest wherever it runs, so the failure of any node counts.
+fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
     let on_any_node = || {
-        let mut storages = will.setup.disks.iter().map(|disk| disk.storage());
+        let mut storages = recovery_info.setup.disks.iter().map(|disk| disk.storage_name());
         storages.find_map(|storage| Some((storage, facts.losses.ceph.get(storage)?.values().next()?)))
     };
-    let (storage, stop) = facts.losses.ceph_stop(will, &will.node).or_else(on_any_node)?;
-    let nodes =
-        facts.losses.ceph.get(storage)?.iter().filter(|(_, other)| *other == stop).map(|(node, _)| node);
+    let (storage, stop) =
+        facts.losses.find_stopped_ceph_storage(recovery_info, &recovery_info.node).or_else(on_any_node)?;
+    let nodes = facts.losses.ceph.get(storage)?.iter().filter(|(_, other)| *other == stop).map(|(node, _)| node);
     let nodes: Vec<_> = nodes.collect();
     let which = match nodes.as_slice() {
         [one] => one.to_string(),
-        several => format!("any of {}", list(several)),
+        several => format!("any of {}", format_list(several)),
     };
     let remedy = match stop {
-        CephStop::Monitors { .. } => "run three monitors, each on a node of its own",
-        CephStop::Pool { .. } => "give the pool a size above its min_size, and enough hosts for that size",
+        CephStoppage::Monitors { .. } => "run three monitors, each on a node of its own",
+        CephStoppage::Pool { .. } => "give the pool a size above its min_size, and enough hosts for that size",
     };
-    finding(Kind::CephStops, format!("storage {storage} stops if {which} dies: {}", explain(stop)), remedy)
+    some_finding(
+        Kind::CephStops,
+        format!("storage {storage} stops if {which} dies: {}", describe_ceph_stop(stop)),
+        remedy,
+    )
 }
 
-fn explain(stop: &CephStop) -> String {
+fn describe_ceph_stop(stop: &CephStoppage) -> String {
     match stop {
-        CephStop::Monitors { left, monitors } => {
-            format!(
-                "{left} of {monitors} monitors stay, so its guests on all nodes wait until a monitor is back"
-            )
+        CephStoppage::Monitors { left, monitors } => {
+            format!("{left} of {monitors} monitors stay, so its guests on all nodes wait until a monitor is back")
         }
-        CephStop::Pool { name, left, needed, heals } => format!(
+        CephStoppage::Pool { name, left, needed, heals } => format!(
             "pool {name} keeps {left} of the {needed} copies that it needs, so its guests on all nodes wait until {}",
             if *heals { "Ceph has made new copies" } else { "the node is back; Ceph cannot make new copies" }
         ),
     }
 }
 
-fn server(will: &Will, facts: &Facts) -> Option<Finding> {
-    will.setup.disks.iter().map(|disk| disk.storage()).find_map(|storage| {
+fn storage_server_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
+    recovery_info.setup.disks.iter().map(|disk| disk.storage_name()).find_map(|storage| {
         let server = match facts.losses.servers.get(storage)? {
-            Server::Node(node) => node.to_string(),
-            Server::Guest(id) if *id != will.guest => format!("guest {}", facts.wills.get(id)?.label()),
-            Server::Guest(_) => return None,
+            StorageServer::Node(node) => node.to_string(),
+            StorageServer::Guest(id) if *id != recovery_info.guest => {
+                format!("guest {}", facts.guests.get(id)?.id_and_name())
+            }
+            StorageServer::Guest(_) => return None,
         };
-        finding(
+        some_finding(
             Kind::NeedsAnotherMachine,
             format!("its disks go down with {server}, which serves storage {storage}"),
             "keep a backup on another machine, or move its disks to a storage that needs no single node",
@@ -91,61 +100,66 @@ fn server(will: &Will, facts: &Facts) -> Option<Finding> {
     })
 }
 
-fn replicated(will: &Will, facts: &Facts) -> Option<Finding> {
+fn unknown_copies_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
     let mut stores =
-        will.setup.disks.iter().filter_map(|disk| facts.cluster.stores.get_key_value(disk.storage()));
+        recovery_info.setup.disks.iter().filter_map(|disk| facts.cluster.stores.get_key_value(disk.storage_name()));
     let (name, store) = stores.find(|(name, store)| {
         may_be_on_members(name, store, facts.rules) && !facts.losses.servers.contains_key(name.as_str())
     })?;
-    finding(
+    some_finding(
         Kind::CopiesUnknown,
-        format!(
-            "pitlane cannot see whether storage {name} ({}) has a complete copy without its node",
-            store.kind
-        ),
+        format!("pitlane cannot see whether storage {name} ({}) has a complete copy without its node", store.kind),
         "watch it with its own tools; if no member holds its data, list it in recovery.served_outside",
     )
 }
 
-/// For the top of a dead node's plan: what stops on the other nodes.
-pub fn advice(loss: &Loss, facts: &Facts) -> Vec<Advice> {
+/// Returns the advice at the top of a dead node's plan, which names what stops on the other nodes.
+pub fn node_loss_advice(loss: &LostResources, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
     let node = &loss.node;
     let stopped = facts.losses.ceph.iter().filter_map(|(storage, stops)| Some((storage, stops.get(node)?)));
     let ceph = stopped.map(|(storage, stop)| {
-        Advice::new(
+        RecoveryInstruction::new(
             format!(
                 "Storage {storage} stops without {node}: {}. Start no guest on it before that.",
-                explain(stop)
+                describe_ceph_stop(stop)
             ),
             [],
         )
     });
     let mut served = storages_served_on(node, facts);
     served.extend(loss.storages.iter().filter(|name| facts.servers.contains_key(name.as_str())).cloned());
-    ceph.chain(served.iter().filter_map(|storage| users_elsewhere(storage, loss, facts))).collect()
+    ceph.chain(served.iter().filter_map(|storage| storage_users_advice(storage, loss, facts))).collect()
 }
 
-fn users_elsewhere(storage: &str, loss: &Loss, facts: &Facts) -> Option<Advice> {
-    let uses = |will: &&Will| will.setup.disks.iter().any(|disk| disk.storage() == storage);
-    let users: Vec<_> =
-        facts.wills.values().filter(|will| will.runs && will.node != loss.node).filter(uses).collect();
-    let nodes: BTreeSet<&NodeName> = users.iter().map(|will| &will.node).collect();
+fn storage_users_advice(storage: &str, loss: &LostResources, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+    let uses = |recovery_info: &&GuestRecoveryInfo| {
+        recovery_info.setup.disks.iter().any(|disk| disk.storage_name() == storage)
+    };
+    let users: Vec<_> = facts
+        .guests
+        .values()
+        .filter(|recovery_info| recovery_info.runs && recovery_info.node != loss.node)
+        .filter(uses)
+        .collect();
+    let nodes: BTreeSet<&NodeName> = users.iter().map(|recovery_info| &recovery_info.node).collect();
     nodes.first()?;
-    let server =
-        facts.servers.get(storage).map_or(loss.node.to_string(), |will| format!("guest {}", will.label()));
-    let ids: Vec<_> = users.iter().map(|will| will.guest).collect();
+    let server = facts
+        .servers
+        .get(storage)
+        .map_or(loss.node.to_string(), |recovery_info| format!("guest {}", recovery_info.id_and_name()));
+    let ids: Vec<_> = users.iter().map(|recovery_info| recovery_info.guest).collect();
     let text = format!(
         "Storage {storage} stops with {server}, which stops {} on {}, too.",
-        guests(&ids),
-        list(&nodes)
+        format_guest_ids(&ids),
+        format_list(&nodes)
     );
     Some(if loss.storages.contains(storage) {
         let begin = nodes.iter().map(|node| format!("pitlane recovery begin {node} --storage {storage}"));
-        Advice::new(
+        RecoveryInstruction::new(
             format!("{text} If {} is dead and will not be back soon, plan their recovery, too:", loss.node),
             begin,
         )
     } else {
-        Advice::new(format!("{text} Bring that guest back first, then check them."), [])
+        RecoveryInstruction::new(format!("{text} Bring that guest back first, then check them."), [])
     })
 }

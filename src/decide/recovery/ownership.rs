@@ -1,104 +1,106 @@
-//! Is a backup this guest's? A storage files backups by ID alone. Proxmox gives IDs out again, and two clusters may write to one
-//! datastore. No single sign is enough: a clone has its template's `ctime`, a container has none, and notes are optional.
+//! Decides whether a backup belongs to a guest. A storage files backups by ID alone, but Proxmox reuses IDs and two
+//! clusters may write to one datastore. No single indicator is enough: a clone has its template's `ctime`, a container
+//! has none, and notes are optional.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::observed::{Backup, GuestKind, Store};
-use pitlane_model::recovery::{KnownGuest, Will};
-use pitlane_model::time::to_the_second;
-use pitlane_model::words::size;
+use pitlane_model::observed::{GuestBackup, GuestKind, StorageDefinition};
+use pitlane_model::recovery::{GuestRecoveryInfo, KnownGuest};
+use pitlane_model::time::format_timestamp;
+use pitlane_model::words::format_size;
 
-use super::backup_notes::{Named, whom};
+use super::backup_notes::{NotesSubject, subject_of_notes};
 
-/// A machine's backup also holds its configuration, EFI variables and TPM state.
+/// Allowance for the configuration, EFI variables and TPM state in a VM's backup.
 const OVERHEAD_BYTES: u64 = 1 << 30;
-/// A container's files count uncompressed, and ZFS may hold several times its quota of them.
-const COMPRESSION_MAX: u64 = 8;
+/// A container backup's size counts its files uncompressed, which on ZFS may be several times the quota.
+const MAX_COMPRESSION_RATIO: u64 = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ownership {
+pub enum BackupOwnership {
     Own,
-    /// One sign speaks against it. It is used only if no backup fits.
+    /// One indicator suggests another guest. Such a backup is used only if there is no better one.
     Doubtful(String),
-    /// It is never used.
+    /// The backup belongs to another guest and is never used.
     Foreign(String),
 }
 
-/// What a backup is compared with.
+/// The facts about a guest against which a backup is checked.
 pub struct BackupOwner {
     pub guest: KnownGuest,
-    /// The whole size of the disks that backups take; `None` where that is not known.
+    /// The total size of the disks included in backups; `None` if unknown.
     pub bytes: Option<u64>,
 }
 
 impl BackupOwner {
-    /// `has_devices`: one of them may be a disk of the node, which backups take and whose size is not known.
+    /// With `has_devices` the size counts as unknown: a device may be a physical disk of the node, which backups
+    /// include and whose size is not known.
     pub fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
         Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices) }
     }
 
-    pub fn of(will: &Will) -> Self {
-        Self::new(will.into(), will.setup.backup_bytes(), !will.setup.devices.is_empty())
+    pub fn from_recovery_info(recovery_info: &GuestRecoveryInfo) -> Self {
+        Self::new(recovery_info.into(), recovery_info.setup.backup_bytes(), !recovery_info.setup.devices.is_empty())
     }
 
-    pub fn ownership(&self, backup: &Backup, store: Option<&Store>) -> Ownership {
+    pub fn classify_backup(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> BackupOwnership {
         let guest = &self.guest;
-        if backup.kind().is_some_and(|kind| kind != guest.kind) {
-            return Ownership::Foreign("it is of another kind of guest".to_owned());
+        if backup.guest_kind().is_some_and(|kind| kind != guest.kind) {
+            return BackupOwnership::Foreign("it is of another kind of guest".to_owned());
         }
         if let Some(ctime) = guest.identity.ctime.filter(|ctime| backup.at < *ctime) {
-            return Ownership::Foreign(format!("it is older than the guest, made {}", to_the_second(ctime)));
+            return BackupOwnership::Foreign(format!("it is older than the guest, made {}", format_timestamp(ctime)));
         }
         let (notes, none) = (backup.notes.as_deref().unwrap_or_default(), BTreeSet::new());
-        let named = whom(notes, &self.names(), store.map_or(&none, |store| &store.notes_templates));
+        let named = subject_of_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates));
         let mut doubts = Vec::new();
-        match self.by_first_sighting(backup, named) {
-            Ownership::Own => {}
-            Ownership::Doubtful(why) => doubts.push(why),
-            foreign @ Ownership::Foreign(_) => return foreign,
+        match self.classify_by_first_sighting(backup, named) {
+            BackupOwnership::Own => {}
+            BackupOwnership::Doubtful(why) => doubts.push(why),
+            foreign @ BackupOwnership::Foreign(_) => return foreign,
         }
-        doubts.extend((named == Named::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
-        doubts.extend(self.excess(backup));
+        doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
+        doubts.extend(self.describe_excess_size(backup));
         if guest.history.macs_changed_at.is_some_and(|at| backup.at < at) {
             doubts.push("the container had another MAC address then".to_owned());
         }
         match doubts.len() {
-            0 => Ownership::Own,
-            1 => Ownership::Doubtful(doubts.concat()),
-            _ => Ownership::Foreign(doubts.join(", and ")),
+            0 => BackupOwnership::Own,
+            1 => BackupOwnership::Doubtful(doubts.concat()),
+            _ => BackupOwnership::Foreign(doubts.join(", and ")),
         }
     }
 
-    fn names(&self) -> Vec<&str> {
+    fn known_names(&self) -> Vec<&str> {
         [&self.guest.name].into_iter().chain(&self.guest.history.former_names).map(String::as_str).collect()
     }
 
-    /// The guest came between the last reading without it and the first with it.
-    fn by_first_sighting(&self, backup: &Backup, named: Named) -> Ownership {
+    /// Classifies a backup by its time. The guest appeared between the last poll without it and the first poll with it.
+    fn classify_by_first_sighting(&self, backup: &GuestBackup, named: NotesSubject) -> BackupOwnership {
         let KnownGuest { name, identity, created_at, history, .. } = &self.guest;
-        let Some(seen_at) = created_at.filter(|at| backup.at < *at) else { return Ownership::Own };
+        let Some(seen_at) = created_at.filter(|at| backup.at < *at) else { return BackupOwnership::Own };
         let absent_at = history.absent_at.unwrap_or(seen_at);
-        let why = format!("it is older than the guest, first seen {}", to_the_second(seen_at));
-        let has_own_name = named == Named::ThisGuest && history.predecessor.as_ref() != Some(name);
+        let why = format!("it is older than the guest, first seen {}", format_timestamp(seen_at));
+        let has_own_name = named == NotesSubject::ThisGuest && history.predecessor.as_ref() != Some(name);
         if identity.ctime.is_some_and(|ctime| ctime >= absent_at) || (backup.at > absent_at && has_own_name) {
-            Ownership::Own
+            BackupOwnership::Own
         } else if backup.at > absent_at || (has_own_name && history.predecessor.is_none()) {
-            // The second: a guest that pitlane has never seen may have been restored from it.
-            Ownership::Doubtful(why)
+            // In the second case, the guest may be one that pitlane had never seen, restored from this backup.
+            BackupOwnership::Doubtful(why)
         } else {
-            Ownership::Foreign(why)
+            BackupOwnership::Foreign(why)
         }
     }
 
-    /// A smaller backup says nothing: archives are compressed, and disks grow. A somewhat larger one may have a disk that
-    /// was removed since.
-    fn excess(&self, backup: &Backup) -> Option<String> {
+    /// Describes a backup that is too large for this guest. A smaller one proves nothing, because archives are
+    /// compressed and disks grow. A somewhat larger one may include a disk that was removed since.
+    fn describe_excess_size(&self, backup: &GuestBackup) -> Option<String> {
         let bytes = self.bytes?;
         let largest = match self.guest.kind {
             GuestKind::Qemu => bytes.saturating_add(bytes / 3 * 2),
-            GuestKind::Lxc => bytes.saturating_mul(COMPRESSION_MAX),
+            GuestKind::Lxc => bytes.saturating_mul(MAX_COMPRESSION_RATIO),
         };
         (backup.bytes > largest.saturating_add(OVERHEAD_BYTES))
-            .then(|| format!("it holds {} for {} of disks", size(backup.bytes), size(bytes)))
+            .then(|| format!("it holds {} for {} of disks", format_size(backup.bytes), format_size(bytes)))
     }
 }

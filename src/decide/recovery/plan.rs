@@ -1,82 +1,110 @@
-//! The lines of a plan: a way for each guest, and their order.
+//! Chooses a restore plan for each guest of an outage, and the order in which the guests are recovered.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{Outage, PlanLine, Way, WayBack};
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestorePlan};
 use pitlane_model::time::Time;
 
-use super::backups::Loss;
-use super::facts::Facts;
-use super::node_loss::with_age_of_server;
-use super::rooms::Rooms;
-use super::ways::WayFinder;
+use super::backups::LostResources;
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use super::node_loss::with_server_replica_age;
+use super::restore_planner::RestorePlanner;
 
-/// As if the node had died at the last reading.
-pub fn on_paper(node: &NodeName, rooms: &Rooms, facts: &Facts) -> Outage {
+/// Returns a planned outage, as if the node had died when the recovery catalog was last read.
+pub fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &RecoveryFacts) -> Outage {
     let at = facts.cluster.read_at.unwrap_or(facts.view.now);
-    let aboard = facts.wills.values().filter(|will| &will.node == node && !will.template);
+    let on_node = facts.guests.values().filter(|recovery_info| &recovery_info.node == node && !recovery_info.template);
     let mut outage = Outage {
         offline_since: Some(at),
-        lines: aboard.cloned().map(PlanLine::new).collect(),
+        lines: on_node.cloned().map(GuestRestore::new).collect(),
         ..Outage::new(node.clone(), at)
     };
-    complete(&mut outage, &mut rooms.clone(), facts, true);
+    complete_restore_plans(&mut outage, &mut rooms.clone(), facts, true);
     outage
 }
 
-/// Finds ways for the lines that have none. The other lines stay as they are: a person may be pasting them.
-pub fn complete(outage: &mut Outage, rooms: &mut Rooms, facts: &Facts, reorder: bool) {
-    let (loss, at, offline) = (facts.loss(outage), outage.since, outage.offline());
-    let wanting = |line: &PlanLine| line.end.is_none() && !line.has_way();
+/// Finds restore plans for the guests that have none. Existing plans stay unchanged, because an operator may be running
+/// their commands.
+pub fn complete_restore_plans(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: &RecoveryFacts, reorder: bool) {
+    let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
+    let wanting = |restore: &GuestRestore| restore.end.is_none() && !restore.has_restore_method();
     if reorder {
-        // Room goes to the first in the order, and the order needs the times. So first each guest is planned as if it were alone.
-        let alone = |line: &PlanLine| {
-            if wanting(line) { way(line, &loss, at, offline, rooms, facts) } else { line.way.clone() }
+        // Capacity goes to the guests in order, but the order depends on the restore times. So each guest is first
+        // planned as if it were alone.
+        let alone = |restore: &GuestRestore| {
+            if wanting(restore) {
+                find_restore_plan(restore, &loss, at, offline, rooms, facts)
+            } else {
+                restore.restore_plan.clone()
+            }
         };
         let ways: Vec<_> = outage.lines.iter().map(alone).collect();
-        outage.lines = in_order(std::mem::take(&mut outage.lines).into_iter().zip(ways).collect(), facts);
+        outage.lines = sort_for_recovery(std::mem::take(&mut outage.lines).into_iter().zip(ways).collect(), facts);
     }
-    for line in outage.lines.iter_mut().filter(|line| wanting(line)) {
-        line.way = way(line, &loss, at, offline, rooms, facts);
-        rooms.book(line);
+    for restore in outage.lines.iter_mut().filter(|restore| wanting(restore)) {
+        restore.restore_plan = find_restore_plan(restore, &loss, at, offline, rooms, facts);
+        rooms.reserve_for_guest(restore);
     }
 }
 
-fn way(line: &PlanLine, loss: &Loss, at: Time, offline: bool, rooms: &Rooms, facts: &Facts) -> WayBack {
-    let finder = WayFinder { will: &line.will, loss, at, failed: &line.failed, rooms, facts };
-    let way = with_age_of_server(finder.find(line.will.ha && offline), &line.will, loss, facts);
-    if line.failed.is_empty() || !matches!(way.way, Way::None { .. }) {
+fn find_restore_plan(
+    restore: &GuestRestore,
+    loss: &LostResources,
+    at: Time,
+    offline: bool,
+    capacity: &RecoveryCapacity,
+    facts: &RecoveryFacts,
+) -> RestorePlan {
+    let finder = RestorePlanner { will: &restore.recovery_info, loss, at, failed: &restore.failed, capacity, facts };
+    let way = with_server_replica_age(
+        finder.best_plan(restore.recovery_info.ha && offline),
+        &restore.recovery_info,
+        loss,
+        facts,
+    );
+    if restore.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
     }
-    let mut again = WayFinder { failed: &[], ..finder }.find(false);
+    let mut again = RestorePlanner { failed: &[], ..finder }.best_plan(false);
     again.notes.insert(0, "every copy has failed, so this is the best one again".to_owned());
     again
 }
 
-/// HA's guests; what the recovery needs; then customers, the shortest promise first and else the one who is done soonest. Within a
-/// customer: start order, then the shortest. Guests that were off come last.
-fn in_order(mut lines: Vec<(PlanLine, WayBack)>, facts: &Facts) -> Vec<PlanLine> {
-    let takes = |way: &WayBack| way.takes.map_or(Duration::MAX, |takes| takes.0);
+/// Sorts HA guests first, then the guests that the recovery itself needs, then customers: by shortest promised recovery
+/// time, then by shortest total duration. A customer's guests go by start order, then by duration. Guests that were off
+/// come last.
+fn sort_for_recovery(mut restores: Vec<(GuestRestore, RestorePlan)>, facts: &RecoveryFacts) -> Vec<GuestRestore> {
+    let takes = |way: &RestorePlan| way.takes.map_or(Duration::MAX, |takes| takes.0);
     let mut totals = BTreeMap::new();
-    for (line, way) in lines.iter().filter(|(line, way)| line.will.runs && way.target.is_some()) {
-        let total: &mut Duration = totals.entry(line.will.owner.clone()).or_default();
+    for (restore, way) in restores.iter().filter(|(restore, way)| restore.recovery_info.runs && way.target.is_some()) {
+        let total: &mut Duration = totals.entry(restore.recovery_info.owner.clone()).or_default();
         *total = total.saturating_add(takes(way));
     }
-    lines.sort_by_cached_key(|(PlanLine { will, .. }, way)| {
-        let serves = facts.servers.values().any(|server| server.guest == will.guest);
+    restores.sort_by_cached_key(|(GuestRestore { recovery_info, .. }, way)| {
+        let serves = facts.servers.values().any(|server| server.guest == recovery_info.guest);
         let needed = facts
             .rules
             .first
             .iter()
-            .position(|first| *first == will.guest)
+            .position(|first| *first == recovery_info.guest)
             .or(serves.then_some(facts.rules.first.len()));
-        let promise = facts.rules.promise(will).map_or(Duration::MAX, |within| within.0);
-        let customer = (promise, will.owner.is_none(), totals.get(&will.owner).copied(), will.owner.clone());
-        let own =
-            (will.setup.start_order.unwrap_or(u32::MAX), takes(way), will.setup.backup_bytes(), will.guest);
-        (!will.runs, way.way != Way::Ha, needed.unwrap_or(usize::MAX), customer, own)
+        let promise = facts.rules.promised_recovery_time(recovery_info).map_or(Duration::MAX, |within| within.0);
+        let customer = (
+            promise,
+            recovery_info.owner.is_none(),
+            totals.get(&recovery_info.owner).copied(),
+            recovery_info.owner.clone(),
+        );
+        let own = (
+            recovery_info.setup.start_order.unwrap_or(u32::MAX),
+            takes(way),
+            recovery_info.setup.backup_bytes(),
+            recovery_info.guest,
+        );
+        (!recovery_info.runs, way.way != RestoreMethod::Ha, needed.unwrap_or(usize::MAX), customer, own)
     });
-    lines.into_iter().map(|(line, _)| line).collect()
+    restores.into_iter().map(|(restore, _)| restore).collect()
 }

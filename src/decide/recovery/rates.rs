@@ -1,44 +1,45 @@
-//! How long a restore takes: the whole size of the disks, at the rate of this pair of storages.
+//! Estimates how long a restore takes: the total size of the disks, divided by the restore rate of the two storages.
 
 use std::cmp::Reverse;
 
 use pitlane_model::observed::storage_of;
 use pitlane_model::recovery::RestoreTime;
 use pitlane_model::time::Period;
-use pitlane_model::words::size;
+use pitlane_model::words::format_size;
 
-use crate::view::View;
+use crate::view::DecisionView;
 
-/// So that one nearly empty disk does not set the rate, and an old server's rate is forgotten.
-const TRIALS_COUNTED: usize = 5;
+/// The rate is averaged over this many recent restore tests, so that one nearly empty disk does not set it and a
+/// replaced server's rate ages out.
+const RESTORE_TESTS_AVERAGED: usize = 5;
 
-/// A measured rate goes before a declared one.
-pub fn restore_time(bytes: u64, from: &str, to: &str, view: &View) -> RestoreTime {
+/// A measured rate takes precedence over a configured one.
+pub fn estimate_restore_time(bytes: u64, from: &str, to: &str, view: &DecisionView) -> RestoreTime {
     let (from, unknown) = (storage_of(from), |basis| RestoreTime { at_least: None, basis });
-    match (measured(from, to, view), declared(from, to, view)) {
+    match (measured_rate(from, to, view), configured_rate(from, to, view)) {
         _ if bytes == 0 => unknown("the size of its disks is not known".to_owned()),
-        (Some(rate), _) => at_rate(bytes, rate, "as measured"),
-        (None, Some(rate)) => at_rate(bytes, rate, "as declared"),
+        (Some(rate), _) => restore_time_at_rate(bytes, rate, "as measured"),
+        (None, Some(rate)) => restore_time_at_rate(bytes, rate, "as declared"),
         (None, None) => unknown(format!("no rate from {from} to {to} is measured or declared")),
     }
 }
 
-pub fn at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
+pub fn restore_time_at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
     let at_least = Some(Period::secs((bytes / rate.max(1)).max(1)));
-    RestoreTime { at_least, basis: format!("{} of disks at {}/s {origin}", size(bytes), size(rate)) }
+    RestoreTime { at_least, basis: format!("{} of disks at {}/s {origin}", format_size(bytes), format_size(rate)) }
 }
 
-fn measured(from: &str, to: &str, view: &View) -> Option<u64> {
+fn measured_rate(from: &str, to: &str, view: &DecisionView) -> Option<u64> {
     let of_pair = view.state.trials.iter().filter(|trial| trial.from == from && trial.to == to);
     let mut worked: Vec<_> =
         of_pair.filter_map(|trial| Some((Reverse(trial.at), trial.bytes, trial.took?.0.as_secs()))).collect();
     worked.sort();
-    worked.truncate(TRIALS_COUNTED);
+    worked.truncate(RESTORE_TESTS_AVERAGED);
     let bytes = worked.iter().fold(0, |sum: u64, (_, bytes, _)| sum.saturating_add(*bytes));
     bytes.checked_div(worked.iter().map(|(.., secs)| secs).sum()).filter(|rate| *rate > 0)
 }
 
-fn declared(from: &str, to: &str, view: &View) -> Option<u64> {
+fn configured_rate(from: &str, to: &str, view: &DecisionView) -> Option<u64> {
     let fitting = view
         .rules
         .recovery

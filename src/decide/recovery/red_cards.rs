@@ -1,65 +1,75 @@
-//! One page for all cards that have turned red. A finding pages again only after it was mended for a week.
+//! Sends one alert for all cards that have turned red. A finding is alerted again only if it returns more than eight
+//! days after it was fixed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{CardCounts, Colour, GuestCard, RecoveryView, Will, Wills};
-use pitlane_model::rules::Mode;
-use pitlane_model::state::Decision;
-use pitlane_model::time::{Time, age};
+use pitlane_model::recovery::{CardColour, CardCounts, GuestCard, GuestRecoveryInfo, RecoveryCatalog, RecoveryView};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::{Time, age_at};
 
 use super::cards;
-use super::facts::Facts;
+use super::facts::RecoveryFacts;
 use crate::notices;
-use crate::view::View;
+use crate::view::DecisionView;
 
-/// Longer than any schedule that makes a copy late each day or week.
-const MENDED_FOR: Duration = Duration::from_secs(8 * 24 * 3600);
-/// A replication job that failed while its target was out tries again within half an hour.
-const SETTLES: Duration = Duration::from_secs(3600);
+/// How long a finding must stay fixed before it can alert again. It is longer than any daily or weekly schedule that
+/// makes a copy late regularly.
+const REALERT_AFTER: Duration = Duration::from_secs(8 * 24 * 3600);
+/// The grace period after a case closes. A replication job that failed while its target was down retries within half an
+/// hour.
+const SETTLE_TIME: Duration = Duration::from_secs(3600);
 
-pub fn page(wills: &mut Wills, view: &View, out: &mut Decision) {
-    let all = cards::of(None, &Facts::new(wills, view));
-    let mut counts = CardCounts { read_at: wills.cluster.read_at, cards: BTreeMap::new() };
+pub fn alert_on_red_cards(catalog: &mut RecoveryCatalog, view: &DecisionView, out: &mut TurnDecision) {
+    let all = cards::guest_cards(None, &RecoveryFacts::new(catalog, view));
+    let mut counts = CardCounts { read_at: catalog.cluster.read_at, cards: BTreeMap::new() };
     all.iter().for_each(|card| *counts.cards.entry(card.colour).or_default() += 1);
-    out.records.extend((counts != view.state.card_counts).then(|| counts.put()));
+    out.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
 
-    // What only the journal was told is sent once it can be.
-    let pages = view.rules.mode != Mode::Observe && !view.rules.notify.page.is_empty();
-    if !std::mem::replace(&mut wills.cluster.pages, pages) && pages {
-        wills.guests.values_mut().for_each(|will| will.paged.clear());
+    // When alerting becomes possible, findings that were only written to the journal are sent too.
+    let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.page.is_empty();
+    if !std::mem::replace(&mut catalog.cluster.pages, pages) && pages {
+        catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
     }
-    let (disturbed, mut news) = (disturbed(view), RecoveryView::default());
-    let down: Vec<_> =
-        view.state.outages.iter().flat_map(|outage| outage.down()).map(|line| line.will.guest).collect();
+    let (disturbed, mut turned_red) = (is_cluster_disturbed(view), RecoveryView::default());
+    let down: Vec<_> = view
+        .state
+        .outages
+        .iter()
+        .flat_map(|outage| outage.guests_still_down())
+        .map(|restore| restore.recovery_info.guest)
+        .collect();
     for mut card in all {
-        let Some(will) = wills.guests.get_mut(&card.guest).filter(|will| !down.contains(&will.guest)) else {
+        let Some(recovery_info) =
+            catalog.guests.get_mut(&card.guest).filter(|recovery_info| !down.contains(&recovery_info.guest))
+        else {
             continue;
         };
-        // Its replication is held on purpose until its way home.
-        let disturbed = disturbed || view.state.in_outage(will.guest);
+        // During an outage the guest's replication is disabled on purpose until its failback.
+        let disturbed = disturbed || view.state.is_in_outage(recovery_info.guest);
         card.findings.retain(|finding| {
             let passing =
-                disturbed && finding.kind.depends_on_other_nodes() && !will.paged.contains_key(&finding.kind);
-            card.colour == Colour::Red && finding.kind.is_red() && !passing
+                disturbed && finding.kind.depends_on_other_nodes() && !recovery_info.paged.contains_key(&finding.kind);
+            card.colour == CardColour::Red && finding.kind.is_red() && !passing
         });
-        keep_new(&mut card, will, view.now);
-        news.cards.extend((!card.findings.is_empty()).then_some(card));
+        retain_new_findings(&mut card, recovery_info, view.now);
+        turned_red.cards.extend((!card.findings.is_empty()).then_some(card));
     }
-    notices::recovery::red_cards(&news, view, out);
+    notices::recovery::notify_red_cards(&turned_red, view, out);
 }
 
-/// A node is out, or was a moment ago. People know of that by other means.
-fn disturbed(view: &View) -> bool {
-    view.state.cases.iter().any(|case| case.holds_the_node())
-        || view.state.past.iter().any(|case| age(view.now, case.closed_at) < SETTLES)
-        || view.state.outages.iter().any(|outage| !outage.closed && outage.cause_lasts())
+/// Whether a node is out of service or recently was. Operators learn of that by other means.
+fn is_cluster_disturbed(view: &DecisionView) -> bool {
+    view.state.cases.iter().any(|case| case.is_holding_node())
+        || view.state.past.iter().any(|case| age_at(view.now, case.closed_at) < SETTLE_TIME)
+        || view.state.outages.iter().any(|outage| !outage.closed && outage.is_cause_present())
 }
 
-/// Leaves the findings that people were not told of, and remembers them.
-fn keep_new(card: &mut GuestCard, will: &mut Will, now: Time) {
-    will.red_since = will.red_since.or(Some(now)).filter(|_| !card.findings.is_empty());
-    will.paged.retain(|_, mended| age(now, *mended.get_or_insert(now)) < MENDED_FOR);
-    card.findings.retain(|finding| will.paged.insert(finding.kind, None).is_none());
+/// Keeps only the findings that were not alerted yet, and records them as alerted.
+fn retain_new_findings(card: &mut GuestCard, recovery_info: &mut GuestRecoveryInfo, now: Time) {
+    recovery_info.red_since = recovery_info.red_since.or(Some(now)).filter(|_| !card.findings.is_empty());
+    recovery_info.paged.retain(|_, fixed_at| age_at(now, *fixed_at.get_or_insert(now)) < REALERT_AFTER);
+    card.findings.retain(|finding| recovery_info.paged.insert(finding.kind, None).is_none());
 }

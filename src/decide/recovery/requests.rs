@@ -1,92 +1,92 @@
-//! What people say about a recovery.
+//! Applies operators' requests about a recovery.
 
-use pitlane_model::case::{Origin, Phase};
+use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::note::{Note, Noted};
-use pitlane_model::observed::Power;
-use pitlane_model::plain::plain;
+use pitlane_model::observed::PowerState;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{LineEnd, Outage, RecoveryAsk, Trial};
-use pitlane_model::state::Decision;
-use pitlane_model::step::Switch;
-use pitlane_model::time::{Period, age};
-use pitlane_model::words::list;
+use pitlane_model::recovery::{Outage, RecoveryRequest, RestoreResult, RestoreTest};
+use pitlane_model::sanitize::sanitize_name;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::step::OnOff;
+use pitlane_model::time::{Period, age_at};
+use pitlane_model::words::format_list;
 
-use super::facts::Facts;
-use super::outages::{Outages, note};
-use super::{lines, lost_quorum, witnesses};
-use crate::requests::{MANUAL, new_case};
-use crate::turn::Turn;
-use crate::view::View;
+use super::facts::RecoveryFacts;
+use super::outages::{OutageTracker, record_outage_event};
+use super::{lost_quorum, power_off_evidence, progress};
+use crate::requests::{MANUAL_POLICY, new_case};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// A guest that stopped so shortly before may have stopped because of the fault.
-const STOPPED_BY_FAULT: Period = Period::mins(30);
+/// A guest that stopped within this time before the outage may have stopped because of the fault.
+const FAULT_STOP_WINDOW: Period = Period::mins(30);
 
-/// The case that it is about, or why it is refused.
-type Reply = Result<Option<CaseId>, String>;
+/// The case that the request concerns, or the reason why the request is refused.
+type RecoveryReply = Result<Option<CaseId>, String>;
 
-struct Request<'r> {
+struct RecoveryRequestHandler<'r> {
     by: &'r Person,
-    all: &'r mut Vec<Outage>,
-    facts: &'r Facts<'r>,
-    out: &'r mut Decision,
+    outages: &'r mut Vec<Outage>,
+    facts: &'r RecoveryFacts<'r>,
+    out: &'r mut TurnDecision,
 }
 
-pub fn apply<'a>(
-    ask: &RecoveryAsk,
+pub fn apply_recovery_request<'a>(
+    kind: &RecoveryRequest,
     by: &Person,
-    outages: &mut Outages<'a>,
-    turns: &mut Vec<Turn<'a>>,
+    outages: &mut OutageTracker<'a>,
+    turns: &mut Vec<CaseContext<'a>>,
     next_case: &mut u64,
-    out: &mut Decision,
-) -> Reply {
-    let Outages { view, facts, all } = outages;
-    let facts = facts
-        .as_ref()
-        .ok_or("the wills cannot be read, or recovery.enabled is false; pitlane recovery says which")?;
-    let mut request = Request { by, all, facts, out };
-    match ask {
-        RecoveryAsk::Begin { node, storages } => {
-            let outage = request.declare(node, storages)?;
-            let turn = strand(&request.all[outage], by, turns, next_case, view)?;
-            let outage = &mut request.all[outage];
+    out: &mut TurnDecision,
+) -> RecoveryReply {
+    let OutageTracker { view, facts, all } = outages;
+    let facts =
+        facts.as_ref().ok_or("the wills cannot be read, or recovery.enabled is false; pitlane recovery says which")?;
+    let mut request = RecoveryRequestHandler { by, outages: all, facts, out };
+    match kind {
+        RecoveryRequest::Begin { node, storages } => {
+            let outage = request.declare_outage(node, storages)?;
+            let turn = strand_case(&request.outages[outage], by, turns, next_case, view)?;
+            let outage = &mut request.outages[outage];
             (outage.case, outage.announced, outage.begun_by) = (Some(turn.case.id), true, Some(by.clone()));
             outage.unpaged_since = None;
             outage.backups_requested_at = Some(view.now);
-            turn.note(Noted::RecoveryBegun {
+            turn.record_event(Noted::RecoveryBegun {
                 node: node.clone(),
                 by: by.clone(),
-                cause: outage.cause(),
-                guests: outage.lines.iter().filter(|line| line.will.runs).count(),
+                cause: outage.describe_cause(),
+                guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
             });
             Ok(outage.case)
         }
-        RecoveryAsk::Off { node, serial } => request.off(node, &plain(serial)),
-        RecoveryAsk::Done { guest } => request.mark(*guest, Some(LineEnd::Marked), ""),
-        RecoveryAsk::Skip { guest, reason } => request.mark(*guest, Some(LineEnd::Skipped), reason),
-        RecoveryAsk::Failed { guest, reason } => request.mark(*guest, None, reason),
-        RecoveryAsk::Close { node } => request.close(node),
-        RecoveryAsk::Tried { guest, from, to, took } => request.tried(*guest, from, to, *took),
+        RecoveryRequest::Off { node, serial } => request.confirm_power_off(node, &sanitize_name(serial)),
+        RecoveryRequest::Done { guest } => request.mark_guest(*guest, Some(RestoreResult::Marked), ""),
+        RecoveryRequest::Skip { guest, reason } => request.mark_guest(*guest, Some(RestoreResult::Skipped), reason),
+        RecoveryRequest::Failed { guest, reason } => request.mark_guest(*guest, None, reason),
+        RecoveryRequest::Close { node } => request.close_outage(node),
+        RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),
     }
 }
 
-/// The node's case, or a new one. A drain ends here: these guests cannot be migrated.
-fn strand<'t, 'a>(
+/// Returns the node's case, opening one if necessary. A drain in progress becomes `Stranded`, because these guests
+/// cannot be migrated.
+fn strand_case<'t, 'a>(
     outage: &Outage,
     by: &Person,
-    turns: &'t mut Vec<Turn<'a>>,
+    turns: &'t mut Vec<CaseContext<'a>>,
     next_case: &mut u64,
-    view: &'a View<'a>,
-) -> Result<&'t mut Turn<'a>, String> {
+    view: &'a DecisionView<'a>,
+) -> Result<&'t mut CaseContext<'a>, String> {
     let stranded = Phase::Stranded { since: view.now, cancelled: None };
     let at = turns.iter().position(|turn| turn.case.node == outage.node).unwrap_or(turns.len());
     if at == turns.len() {
         let policy = view
             .rules
-            .policy(&MANUAL.into())
+            .find_policy(&MANUAL_POLICY.into())
             .ok_or("there is no policy manual; put policies/manual.yaml back")?;
-        let origin = Origin::Person { by: by.clone(), reason: outage.cause(), yes: false };
-        turns.push(Turn::new(
+        let origin = CaseOrigin::Person { by: by.clone(), reason: outage.describe_cause(), yes: false };
+        turns.push(CaseContext::new(
             view,
             new_case(CaseId(*next_case), &outage.node, policy.name.clone(), origin, stranded, view),
         ));
@@ -100,80 +100,77 @@ fn strand<'t, 'a>(
     Ok(&mut turns[at])
 }
 
-impl Request<'_> {
-    fn current(&self, node: &NodeName) -> Option<usize> {
-        self.all.iter().position(|outage| &outage.node == node && !outage.is_past())
+impl RecoveryRequestHandler<'_> {
+    fn current_outage_index(&self, node: &NodeName) -> Option<usize> {
+        self.outages.iter().position(|outage| &outage.node == node && !outage.is_past())
     }
 
-    /// The place of the node's outage, with these storages given up.
-    fn declare(&mut self, node: &NodeName, storages: &[String]) -> Result<usize, String> {
-        let (view, at) = (self.facts.view, self.current(node));
-        let cluster = view
-            .cluster()
-            .map_err(|wait| format!("{wait}; pitlane recovery {node} shows the plan all the same"))?;
-        let mut outage = at.map_or_else(|| Outage::new(node.clone(), view.now), |at| self.all[at].clone());
+    /// Opens or updates the node's outage, declares `storages` lost, and returns the outage's index.
+    fn declare_outage(&mut self, node: &NodeName, storages: &[String]) -> Result<usize, String> {
+        let (view, at) = (self.facts.view, self.current_outage_index(node));
+        let cluster =
+            view.cluster().map_err(|wait| format!("{wait}; pitlane recovery {node} shows the plan all the same"))?;
+        let mut outage = at.map_or_else(|| Outage::new(node.clone(), view.now), |at| self.outages[at].clone());
         if at.is_none() && !cluster.nodes.contains_key(node) {
             return Err(format!(
                 "{node} is not a member of the cluster; members are {}",
-                list(cluster.nodes.keys())
+                format_list(cluster.nodes.keys())
             ));
         }
-        self.known_storages(storages)?;
+        self.check_storages_exist(storages)?;
         if storages.iter().any(|name| !outage.declared.contains(name)) {
             outage.declared.extend(storages.iter().cloned());
-            lines::plan_anew(&mut outage);
+            progress::reset_unstarted_plans(&mut outage);
         } else if let Some(first) = outage.begun_by.as_ref().filter(|_| !outage.closed) {
-            return Err(format!(
-                "{first} has begun it already, and there is only one plan: pitlane recovery {node}"
-            ));
+            return Err(format!("{first} has begun it already, and there is only one plan: pitlane recovery {node}"));
         }
-        lines::observe_cause(&mut outage, cluster, self.facts);
+        progress::update_outage_cause(&mut outage, cluster, self.facts);
         let reopened = std::mem::take(&mut outage.closed);
-        for line in &mut outage.lines {
-            line.end.take_if(|(end, _)| reopened && *end == LineEnd::Skipped);
-            line.will.runs |=
-                line.will.stopped_at.is_some_and(|at| age(outage.since, at) < STOPPED_BY_FAULT.0);
+        for restore in &mut outage.lines {
+            restore.end.take_if(|(end, _)| reopened && *end == RestoreResult::Skipped);
+            restore.recovery_info.runs |=
+                restore.recovery_info.stopped_at.is_some_and(|at| age_at(outage.since, at) < FAULT_STOP_WINDOW.0);
         }
-        if !outage.cause_lasts() || outage.lines.iter().all(|line| !line.will.runs) {
+        if !outage.is_cause_present() || outage.lines.iter().all(|restore| !restore.recovery_info.runs) {
             return Err(format!(
                 "no guest of {node} is known to be down; if a storage under them is lost, name it with --storage"
             ));
         }
         match at {
-            Some(at) => self.all[at] = outage,
-            None => self.all.push(outage),
+            Some(at) => self.outages[at] = outage,
+            None => self.outages.push(outage),
         }
-        Ok(at.unwrap_or(self.all.len() - 1))
+        Ok(at.unwrap_or(self.outages.len() - 1))
     }
 
-    fn known_storages(&self, names: &[String]) -> Result<(), String> {
+    fn check_storages_exist(&self, names: &[String]) -> Result<(), String> {
         let known: Vec<_> = self.facts.cluster.stores.keys().filter(|name| !name.contains('@')).collect();
         let unknown: Vec<_> =
-            names.iter().filter(|name| !known.contains(name)).map(|name| plain(name)).collect();
+            names.iter().filter(|name| !known.contains(name)).map(|name| sanitize_name(name)).collect();
         if unknown.is_empty() {
             Ok(())
         } else {
-            Err(format!("there is no storage {}; storages are {}", list(unknown), list(known)))
+            Err(format!("there is no storage {}; storages are {}", format_list(unknown), format_list(known)))
         }
     }
 
-    fn off(&mut self, node: &NodeName, serial: &str) -> Reply {
+    fn confirm_power_off(&mut self, node: &NodeName, serial: &str) -> RecoveryReply {
         let view = self.facts.view;
-        let fits = self.facts.rules.machines.get(node).and_then(|machine| machine.is_it(serial));
+        let fits = self.facts.rules.machines.get(node).and_then(|machine| machine.matches_serial(serial));
         if serial.is_empty() || serial == "SERIAL" {
             return Err("write the serial number that stands on the machine".to_owned());
         } else if fits == Some(false) {
-            return Err(format!(
-                "{serial} is not the serial number of {node}; you may be at the wrong machine"
-            ));
-        } else if witnesses::power(node, view) == Ok(Switch::On) {
+            return Err(format!("{serial} is not the serial number of {node}; you may be at the wrong machine"));
+        } else if power_off_evidence::verified_power_state(node, view) == Ok(OnOff::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
-        lost_quorum::open_outage(node, self.all, self.facts);
-        let at = self.current(node).filter(|at| self.all[*at].offline());
-        let outage = &mut self.all[at.ok_or_else(|| format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more"))?];
+        lost_quorum::open_outage(node, self.outages, self.facts);
+        let at = self.current_outage_index(node).filter(|at| self.outages[*at].is_node_offline());
+        let outage = &mut self.outages[at.ok_or_else(|| {
+            format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more")
+        })?];
         outage.seen_off_by = Some(self.by.clone());
-        note(
+        record_outage_event(
             outage,
             Noted::SeenOff { node: node.clone(), by: self.by.clone(), serial: serial.to_owned() },
             view,
@@ -182,47 +179,48 @@ impl Request<'_> {
         Ok(outage.case)
     }
 
-    /// `end` is `None` for a copy that failed. That also opens a line again, because a guest may boot with broken disks.
-    fn mark(&mut self, guest: GuestId, end: Option<LineEnd>, reason: &str) -> Reply {
+    /// Marks a guest as done or skipped or, if `end` is `None`, marks its copy as failed. A failure also reopens a
+    /// finished recovery, because a guest may boot with broken disks.
+    fn mark_guest(&mut self, guest: GuestId, end: Option<RestoreResult>, reason: &str) -> RecoveryReply {
         let view = self.facts.view;
-        let mut open = self.all.iter_mut().rev().filter(|outage| !outage.closed);
+        let mut open = self.outages.iter_mut().rev().filter(|outage| !outage.closed);
         let found = open.find_map(|outage| {
-            Some((outage.lines.iter().position(|line| line.will.guest == guest)?, outage))
+            Some((outage.lines.iter().position(|restore| restore.recovery_info.guest == guest)?, outage))
         });
-        let (at, outage) = found
-            .ok_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))?;
-        let line = &mut outage.lines[at];
+        let (at, outage) =
+            found.ok_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))?;
+        let restore = &mut outage.lines[at];
         let mark = match end {
-            Some(LineEnd::Marked) if line.back_at().is_some() => return Ok(outage.case),
+            Some(RestoreResult::Marked) if restore.recovered_at().is_some() => return Ok(outage.case),
             Some(end) => {
-                line.end = Some((end, line.running_since.unwrap_or(view.now)));
-                if end == LineEnd::Marked { "done" } else { "skipped" }
+                restore.end = Some((end, restore.running_since.unwrap_or(view.now)));
+                if end == RestoreResult::Marked { "done" } else { "skipped" }
             }
             None => {
                 let row = view.cluster().map_err(|wait| wait.to_string())?.guests.get(&guest);
-                if let Some(row) = row.filter(|row| row.node != outage.node && row.power == Power::Running) {
+                if let Some(row) = row.filter(|row| row.node != outage.node && row.power == PowerState::Running) {
                     return Err(format!("guest {guest} runs on {}; stop it first", row.node));
                 }
                 if let Some(row) = row.filter(|row| row.lock.as_deref() == Some("create")) {
                     return Err(format!(
                         "guest {guest} is locked by its restore; if no task runs: {} unlock {guest} on {}",
-                        row.kind.program(),
+                        row.kind.cli_command(),
                         row.node
                     ));
                 }
-                let copy = line.way.copy().ok_or_else(|| {
+                let copy = restore.restore_plan.copy_id().ok_or_else(|| {
                     format!("the way of {guest} uses no copy; if its disks are lost: pitlane recovery begin {} --storage NAME", outage.node)
                 })?;
-                line.failed.push(copy.clone());
-                line.folder = row.map_or(&line.folder, |row| &row.node).clone();
-                (line.end, line.started_at, line.running_since) = (None, None, None);
-                line.forget_way();
+                restore.failed.push(copy.clone());
+                restore.folder = row.map_or(&restore.folder, |row| &row.node).clone();
+                (restore.end, restore.started_at, restore.running_since) = (None, None, None);
+                restore.reset_restore_plan();
                 "failed"
             }
         };
         let what = Noted::LineMarked {
             guest,
-            name: line.will.name.clone(),
+            name: restore.recovery_info.name.clone(),
             by: self.by.clone(),
             mark: mark.to_owned(),
             reason: reason.to_owned(),
@@ -230,62 +228,60 @@ impl Request<'_> {
         if end.is_none() {
             outage.backups_requested_at = Some(view.now);
         }
-        lines::correct_times(outage, at, self.facts);
-        note(outage, what, view, self.out);
+        progress::update_restore_estimates(outage, at, self.facts);
+        record_outage_event(outage, what, view, self.out);
         Ok(outage.case)
     }
 
-    /// Also takes back a storage that was given up by mistake.
-    fn close(&mut self, node: &NodeName) -> Reply {
+    /// Closes the node's outage. That also undoes the declaration of a storage as lost, in case it was a mistake.
+    fn close_outage(&mut self, node: &NodeName) -> RecoveryReply {
         let view = self.facts.view;
         let cluster = view.cluster().map_err(|wait| wait.to_string())?;
-        let outage = self.all.iter_mut().rev().find(|outage| &outage.node == node && !outage.closed);
+        let outage = self.outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.closed);
         let outage = outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))?;
         let before = outage.clone();
         outage.declared.clear();
         if !outage.is_past() {
-            lines::observe_cause(outage, cluster, self.facts);
+            progress::update_outage_cause(outage, cluster, self.facts);
         }
-        let whole = !outage.cause_lasts();
-        if !whole && outage.begun_by.is_some() && outage.down().next().is_some() {
+        let whole = !outage.is_cause_present();
+        if !whole && outage.begun_by.is_some() && outage.guests_still_down().next().is_some() {
             *outage = before;
-            return Err(format!(
-                "{}, and people wait for them; mark each as done or skip it first",
-                outage.headline()
-            ));
+            return Err(format!("{}, and people wait for them; mark each as done or skip it first", outage.headline()));
         }
-        for line in &mut outage.lines {
+        for restore in &mut outage.lines {
             let runs = cluster
                 .guests
-                .get(&line.will.guest)
-                .is_some_and(|row| &row.node == node && row.power == Power::Running);
+                .get(&restore.recovery_info.guest)
+                .is_some_and(|row| &row.node == node && row.power == PowerState::Running);
             let end = if whole && runs {
-                LineEnd::AtHome
-            } else if line.running_since.is_some() {
-                LineEnd::Elsewhere
+                RestoreResult::AtHome
+            } else if restore.running_since.is_some() {
+                RestoreResult::Elsewhere
             } else {
-                LineEnd::Skipped
+                RestoreResult::Skipped
             };
-            line.end.get_or_insert((end, view.now));
+            restore.end.get_or_insert((end, view.now));
         }
         (outage.closed, outage.announced) = (true, true);
-        note(outage, Noted::OutageClosed { node: node.clone(), by: self.by.clone() }, view, self.out);
+        record_outage_event(outage, Noted::OutageClosed { node: node.clone(), by: self.by.clone() }, view, self.out);
         Ok(outage.case)
     }
 
-    fn tried(&mut self, guest: GuestId, from: &str, to: &str, took: Option<Period>) -> Reply {
-        let will =
-            self.facts.wills.get(&guest).ok_or_else(|| {
-                format!("guest {guest} has no card; name the guest whose backup you restored")
-            })?;
+    fn record_restore_test(&mut self, guest: GuestId, from: &str, to: &str, took: Option<Period>) -> RecoveryReply {
+        let recovery_info = self
+            .facts
+            .guests
+            .get(&guest)
+            .ok_or_else(|| format!("guest {guest} has no card; name the guest whose backup you restored"))?;
         let (from, to, at) = (from.to_owned(), to.to_owned(), self.facts.view.now);
-        self.known_storages(&[from.clone(), to.clone()])?;
+        self.check_storages_exist(&[from.clone(), to.clone()])?;
         if took.is_some_and(|took| took < Period::secs(1) || took > Period::hours(30 * 24)) {
             return Err("write how long the restore took, between 1s and 30d, such as 12m30s".to_owned());
         }
         let trial =
-            Trial { guest, from, to, bytes: will.setup.backup_bytes(), took, at, by: self.by.clone() };
-        self.out.records.push(trial.put());
+            RestoreTest { guest, from, to, bytes: recovery_info.setup.backup_bytes(), took, at, by: self.by.clone() };
+        self.out.records.push(trial.to_write());
         self.out.notes.push(Note { at, case: None, what: Noted::RestoreTried { trial } });
         Ok(None)
     }

@@ -1,24 +1,29 @@
-//! The vendor's clock of a case.
+//! Tracks the hardware vendor's support case that belongs to a case: its number and its promised times.
 
 use pitlane_model::ids::Person;
 use pitlane_model::note::Noted;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{VendorCase, VendorEntry};
-use pitlane_model::state::Decision;
+use pitlane_model::state::TurnDecision;
 
-use crate::turn::Turn;
+use crate::turn::CaseContext;
 
-/// With what was noted in this turn.
-pub fn of<'t>(turn: &'t Turn) -> Option<&'t VendorEntry> {
-    let noted = turn.notes.iter().rev().find_map(|note| match &note.what {
+/// Returns the vendor entry of the case, including any update made in this turn.
+pub fn current_vendor_entry<'t>(turn: &'t CaseContext) -> Option<&'t VendorEntry> {
+    let noted = turn.journal.iter().rev().find_map(|note| match &note.what {
         Noted::VendorNoted { entry, .. } => Some(entry),
         _ => None,
     });
-    noted.or_else(|| turn.view.state.vendor(turn.case.id))
+    noted.or_else(|| turn.view.state.vendor_entry(turn.case.id))
 }
 
-pub fn note(turn: &mut Turn, by: Person, news: &VendorEntry, out: &mut Decision) -> Result<(), String> {
-    let entry = of(turn).cloned().unwrap_or_default().updated(news, turn.view.now);
+pub fn update_vendor_entry(
+    turn: &mut CaseContext,
+    by: Person,
+    update: &VendorEntry,
+    out: &mut TurnDecision,
+) -> Result<(), String> {
+    let entry = current_vendor_entry(turn).cloned().unwrap_or_default().with_update(update, turn.view.now);
     let before_opening = |at: Option<_>| at.is_some() && at < entry.opened_at;
     let mistakes = [
         (entry.number.is_none(), "the vendor's case number is missing"),
@@ -32,7 +37,7 @@ pub fn note(turn: &mut Turn, by: Person, news: &VendorEntry, out: &mut Decision)
     if !mistakes.is_empty() {
         return Err(format!("{}; see pitlane vendor --help", mistakes.join("; ")));
     }
-    out.records.push(VendorCase { case: turn.case.id, entry: entry.clone() }.put());
-    turn.note(Noted::VendorNoted { by, entry });
+    out.records.push(VendorCase { case: turn.case.id, entry: entry.clone() }.to_write());
+    turn.record_event(Noted::VendorNoted { by, entry });
     Ok(())
 }

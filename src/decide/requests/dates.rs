@@ -1,59 +1,55 @@
-//! Requests about when work begins: at a date, without the missing answers, or at once in an emergency.
+//! Requests about when work begins: on a date, without waiting for customers' answers, or immediately in an emergency.
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{Person, PolicyName};
 use pitlane_model::note::Noted;
 use pitlane_model::schedule::WorkDate;
-use pitlane_model::time::{Period, Time, after, age, in_days, to_the_second};
+use pitlane_model::time::{Period, Time, age_at, format_in_days, format_timestamp, time_after};
 use pitlane_model::wait::Wait;
 
 use crate::on_request::policy_of_manual_drain;
 use crate::schedule::confirming_policy;
-use crate::turn::Turn;
-use crate::view::View;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// A date further away is a mistyped year.
-const AHEAD_MAX: Period = Period::hours(180 * 24);
-const LASTS_MAX: Period = Period::hours(30 * 24);
+/// A date further ahead than this is taken for a mistyped year.
+const MAX_LEAD_TIME: Period = Period::hours(180 * 24);
+const MAX_WORK_DURATION: Period = Period::hours(30 * 24);
 
-/// The date that a request means. `case`: the node's open one.
+/// Validates a requested date. `case` is the node's open case, if any.
 ///
 /// # Errors
-/// The work could not keep it.
-pub(super) fn date(
+/// The work has begun, or cannot take place at that time or with that duration.
+pub(super) fn validate_work_date(
     begins: Time,
     lasts: Option<Period>,
     case: Option<&Case>,
-    view: &View,
+    view: &DecisionView,
 ) -> Result<WorkDate, String> {
-    if let Some(Case { id, node, .. }) = case.filter(|case| !untouched(case)) {
+    if let Some(Case { id, node, .. }) = case.filter(|case| !is_work_unstarted(case)) {
         return Err(format!("the work on {node} has begun; pitlane show {id} tells how far it is"));
     }
-    let name =
-        case.map_or_else(|| PolicyName::from(super::MANUAL), |case| policy_of_manual_drain(case, view));
+    let name = case.map_or_else(|| PolicyName::from(super::MANUAL_POLICY), |case| policy_of_manual_drain(case, view));
     let policy = view
         .rules
-        .policy(&name)
+        .find_policy(&name)
         .ok_or_else(|| format!("there is no policy {name}; put policies/{name}.yaml back"))?;
-    let before = case.and_then(|case| case.schedule.date).map(|date| Period(age(date.ends, date.begins)));
+    let before = case.and_then(|case| case.schedule.date).map(|date| Period(age_at(date.ends, date.begins)));
     let (lasts, soak) = (lasts.or(before).unwrap_or(policy.respond.time_box), policy.prove.soak);
-    let at = to_the_second(begins);
+    let at = format_timestamp(begins);
     let mut wrong = Vec::new();
     if begins <= view.now {
         wrong.push(format!("{at} has passed; name a later time"));
     }
-    if age(begins, view.now) > AHEAD_MAX.0 {
-        wrong.push(format!("{at} is more than {} away; name an earlier time", in_days(AHEAD_MAX)));
+    if age_at(begins, view.now) > MAX_LEAD_TIME.0 {
+        wrong.push(format!("{at} is more than {} away; name an earlier time", format_in_days(MAX_LEAD_TIME)));
     }
-    if lasts <= soak || lasts > LASTS_MAX {
-        let most = in_days(LASTS_MAX);
-        wrong.push(format!(
-            "it cannot last {lasts}; give it more than the soak of {soak}, and at most {most}"
-        ));
+    if lasts <= soak || lasts > MAX_WORK_DURATION {
+        let most = format_in_days(MAX_WORK_DURATION);
+        wrong.push(format!("it cannot last {lasts}; give it more than the soak of {soak}, and at most {most}"));
     }
-    if let Some(calendar) = policy.respond.when.as_ref().filter(|when| when.opens_at(begins) != Some(begins))
-    {
-        let opens = calendar.opens_at(begins).map(|opens| format!(", such as {}", calendar.moment(opens)));
+    if let Some(calendar) = policy.respond.when.as_ref().filter(|when| when.next_opening(begins) != Some(begins)) {
+        let opens = calendar.next_opening(begins).map(|opens| format!(", such as {}", calendar.local_moment(opens)));
         wrong.push(format!(
             "{} is closed at {at}; name a time when it is open{}",
             calendar.name,
@@ -61,76 +57,79 @@ pub(super) fn date(
         ));
     }
     if wrong.is_empty() {
-        Ok(WorkDate { begins, ends: after(begins, lasts.0) })
+        Ok(WorkDate { begins, ends: time_after(begins, lasts.0) })
     } else {
         Err(wrong.join(". Also: "))
     }
 }
 
-/// For a drain that is to begin at once.
+/// Checks that a drain may begin immediately.
 ///
 /// # Errors
-/// The node's case has a date.
-pub(super) fn none(case: Option<&Case>) -> Result<(), String> {
-    let Some((id, date)) = case.and_then(|case| Some((case.id, case.schedule.awaited()?))) else {
+/// The node's case is scheduled for a date.
+pub(super) fn ensure_not_scheduled(case: Option<&Case>) -> Result<(), String> {
+    let Some((id, date)) = case.and_then(|case| Some((case.id, case.schedule.pending_date()?))) else {
         return Ok(());
     };
-    let at = to_the_second(date.begins);
+    let at = format_timestamp(date.begins);
     Err(format!(
         "case {id} is planned for {at}; --at TIME moves it, pitlane proceed {id} --emergency --reason WHY begins at once"
     ))
 }
 
-pub(super) fn set(turn: &mut Turn, by: Person, date: WorkDate, reason: &str) {
+pub(super) fn set_work_date(turn: &mut CaseContext, by: Person, date: WorkDate, reason: &str) {
     let confirmed = |key: &&_| {
-        turn.view.fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, turn.view)).is_some()
+        turn.view.find_fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, turn.view)).is_some()
     };
     let known_faults = turn.case.faults.iter().filter(confirmed).cloned().collect();
     let schedule = &mut turn.case.schedule;
-    // An approval sends the letters, and the earlier one was given without a preview of them.
+    // An approval sends the letters, and the earlier approval was given without a preview of them.
     if let (None, Phase::Preparing { approval, .. }) = (schedule.date, &mut turn.case.phase) {
         *approval = None;
     }
     if schedule.date.replace(date) != Some(date) {
         (schedule.known_faults, schedule.waived_at, schedule.emergency) = (known_faults, None, false);
-        turn.note(Noted::Scheduled { by, begins: date.begins, ends: date.ends, reason: reason.to_owned() });
+        turn.record_event(Noted::Scheduled { by, begins: date.begins, ends: date.ends, reason: reason.to_owned() });
     }
 }
 
+/// Lets a case begin without the customers' answers or, in an emergency, immediately.
+///
 /// # Errors
-/// There is nothing to go on with, or no reason.
-pub(super) fn proceed(turn: &mut Turn, by: Person, reason: &str, emergency: bool) -> Result<(), String> {
+/// The case is not waiting for a date or an answer, or `reason` is empty.
+pub(super) fn proceed_without_waiting(
+    turn: &mut CaseContext,
+    by: Person,
+    reason: &str,
+    emergency: bool,
+) -> Result<(), String> {
     let id = turn.case.id;
     if !matches!(turn.case.phase, Phase::Preparing { .. }) {
-        return Err(format!(
-            "case {id} waits for no date and no customer; pitlane show {id} tells how far it is"
-        ));
+        return Err(format!("case {id} waits for no date and no customer; pitlane show {id} tells how far it is"));
     }
     if reason.trim().is_empty() {
         return Err(format!("customers may ask why; pitlane proceed {id} --reason TEXT"));
     }
     let (schedule, reason) = (&mut turn.case.schedule, reason.to_owned());
     if emergency {
-        (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.begun()));
-        turn.note(Noted::Emergency { by, reason });
-        // A sick node needs a technician, and not its round.
+        (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.has_begun()));
+        turn.record_event(Noted::Emergency { by, reason });
+        // A faulty node needs a technician, so it is taken out of its round.
         turn.case.work.take_if(|_| !turn.case.faults.is_empty());
     } else if schedule.approved.is_some() {
         schedule.waived_at = Some(turn.view.now);
         if let Some(Wait::OwnerUnknown { guests }) = &turn.case.wait {
             schedule.waived_guests.extend(guests);
         }
-        turn.note(Noted::AnswersWaived { by, reason });
+        turn.record_event(Noted::AnswersWaived { by, reason });
     } else {
-        return Err(format!(
-            "case {id} waits for no answer to a letter; if the work cannot wait, add --emergency"
-        ));
+        return Err(format!("case {id} waits for no answer to a letter; if the work cannot wait, add --emergency"));
     }
     Ok(())
 }
 
-fn untouched(case: &Case) -> bool {
+fn is_work_unstarted(case: &Case) -> bool {
     matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })
-        && case.owed.nothing()
-        && !case.schedule.begun()
+        && case.owed.is_settled()
+        && !case.schedule.has_begun()
 }

@@ -1,20 +1,20 @@
-//! A request that waited through a crash or a full disk was meant for a cluster and a moment that are gone.
+//! Refuses old requests. One that was delayed by a crash or a full disk was meant for a cluster state that may be gone.
 
-use pitlane_model::request::{REQUEST_VALID_FOR, Request};
-use pitlane_model::time::{age, to_the_second};
+use pitlane_model::request::{OperatorRequest, REQUEST_VALID_FOR};
+use pitlane_model::time::{age_at, format_timestamp};
 
-use crate::view::View;
+use crate::view::DecisionView;
 
-/// Why the request is refused for its age, if it is. One that is dated ahead has an unknown age.
-pub(super) fn expired(request: &Request, view: &View) -> Option<String> {
-    let asked_at = view.seen.clock.true_time(request.at);
-    let distance = age(view.now, asked_at).max(age(asked_at, view.now));
-    (request.ask.expires() && distance > REQUEST_VALID_FOR.0).then(|| {
+/// Returns the refusal for an expired request. A request dated in the future has an unknown age and expires too.
+pub(super) fn expiry_refusal(request: &OperatorRequest, view: &DecisionView) -> Option<String> {
+    let asked_at = view.seen.clock.corrected_time(request.at);
+    let distance = age_at(view.now, asked_at).max(age_at(asked_at, view.now));
+    (request.ask.has_expiry() && distance > REQUEST_VALID_FOR.0).then(|| {
         format!(
             "`{}` was stored at {} and has expired, because it was not answered within {REQUEST_VALID_FOR}; ask again if \
              it is still wanted",
-            request.ask.command(),
-            to_the_second(request.at),
+            request.ask.cli_command(),
+            format_timestamp(request.at),
         )
     })
 }

@@ -1,19 +1,19 @@
-//! A person has failed moves and starts tried again now: what was counted against them is forgiven.
+//! Handles an operator's request to retry failed migrations and starts, by resetting their failure counts.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::note::Noted;
-use pitlane_model::owed::{Illness, Whereabouts};
-use pitlane_model::step::{Outcome, StepId};
+use pitlane_model::owed::{GuestLocation, GuestProblem};
+use pitlane_model::step::{StepId, StepOutcome};
 
-use crate::turn::Turn;
+use crate::turn::CaseContext;
 
-/// Steps that bring a guest somewhere or let it run.
-const STEPS: [&str; 6] = ["away", "home", "back", "start", "wake", "shutdown"];
+/// The names of the steps that move, start or shut down a guest.
+const GUEST_STEP_NAMES: [&str; 6] = ["away", "home", "back", "start", "wake", "shutdown"];
 
-/// `guest`: this one alone.
-pub(super) fn retry(turn: &mut Turn, by: Person, guest: Option<GuestId>) -> Result<(), String> {
+/// If `guest` is given, only that guest is retried.
+pub(super) fn retry_failed_guests(turn: &mut CaseContext, by: Person, guest: Option<GuestId>) -> Result<(), String> {
     let id = turn.case.id;
     if let Some(guest) = guest
         && !turn.case.owed.guests.contains_key(&guest)
@@ -21,60 +21,58 @@ pub(super) fn retry(turn: &mut Turn, by: Person, guest: Option<GuestId>) -> Resu
         return Err(format!("case {id} moves no guest {guest}; pitlane show {id} names those that it does"));
     }
     let chosen = |other: &GuestId| guest.is_none_or(|guest| guest == *other);
-    let guests: BTreeSet<GuestId> = failing(turn).into_iter().filter(chosen).collect();
+    let guests: BTreeSet<GuestId> = failed_guests(turn).into_iter().filter(chosen).collect();
     if guests.is_empty() {
-        let whose =
-            guest.map_or_else(|| "no move or start".to_owned(), |guest| format!("nothing of guest {guest}"));
+        let whose = guest.map_or_else(|| "no move or start".to_owned(), |guest| format!("nothing of guest {guest}"));
         return Err(format!("{whose} has failed in case {id}; pitlane show {id} tells what it waits for"));
     }
     for guest in &guests {
-        forgive(turn, *guest);
+        reset_failures(turn, *guest);
     }
-    turn.note(Noted::Retried { by, guests: guests.into_iter().collect() });
+    turn.record_event(Noted::Retried { by, guests: guests.into_iter().collect() });
     Ok(())
 }
 
-/// Guests whose last move or start failed, or that were given up.
-fn failing(turn: &Turn) -> BTreeSet<GuestId> {
+/// Returns the guests whose last move or start failed, or whose return was given up.
+fn failed_guests(turn: &CaseContext) -> BTreeSet<GuestId> {
     let owed = &turn.case.owed;
     let phase = turn.case.phase.since();
     let tried = owed.tries.iter().filter(|(_, tries)| tries.phase == phase).map(|(id, _)| *id);
-    let left =
-        owed.guests.iter().filter(|(_, debt)| matches!(debt.at, Whereabouts::Stays { node: Some(_), .. }));
+    let left = owed.guests.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Stays { node: Some(_), .. }));
     let refused = owed.guests.keys().filter(|id| {
-        let failed = |(_, attempt): &(StepId, &pitlane_model::step::Attempt)| {
-            matches!(attempt.outcome, Outcome::Failed { .. })
+        let failed = |(_, attempt): &(StepId, &pitlane_model::step::StepAttempt)| {
+            matches!(attempt.outcome, StepOutcome::Failed { .. })
         };
-        steps(turn, **id).iter().any(failed)
+        guest_attempts(turn, **id).iter().any(failed)
     });
     let max = turn.view.rules.limits.migration_tries_max;
-    let deaf = owed.guests.iter().filter(|(id, debt)| {
-        matches!(debt.at, Whereabouts::Leaving { to: None, .. })
-            && turn.tries(&format!("shutdown-{id}")) >= max
+    let ignoring_shutdown = owed.guests.iter().filter(|(id, debt)| {
+        matches!(debt.at, GuestLocation::Leaving { to: None, .. })
+            && turn.attempt_count(&format!("shutdown-{id}")) >= max
     });
     tried
-        .chain(deaf.map(|(id, _)| *id))
+        .chain(ignoring_shutdown.map(|(id, _)| *id))
         .chain(left.map(|(id, _)| *id))
         .chain(refused.copied())
-        .chain(owed.ill.iter().filter(|(_, ill)| ill.how != Illness::Off).map(|(id, _)| *id))
+        .chain(owed.unhealthy.iter().filter(|(_, unhealthy)| unhealthy.how != GuestProblem::Off).map(|(id, _)| *id))
         .collect()
 }
 
-fn steps<'a>(turn: &Turn<'a>, guest: GuestId) -> Vec<(StepId, &'a pitlane_model::step::Attempt)> {
-    let named = STEPS.map(|step| StepId::new(turn.case.id, &format!("{step}-{guest}")).0);
+fn guest_attempts<'a>(turn: &CaseContext<'a>, guest: GuestId) -> Vec<(StepId, &'a pitlane_model::step::StepAttempt)> {
+    let named = GUEST_STEP_NAMES.map(|step| StepId::new(turn.case.id, &format!("{step}-{guest}")).0);
     let ours = |id: &str| named.iter().any(|name| id == name || id.starts_with(&format!("{name}-on-")));
     turn.view.state.ledger.iter().filter(|(id, _)| ours(&id.0)).map(|(id, last)| (id.clone(), last)).collect()
 }
 
-fn forgive(turn: &mut Turn, guest: GuestId) {
-    for (id, attempt) in steps(turn, guest) {
-        turn.case.owed.forgiven.insert(id.0, attempt.tries);
+fn reset_failures(turn: &mut CaseContext, guest: GuestId) {
+    for (id, attempt) in guest_attempts(turn, guest) {
+        turn.case.owed.disregarded_attempts.insert(id.0, attempt.tries);
     }
     turn.case.owed.tries.remove(&guest);
-    // One that was left where it is has a way home again.
+    // A guest whose return was given up is migrated back after all.
     if let Some(debt) = turn.case.owed.guests.get_mut(&guest)
-        && let Whereabouts::Stays { node: Some(node), .. } = &debt.at
+        && let GuestLocation::Stays { node: Some(node), .. } = &debt.at
     {
-        debt.at = Whereabouts::Away { node: node.clone() };
+        debt.at = GuestLocation::Away { node: node.clone() };
     }
 }

@@ -1,46 +1,50 @@
-use pitlane_model::alert::Episode;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::RequestId;
 use pitlane_model::labels::Labels;
 use pitlane_model::observed::Observed;
 
 use super::*;
-use crate::faults::Derived;
-use crate::fixture::{NOW, at, case, draining, off, plan, rules, world};
+use crate::faults::DerivedFaults;
+use crate::fixture::{
+    NOW, case_in_phase, draining_phase, empty_test_plan, observed_cluster, secs_after_noon, set_nodes_offline,
+    test_rules,
+};
 
 fn may_heal(seen: &Observed, phase: &Phase) -> bool {
-    let (state, rules) = (Default::default(), rules());
-    out_of_reach(phase, &View::new(&state, seen, &rules), &case(phase.clone()))
+    let (state, rules) = (Default::default(), test_rules());
+    is_node_out_of_service(phase, &DecisionView::new(&state, seen, &rules), &case_in_phase(phase.clone()))
 }
 
 #[test]
-fn healing_is_for_nodes_that_are_out() {
-    let (there, mut gone) = (world(), world());
-    off(&mut gone, &["pve2"]);
-    let why = Ending::FalseAlarm;
-    let back = Phase::GivingBack { since: at(0), why, clean_since: None, handover: None, course: Vec::new() };
-    for phase in [Phase::preparing(at(0)), Phase::Confirming { since: at(0) }, back] {
+fn healing_is_allowed_only_while_the_node_is_out_of_service() {
+    let (there, mut gone) = (observed_cluster(), observed_cluster());
+    set_nodes_offline(&mut gone, &["pve2"]);
+    let why = CaseEnding::FalseAlarm;
+    let back =
+        Phase::GivingBack { since: secs_after_noon(0), why, clean_since: None, handover: None, course: Vec::new() };
+    for phase in [Phase::new_preparing(secs_after_noon(0)), Phase::Confirming { since: secs_after_noon(0) }, back] {
         assert!(may_heal(&gone, &phase) && !may_heal(&there, &phase), "{}", phase.name());
     }
     let with_a_technician = Phase::HandedOver {
-        since: at(0),
-        handover: Handover::Died { at: at(0) },
+        since: secs_after_noon(0),
+        handover: Handover::Died { at: secs_after_noon(0) },
         claim: None,
         cancelled: None,
     };
     assert!(may_heal(&there, &with_a_technician), "it may be switched off at any moment");
-    assert!(!may_heal(&gone, &draining(0, plan())), "first it is seen whether it died");
+    assert!(!may_heal(&gone, &draining_phase(0, empty_test_plan())), "first it is seen whether it died");
 }
 
-/// Of three alarms that are not confirmed yet, one opened the case, one came in the same look, and one joined later.
+/// Of three unconfirmed alarms, one opened the case, one arrived in the same poll, and one joined later.
 #[test]
-fn who_calls_off_has_decided_about_what_opened_the_case_and_not_about_what_joined_it() {
-    let (state, rules, seen) = (Default::default(), rules(), world());
-    let mut view = View::new(&state, &seen, &rules);
-    let opened_at = at(NOW - 100);
+fn an_abort_covers_the_faults_that_opened_the_case_but_not_later_ones() {
+    let (state, rules, seen) = (Default::default(), test_rules(), observed_cluster());
+    let mut view = DecisionView::new(&state, &seen, &rules);
+    let opened_at = secs_after_noon(NOW - 100);
     let key = |part: &str| FaultKey { node: "pve2".into(), class: "psu".into(), component: part.into() };
     let fault = |part, received| {
-        let episode = Episode {
+        let episode = AlertEpisode {
             fingerprint: "psu".into(),
             labels: Labels::new(),
             starts_at: received,
@@ -49,36 +53,41 @@ fn who_calls_off_has_decided_about_what_opened_the_case_and_not_about_what_joine
         };
         Fault { key: key(part), policy: "psu".into(), episodes: vec![episode] }
     };
-    let faults = vec![fault("PS1", at(NOW - 101)), fault("PS2", opened_at), fault("PS3", at(NOW - 99))];
-    view.derived = Derived { faults, ..Derived::default() }.into();
-    let mut case = case(Phase::preparing(opened_at));
+    let faults = vec![
+        fault("PS1", secs_after_noon(NOW - 101)),
+        fault("PS2", opened_at),
+        fault("PS3", secs_after_noon(NOW - 99)),
+    ];
+    view.derived = DerivedFaults { faults, ..DerivedFaults::default() }.into();
+    let mut case = case_in_phase(Phase::new_preparing(opened_at));
     case.opened_at = opened_at;
     case.faults = ["PS1", "PS2", "PS3"].map(key).into();
-    let mut turn = Turn::new(&view, case);
-    let cancel = Cancelled { by: "alice".into(), at: at(NOW), reason: "no".into() };
-    abort(&mut turn, cancel).expect("it can be called off");
+    let mut turn = CaseContext::new(&view, case);
+    let cancel = CaseCancellation { by: "alice".into(), at: secs_after_noon(NOW), reason: "no".into() };
+    abort_case(&mut turn, cancel).expect("it can be called off");
     assert_eq!(turn.case.faults, ["PS1", "PS2"].map(key).into());
 }
 
 #[test]
 fn a_second_drain_without_a_reason_keeps_the_first() {
-    let (state, rules, seen) = (Default::default(), rules(), world());
-    let view = View::new(&state, &seen, &rules);
+    let (state, rules, seen) = (Default::default(), test_rules(), observed_cluster());
+    let view = DecisionView::new(&state, &seen, &rules);
     for (again, reason) in [("", "fan"), (" ", "fan"), ("new fan", "new fan")] {
-        let mut turns = vec![Turn::new(&view, case(Phase::preparing(at(0))))];
-        let ask = Ask::Drain { node: "pve2".into(), reason: again.into(), yes: false };
-        let request = Request { id: RequestId("r".into()), by: "bob".into(), at: at(NOW), ask };
-        let mut out = Decision::default();
-        apply(
+        let mut turns = vec![CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))))];
+        let kind = RequestKind::Drain { node: "pve2".into(), reason: again.into(), yes: false };
+        let request =
+            OperatorRequest { id: RequestId("r".into()), by: "bob".into(), at: secs_after_noon(NOW), ask: kind };
+        let mut out = TurnDecision::default();
+        apply_request(
             &request,
             &mut turns,
             &mut None,
-            &mut Outages::observe(&view, &mut out),
+            &mut OutageTracker::from_observation(&view, &mut out),
             &mut 2,
             &view,
             &mut out,
         );
-        let kept = Origin::Person { by: "bob".into(), reason: reason.into(), yes: false };
+        let kept = CaseOrigin::Person { by: "bob".into(), reason: reason.into(), yes: false };
         assert_eq!(turns[0].case.origin, kept, "after {again:?}");
     }
 }

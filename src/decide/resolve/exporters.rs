@@ -6,37 +6,40 @@ use pitlane_model::ceph_codes;
 use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::matcher::Labels;
 
-use super::{Cluster, Named, member};
+use super::{MemberMatch, ResolverCluster, find_member};
 
 /// The default port of the manager's Prometheus module.
 const CEPH_MANAGER_PORT: &str = ":9283";
 
-/// The health check of Ceph that the alert repeats. `ceph_health_detail` has one series for the cluster, and none per host.
+/// Returns the Ceph health check that the alert reports. `ceph_health_detail` has one series for the cluster, and none
+/// per host.
 pub(super) fn ceph_health_check(labels: &Labels) -> Option<&str> {
     let name = labels.get("name").filter(|_| labels.get("ceph_daemon").is_none())?;
-    // A newer Ceph has codes that pitlane does not know; the manager has no other metric with a name in capitals.
+    // A newer Ceph may have codes that pitlane does not know. No other metric of the manager has an upper-case `name`
+    // label.
     let looks_like_a_code = name.contains('_') && name.chars().all(|c| c.is_ascii_uppercase() || c == '_');
-    (ceph_codes::known(name).is_some() || looks_like_a_code && is_from_ceph_manager(labels)).then_some(name)
+    (ceph_codes::find_health_code(name).is_some() || looks_like_a_code && is_from_ceph_manager(labels)).then_some(name)
 }
 
-/// Does `instance` only name the machine on which such an exporter runs?
-pub(super) fn is_cluster_wide(labels: &Labels) -> bool {
+/// Whether the alert comes from a cluster-wide exporter, so that `instance` only names the machine on which the
+/// exporter runs.
+pub(super) fn is_from_cluster_exporter(labels: &Labels) -> bool {
     labels.get("ceph_daemon").is_some() || has_node_id(labels) || is_from_ceph_manager(labels)
 }
 
-/// The member that runs the exporter, if the alert names its subject in the exporter's own way. A node label that repeats this
-/// member belongs to the scrape target, and does not contradict the subject.
-pub(super) fn reporting_member(labels: &Labels, cluster: Cluster) -> Option<NodeName> {
-    let osd = labels.get("ceph_daemon").and_then(OsdId::of_daemon);
+/// Returns the member that runs the exporter, if the alert names its subject by `ceph_daemon` or `id`. A node label
+/// that repeats this member describes the scrape target, and does not contradict the subject.
+pub(super) fn exporter_host(labels: &Labels, cluster: ResolverCluster) -> Option<NodeName> {
+    let osd = labels.get("ceph_daemon").and_then(OsdId::from_daemon_name);
     let names_an_osd = osd.zip(cluster.ceph).is_some_and(|(osd, ceph)| ceph.osds.contains_key(&osd));
     let instance = labels.get("instance").filter(|_| names_an_osd || has_node_id(labels))?;
-    match (address::ip(instance), member(address::host(instance), cluster.members)) {
+    match (address::parse_ip(instance), find_member(address::host_without_port(instance), cluster.members)) {
         (Some(ip), _) => {
             let mut members = cluster.members.nodes.iter();
             members.find(|(_, row)| row.address == Some(ip.to_string())).map(|(node, _)| node.clone())
         }
-        (None, Named::One(node, _)) => Some(node),
-        (None, Named::Many | Named::NoMember) => None,
+        (None, MemberMatch::One(node, _)) => Some(node),
+        (None, MemberMatch::Many | MemberMatch::NoMember) => None,
     }
 }
 

@@ -1,7 +1,8 @@
-//! Rounds: which node is next, whether it may begin, and what its case means for the others.
+//! Rounds (rolling updates): which node is next, whether it may begin, and how the result of its case affects the other
+//! nodes.
 //!
-//! A round opens one case at a time. That case is judged, drained, proved and given back like any other;
-//! `phases::working` does its work.
+//! A round opens one case at a time. That case is checked, drained, proved and given back like any other;
+//! `phases::working` installs and reboots.
 
 mod fitness;
 mod gate;
@@ -9,78 +10,78 @@ mod obstacles;
 mod outcome;
 mod own_case;
 mod planning;
+mod read_plan;
 mod requests;
 mod restarts;
 mod round_turn;
 mod versions;
-mod wish;
 
-pub(super) use fitness::old_osds;
-pub(super) use gate::{approval, no_restarts};
-pub(super) use outcome::follow;
-use pitlane_model::case::{Origin, Phase};
+pub(super) use fitness::outdated_osds_reason;
+pub(super) use gate::{approval_from_round, ensure_no_service_restart};
+pub(super) use outcome::update_round_from_case;
+use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::note::Noted;
-use pitlane_model::observed::software::Software;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::round::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{Source, Wait};
-pub use planning::{draft, plan_further};
-pub(super) use requests::apply;
-pub(super) use round_turn::RoundTurn;
-pub(super) use wish::wish;
+pub use planning::{continue_planning, draft_round};
+pub(super) use read_plan::plan_round_reads;
+pub(super) use requests::apply_round_request;
+pub(super) use round_turn::RoundContext;
 
-use super::requests::{MANUAL, new_case};
-use super::turn::Turn;
-use super::view::not_asked;
+use super::requests::{MANUAL_POLICY, new_case};
+use super::turn::CaseContext;
+use super::view::not_read_yet;
 
-/// Before the cases take their turn: opens the next one, or holds back the one that is open.
-pub(super) fn lead<'a>(turn: &mut RoundTurn<'a>, cases: &mut Vec<Turn<'a>>, next_case: &mut u64) {
+/// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
+pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case: &mut u64) {
     let own = cases.iter().position(|case| case.case.work.is_some());
-    outcome::watch_the_cluster(turn, cases);
+    outcome::halt_on_cluster_changes(turn, cases);
     let result = match own {
         Some(own) => {
-            let result = own_case::steer(turn, cases, own);
+            let result = own_case::control_own_case(turn, cases, own);
             cases[own].held_back = result.clone().err();
             result
         }
-        None => open_next(turn, cases, next_case),
+        None => open_next_case(turn, cases, next_case),
     };
-    turn.waits(result.err());
+    turn.set_wait(result.err());
 }
 
-fn open_next<'a>(
-    turn: &mut RoundTurn<'a>,
-    cases: &mut Vec<Turn<'a>>,
+fn open_next_case<'a>(
+    turn: &mut RoundContext<'a>,
+    cases: &mut Vec<CaseContext<'a>>,
     next_case: &mut u64,
 ) -> Result<(), Wait> {
     if turn.round.stop.is_some() {
-        turn.end(RoundEnding::Stopped);
+        turn.end_round(RoundEnding::Stopped);
         return Ok(());
     }
-    if turn.round.plan().is_none() {
-        planning::plan(turn)?;
+    if turn.round.latest_plan().is_none() {
+        planning::plan_round(turn)?;
         if turn.round.end.is_some() {
             return Ok(());
         }
         if turn.round.yes {
-            turn.approve(turn.round.by.clone());
+            turn.record_approval(turn.round.by.clone());
         }
     }
-    gate::not_halted(&turn.round)?;
+    gate::ensure_not_halted(&turn.round)?;
     if turn.round.approved.is_none() {
-        return turn.offer_is_approved(String::new());
+        return turn.ensure_offer_approved(String::new());
     }
     loop {
-        let Some(RoundNode { node, result: done, .. }) = turn.round.waiting().next().cloned() else {
-            turn.end(RoundEnding::Finished);
+        let Some(RoundNode { node, result: done, .. }) = turn.round.remaining_nodes().next().cloned() else {
+            turn.end_round(RoundEnding::Finished);
             return Ok(());
         };
-        gate::no_other_case(turn, &node, cases)?;
-        let software = gate::fit(turn, &node)?;
+        gate::ensure_no_other_case_first(turn, &node, cases)?;
+        let software = gate::check_node_software(turn, &node)?;
         if !fitness::has_work(&turn.round.file, software, &done, turn.view) {
             let earlier = done.job_done || done.rebooted_at.is_some();
-            turn.skip(
+            turn.mark_node_skipped(
                 &node,
                 if earlier {
                     "its work was done before its case was given up"
@@ -91,37 +92,37 @@ fn open_next<'a>(
             );
             continue;
         }
-        gate::its_time(turn, &node, None)?;
-        let work = work(&turn.round, software, done, turn.view.now);
-        cases.push(open(turn, &node, work, CaseId(*next_case)));
+        gate::ensure_may_begin_now(turn, &node, None)?;
+        let work = new_node_work(&turn.round, software, done, turn.view.now);
+        cases.push(open_round_case(turn, &node, work, CaseId(*next_case)));
         *next_case += 1;
         return Ok(());
     }
 }
 
-fn open<'a>(turn: &mut RoundTurn<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> Turn<'a> {
+fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> CaseContext<'a> {
     let (view, round) = (turn.view, &mut turn.round);
-    let (by, reason) = (round.by.clone(), format!("round {}, {}", round.name(), round.file.work_in_words()));
-    let origin = Origin::Person { by: by.clone(), reason: reason.clone(), yes: false };
+    let (by, reason) = (round.by.clone(), format!("round {}, {}", round.name(), round.file.describe_work()));
+    let origin = CaseOrigin::Person { by: by.clone(), reason: reason.clone(), yes: false };
     let mut case =
-        Turn::new(view, new_case(id, node, MANUAL.into(), origin, Phase::preparing(view.now), view));
+        CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));
     case.case.work = Some(Box::new(work));
-    case.note(Noted::PersonOpened { node: node.clone(), by, reason });
-    // The gate judges it from the next turn on, with a look that was made for it.
-    case.held_back = Some(not_asked(Source::Node));
+    case.record_event(Noted::PersonOpened { node: node.clone(), by, reason });
+    // The gate checks the case from the next turn on, when the node's details have been read.
+    case.held_back = Some(not_read_yet(Source::Node));
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);
     }
     case
 }
 
-fn work(round: &Round, software: &Software, done: WorkResult, since: Time) -> NodeWork {
+fn new_node_work(round: &Round, software: &NodeSoftware, done: WorkResult, since: Time) -> NodeWork {
     let file = &round.file;
     NodeWork {
         round: file.round.clone(),
         work: file.work,
         script: file.script.clone(),
-        reboot: file.reboot(),
+        reboot: file.reboot_mode(),
         soak: file.soak,
         back_within: file.back_within,
         attempt: 1,
@@ -129,7 +130,7 @@ fn work(round: &Round, software: &Software, done: WorkResult, since: Time) -> No
         old_kernel: software.kernel.clone(),
         bridges: software.bridges.clone(),
         since,
-        newer: versions::with_new_hypervisor(round),
+        newer: versions::nodes_with_new_hypervisor(round),
         silent_since: None,
         reported: false,
         result: WorkResult { failure: None, lines: Vec::new(), ..done },

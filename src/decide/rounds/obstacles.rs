@@ -1,52 +1,51 @@
-//! What a round will have to wait for, as far as that is known when it is planned: open cases, and customers who must be asked.
+//! What a round will have to wait for, as far as it is known at planning time: open cases, and customers who must be
+//! asked.
 
-use pitlane_model::case::{Case, Origin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
 use pitlane_model::round::Round;
-use pitlane_model::time::to_the_second;
+use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
 use crate::customers;
-use crate::requests::{MANUAL, new_case};
-use crate::turn::Turn;
-use crate::view::View;
+use crate::requests::{MANUAL_POLICY, new_case};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// Asks the customers' gate what it will ask of the node's case. Customers who cannot be listed count as concerned.
-pub fn needs_announcement(plan: &Plan, view: &View) -> bool {
-    let origin = Origin::Person { by: "".into(), reason: String::new(), yes: false };
-    // No case has the number 0, so no letter is taken for this one's.
-    let case = new_case(CaseId(0), &plan.node, MANUAL.into(), origin, Phase::preparing(view.now), view);
-    customers::agree(&Turn::new(view, case), plan).is_err()
+/// Runs the same customer check that the node's case will face. If the customers cannot be listed, they count as
+/// affected.
+pub fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
+    let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
+    // No real case has the number 0, so no existing letter is mistaken for one of this case.
+    let case = new_case(CaseId(0), &plan.node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view);
+    customers::check_customer_consent(&CaseContext::new(view, case), plan).is_err()
 }
 
-/// For the round's plan.
-pub fn warnings(round: &Round, view: &View) -> Vec<String> {
-    let at_work = || round.waiting().filter(|entry| entry.plan.as_ref().is_some_and(|plan| !plan.idle));
+/// Returns the warnings for the round's plan.
+pub fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
+    let at_work = || round.remaining_nodes().filter(|entry| entry.plan.as_ref().is_some_and(|plan| !plan.idle));
     let of_case = |case: &Case| {
         let (id, node) = (case.id, &case.node);
-        let Some(date) = case.schedule.awaited() else {
+        let Some(date) = case.schedule.pending_date() else {
             return Some(format!(
                 "{node}: case {id} {}; the round waits until that case is closed",
-                holds(case)
+                describe_held_flags(case)
             ));
         };
         at_work().any(|entry| &entry.node == node).then(|| match case.wait {
             Some(Wait::DateMissed { .. }) => {
-                format!(
-                    "{node}: case {id} has missed its date; the round stops at this node until it is closed"
-                )
+                format!("{node}: case {id} has missed its date; the round stops at this node until it is closed")
             }
             _ => format!(
                 "{node}: case {id} is planned for {}; the round stops at this node until that work is over. \
                  Name the other nodes first in order, or write except: [{node}]",
-                to_the_second(date.begins)
+                format_timestamp(date.begins)
             ),
         })
     };
-    let unannounced =
-        at_work().filter(|entry| entry.plan.as_ref().is_some_and(|plan| plan.needs_announcement));
+    let unannounced = at_work().filter(|entry| entry.plan.as_ref().is_some_and(|plan| plan.needs_announcement));
     let unannounced = unannounced.map(|entry| {
         let node = &entry.node;
         format!(
@@ -57,8 +56,8 @@ pub fn warnings(round: &Round, view: &View) -> Vec<String> {
     view.state.cases.iter().filter_map(of_case).chain(unannounced).collect()
 }
 
-fn holds(case: &Case) -> String {
+fn describe_held_flags(case: &Case) -> String {
     let flags = [(case.owed.noout.is_some(), "noout"), (case.owed.maintenance.is_some(), "HA maintenance")];
     let held: Vec<&str> = flags.into_iter().filter(|(held, _)| *held).map(|(_, flag)| flag).collect();
-    if held.is_empty() { "is open".to_owned() } else { format!("holds {}", list(held)) }
+    if held.is_empty() { "is open".to_owned() } else { format!("holds {}", format_list(held)) }
 }

@@ -1,122 +1,121 @@
-//! What halts a round, and when a node is done.
+//! Decides when a round halts, and when one of its nodes is done.
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Ending, Phase};
+use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::note::Noted;
-use pitlane_model::round::{NodeStanding, NodeWork, StopOn, WorkStage};
-use pitlane_model::time::age;
+use pitlane_model::round::{NodeWork, RoundNodeState, StopOn, WorkStage};
+use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
-use super::restarts::{has_restarted, uptimes};
-use super::round_turn::RoundTurn;
-use crate::turn::Turn;
-use crate::view::View;
+use super::restarts::{has_restarted, member_uptimes};
+use super::round_turn::RoundContext;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
-/// New alarms, and finished nodes that went down.
-pub fn watch_the_cluster(turn: &mut RoundTurn, cases: &[Turn]) {
+/// Halts the round on a new alarm, or if a finished node goes down.
+pub fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
     let Ok(cluster) = turn.view.cluster() else { return };
     if turn.round.approved.is_none() {
         return;
     }
-    // A reboot raises alarms. The node's own proof waits for their end.
+    // Alarms of the node being worked on are ignored: a reboot raises some, and the node's own proof waits until they
+    // end.
     let at_work = |key: &FaultKey| {
         cases
             .iter()
-            .any(|Turn { case, .. }| case.node == key.node && case.work.is_some() && case.holds_the_node())
+            .any(|CaseContext { case, .. }| case.node == key.node && case.work.is_some() && case.is_holding_node())
     };
     let alarms: BTreeSet<FaultKey> =
-        turn.alarms().map(|fault| fault.key.clone()).filter(|key| !at_work(key)).collect();
+        turn.confirmed_firing_faults().map(|fault| fault.key.clone()).filter(|key| !at_work(key)).collect();
     let new = alarms.difference(&turn.round.known_faults).next();
     if let Some(new) = new.filter(|_| turn.round.file.stop_on.contains(&StopOn::Alarm)) {
-        turn.halt(format!("a new alarm, {new}"), None);
+        turn.halt_round(format!("a new alarm, {new}"), None);
     }
     turn.round.known_faults.extend(alarms);
-    turn.round.known_faults.retain(|key| !is_over(key, turn.view));
+    turn.round.known_faults.retain(|key| !is_fault_cleared(key, turn.view));
 
-    let (mut down, uptimes) = (Vec::new(), uptimes(cluster));
+    let (mut down, uptimes) = (Vec::new(), member_uptimes(cluster));
     for entry in &mut turn.round.nodes {
-        let NodeStanding::Done { at, watched: watched @ true } = &mut entry.state else { continue };
-        let restarted =
-            has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age(turn.view.now, *at));
-        if cases.iter().any(|other| other.case.node == entry.node && other.case.holds_the_node()) {
+        let RoundNodeState::Done { at, watched: watched @ true } = &mut entry.state else { continue };
+        let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(turn.view.now, *at));
+        if cases.iter().any(|other| other.case.node == entry.node && other.case.is_holding_node()) {
             *watched = false;
-        } else if restarted || !cluster.online(&entry.node) {
+        } else if restarted || !cluster.is_online(&entry.node) {
             *watched = false;
             down.push(entry.node.clone());
         }
     }
     for node in down {
-        turn.note(Noted::NodeDownAgain { round: turn.name(), node: node.clone() });
-        turn.halt(format!("{node} went down"), None);
+        turn.record_event(Noted::NodeDownAgain { round: turn.round_name(), node: node.clone() });
+        turn.halt_round(format!("{node} went down"), None);
         turn.round.halt.iter_mut().for_each(|halt| halt.holds_jobs = true);
     }
 }
 
-/// If it fires again, that is a new alarm.
-fn is_over(key: &FaultKey, view: &View) -> bool {
+/// Whether the fault has cleared for so long that firing again counts as a new alarm.
+fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
     let cleared = |fault: &Fault| {
-        let quiet = fault.quiet_since().zip(view.rules.policy(&fault.policy));
-        quiet.is_some_and(|(since, policy)| age(view.now, since) >= policy.confirm.clears_after.0)
+        let quiet = fault.quiet_since().zip(view.rules.find_policy(&fault.policy));
+        quiet.is_some_and(|(since, policy)| age_at(view.now, since) >= policy.confirm.clears_after.0)
     };
-    view.fault(key).is_ok_and(|fault| fault.is_none_or(cleared))
+    view.find_fault(key).is_ok_and(|fault| fault.is_none_or(cleared))
 }
 
-/// The faults of a closed case count as dealt with. Without a technician that holds only for those that its reboot raised.
-fn leave_faults(case: &mut Turn) {
-    let unserved = !case.case.open() && case.attempt("work-order").is_none();
-    let Some(work) = case.case.work.as_ref().filter(|_| unserved) else { return };
+/// Detaches unrepaired faults from a closed case, where they would count as resolved. If no technician came, the case
+/// keeps only the faults that its reboot raised.
+fn detach_unrepaired_faults(case: &mut CaseContext) {
+    let unrepaired = !case.case.is_open() && case.last_attempt("work-order").is_none();
+    let Some(work) = case.case.work.as_ref().filter(|_| unrepaired) else { return };
     let of_the_reboot = |fault: &Fault| {
         work.result.rebooted_at.is_some_and(|at| fault.episodes.iter().all(|one| one.received_at >= at))
     };
-    case.case.faults.retain(|key| case.view.fault(key).ok().flatten().is_some_and(of_the_reboot));
+    case.case.faults.retain(|key| case.view.find_fault(key).ok().flatten().is_some_and(of_the_reboot));
 }
 
-/// After the case of the round took its turn.
-pub fn follow(turn: &mut RoundTurn, case: &mut Turn) {
-    leave_faults(case);
+/// Updates the round from its case. Call it after the case is decided.
+pub fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseContext) {
+    detach_unrepaired_faults(case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
     let Some(entry) = turn.round.node_mut(node) else { return };
-    let skipped = entry.state != NodeStanding::Waiting;
+    let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
-    if case.case.holds_the_node() {
+    if case.case.is_holding_node() {
         entry.left_at.get_or_insert(turn.view.now);
     }
-    let mut troubles = case.notes.iter().filter_map(|note| trouble(&note.what, skipped));
-    if let Some((_, why)) = troubles.find(|(kind, _)| turn.round.file.stop_on.contains(kind)) {
-        turn.halt(why, Some(node.clone()));
+    let mut halts = case.journal.iter().filter_map(|note| halt_reason(&note.what, skipped));
+    if let Some((_, why)) = halts.find(|(kind, _)| turn.round.file.stop_on.contains(kind)) {
+        turn.halt_round(why, Some(node.clone()));
     }
     if let Phase::Closed { ending, .. } = &case.case.phase {
-        close(turn, case, work, ending);
+        record_closed_case(turn, case, work, ending);
     }
 }
 
-fn close(turn: &mut RoundTurn, case: &Turn, work: &NodeWork, ending: &Ending) {
-    let (round, node) = (turn.name(), case.case.node.clone());
+fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWork, ending: &CaseEnding) {
+    let (round, node) = (turn.round_name(), case.case.node.clone());
     let Some(entry) = turn.round.node_mut(&node) else { return };
     match ending {
-        _ if entry.state != NodeStanding::Waiting => {}
-        Ending::Returned if work.stage == WorkStage::Over => {
-            entry.state = NodeStanding::Done { at: turn.view.now, watched: true };
-            entry.uptimes_when_done = turn.view.cluster().map(uptimes).unwrap_or_default();
-            turn.note(Noted::NodeDone { round, node, result: work.result.in_words() });
+        _ if entry.state != RoundNodeState::Waiting => {}
+        CaseEnding::Returned if work.stage == WorkStage::Over => {
+            entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
+            entry.uptimes_when_done = turn.view.cluster().map(member_uptimes).unwrap_or_default();
+            turn.record_event(Noted::NodeDone { round, node, result: work.result.describe_result() });
         }
-        Ending::Retired { .. } => turn.skip(&node, ending.to_string()),
+        CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
         _ => {
             entry.left_at = None;
             if turn.round.stop.is_none() {
-                turn.halt(
-                    format!("the case of {node} closed with the work unfinished ({ending})"),
-                    Some(node),
-                );
+                turn.halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
             }
         }
     }
 }
 
-/// `skipped`: a person has given the node up, and expects that not every guest comes home.
-fn trouble(what: &Noted, skipped: bool) -> Option<(StopOn, String)> {
+/// Returns the halt that a journal event calls for, if any. `skipped` means that an operator gave the node up and
+/// expects that some guests do not return.
+fn halt_reason(what: &Noted, skipped: bool) -> Option<(StopOn, String)> {
     let sentence = || what.to_string().trim_end_matches('.').to_owned();
     Some(match what {
         Noted::Waits {
@@ -131,10 +130,9 @@ fn trouble(what: &Noted, skipped: bool) -> Option<(StopOn, String)> {
         Noted::Waits { wait: Wait::NodeStaysAway { node, .. } } => {
             (StopOn::Failure, format!("{node} did not come back in time"))
         }
-        Noted::OtherKernel { .. }
-        | Noted::ProofBroken { .. }
-        | Noted::ReturnStopped { .. }
-        | Noted::Died { .. } => (StopOn::Failure, sentence()),
+        Noted::OtherKernel { .. } | Noted::ProofBroken { .. } | Noted::ReturnStopped { .. } | Noted::Died { .. } => {
+            (StopOn::Failure, sentence())
+        }
         Noted::StaysAway { .. } if !skipped => (StopOn::Failure, sentence()),
         Noted::Ill { .. } | Noted::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
         _ => return None,

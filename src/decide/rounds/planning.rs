@@ -1,65 +1,67 @@
-//! The plan of a round. It takes several looks: each brings the guests and the software of a few nodes.
+//! Builds the plan of a round. That takes several observations, each of which reads the guests and the software of a
+//! few nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName, Person};
 use pitlane_model::observed::Observed;
-use pitlane_model::observed::software::{PROXMOX, Software};
+use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::round::{
-    Downtime, NodePlan, NodeStanding, Round, RoundEnding, RoundFile, RoundNode, RoundPlan, Work, WorkResult,
+    PlannedDowntime, Round, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundWork,
+    WorkResult,
 };
-use pitlane_model::rules::{Declared, Rules};
-use pitlane_model::state::State;
+use pitlane_model::rules::{DeclaredLocation, Rules};
+use pitlane_model::state::StoredState;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{guests, list};
+use pitlane_model::words::{format_guest_ids, format_list};
 
-use super::round_turn::RoundTurn;
+use super::round_turn::RoundContext;
 use super::{fitness, obstacles, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::own_guest::{moves_itself, own_guest};
-use crate::placement::proxmox_version::is_older;
-use crate::preflight::judge;
-use crate::requests::MANUAL;
-use crate::view::View;
+use crate::own_guest::{find_own_guest, may_move_itself};
+use crate::placement::proxmox_version::is_older_release;
+use crate::preflight::verdict_and_plan;
+use crate::requests::MANUAL_POLICY;
+use crate::view::DecisionView;
 
-/// Nodes whose guests one look reads: some hundred calls for each.
-pub const AT_ONCE: usize = 4;
+/// The number of nodes whose guests are read in one observation. Each node costs several hundred API calls.
+pub const NODES_PER_READ: usize = 4;
 
-/// A round that is not planned yet.
+/// Validates the round file and returns a round that is not planned yet.
 ///
 /// # Errors
 /// Everything that is wrong with the file for this cluster.
-pub fn draft(
+pub fn draft_round(
     file: &RoundFile,
     by: Person,
-    state: &State,
+    state: &StoredState,
     seen: &Observed,
     rules: &Rules,
 ) -> Result<Round, String> {
-    let view = View::new(state, seen, rules);
+    let view = DecisionView::new(state, seen, rules);
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
     let mut wrong: Vec<String> =
-        file.mistakes().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
+        file.validation_errors().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
     if !rules.rounds.allowed {
         wrong.push("rounds need a key of their own, hand.work_key (docs/ROUNDS-ACCESS.md)".to_owned());
     }
-    wrong.extend(rules.rounds.calendar(file).err());
-    let named = file.listed().iter().chain(&file.except).chain(&file.order);
+    wrong.extend(rules.rounds.calendar_for(file).err());
+    let named = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
     let unknown: BTreeSet<_> = named.filter(|node| !cluster.nodes.contains_key(*node)).collect();
     if !unknown.is_empty() {
         wrong.push(format!(
             "the cluster has no {}; members are {}",
-            list(unknown),
-            list(cluster.nodes.keys())
+            format_list(unknown),
+            format_list(cluster.nodes.keys())
         ));
     }
-    let is_left_out = |node: &NodeName| file.listed().is_empty() && is_off_on_purpose(node, cluster, &view);
+    let is_left_out = |node: &NodeName| file.listed_nodes().is_empty() && is_off_on_purpose(node, cluster, &view);
     let nodes: Vec<&NodeName> =
-        cluster.nodes.keys().filter(|node| file.takes(node) && !is_left_out(node)).collect();
+        cluster.nodes.keys().filter(|node| file.includes_node(node) && !is_left_out(node)).collect();
     for node in &nodes {
-        if !cluster.online(node) {
+        if !cluster.is_online(node) {
             wrong.push(format!("{node} is offline; bring it back, or write except: [{node}]"));
-        } else if rules.own.declared == Declared::Node((*node).clone()) {
+        } else if rules.own.declared == DeclaredLocation::Node((*node).clone()) {
             wrong.push(format!("pitlane runs on {node} and cannot watch its reboot; write except: [{node}]"));
         }
     }
@@ -71,7 +73,7 @@ pub fn draft(
     }
     let entry = |node: &NodeName| RoundNode {
         node: node.clone(),
-        state: NodeStanding::Waiting,
+        state: RoundNodeState::Waiting,
         plan: None,
         cases: Vec::new(),
         left_at: None,
@@ -92,157 +94,156 @@ pub fn draft(
         end: None,
         wait: None,
         known_faults: BTreeSet::new(),
-        story: Vec::new(),
+        journal: Vec::new(),
     })
 }
 
-/// Adds what one look brought to a draft; and what is missing, if it has no plan after that.
-pub fn plan_further(
+/// Adds one observation to a draft. Also returns what is still missing, if the plan remains incomplete.
+pub fn continue_planning(
     round: Round,
-    state: &State,
+    state: &StoredState,
     seen: &Observed,
     rules: &Rules,
 ) -> (Round, Result<(), Wait>) {
-    let view = View::new(state, seen, rules);
-    let mut turn = RoundTurn::new(&view, round);
-    let result = plan(&mut turn);
+    let view = DecisionView::new(state, seen, rules);
+    let mut turn = RoundContext::new(&view, round);
+    let result = plan_round(&mut turn);
     (turn.round, result)
 }
 
-/// Makes the offer, and ends a round whose plan has refusals.
+/// Builds the plan and offers it for approval. A round whose plan has refusals is ended.
 ///
 /// # Errors
-/// Not everything is seen yet.
-pub fn plan(turn: &mut RoundTurn) -> Result<(), Wait> {
+/// Some of the required facts have not been observed yet.
+pub fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let (view, round) = (turn.view, &mut turn.round);
-    for entry in
-        round.nodes.iter_mut().filter(|entry| entry.state == NodeStanding::Waiting && entry.plan.is_none())
-    {
-        entry.plan = Some(of_its_guests(&entry.node, view)?);
+    for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
+        entry.plan = Some(plan_node_drain(&entry.node, view)?);
     }
-    let named = |entry: &RoundNode| {
-        round.file.order.iter().position(|node| *node == entry.node).unwrap_or(usize::MAX)
-    };
-    round.nodes.sort_by_key(|entry| {
-        (named(entry), entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests)))
-    });
-    let read = round.waiting().map(|entry| Ok((entry.node.clone(), view.software(&entry.node)?)));
-    let all: Vec<(NodeName, &Software)> = read.collect::<Result<_, Wait>>()?;
+    let named = |entry: &RoundNode| round.file.order.iter().position(|node| *node == entry.node).unwrap_or(usize::MAX);
+    round.nodes.sort_by_key(|entry| (named(entry), entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests))));
+    let read = round.remaining_nodes().map(|entry| Ok((entry.node.clone(), view.node_software(&entry.node)?)));
+    let all: Vec<(NodeName, &NodeSoftware)> = read.collect::<Result<_, Wait>>()?;
 
-    let mut plan = of_all_nodes(&round.file, &all, view)?;
-    let (file, mut warnings, mut refusals) = (round.file.clone(), ByText::default(), ByText::default());
+    let mut plan = plan_shared_work(&round.file, &all, view)?;
+    let (file, mut warnings, mut refusals) = (round.file.clone(), NodesByMessage::default(), NodesByMessage::default());
     for (node, software) in &all {
         let Some(RoundNode { plan: Some(own), result, .. }) = round.node_mut(node) else { continue };
-        let upgrade = fitness::upgrade(&file, software);
+        let upgrade = fitness::pending_upgrade(&file, software);
         own.packages = upgrade.map_or(0, |upgrade| upgrade.installs.len() + upgrade.removals.len());
-        result.hypervisor = software.hypervisor().unwrap_or_default();
+        result.hypervisor = software.hypervisor_versions().unwrap_or_default();
         (own.reboot, own.idle) =
-            (fitness::reboot(&file, software, view), !fitness::has_work(&file, software, result, view));
-        refusals.add(node, fitness::refusals(&file, software));
-        refusals.add(node, differences(&file, &plan, software, &all[0]));
-        warnings.add(node, fitness::warnings(&file, software, own.reboot.is_some()));
+            (fitness::reboot_reason(&file, software, view), !fitness::has_work(&file, software, result, view));
+        refusals.add_messages(node, fitness::reasons_to_refuse(&file, software));
+        refusals.add_messages(node, differences_from_first(&file, &plan, software, &all[0]));
+        warnings.add_messages(node, fitness::software_warnings(&file, software, own.reboot.is_some()));
         if own.reboot.is_some() && !own.start_at_boot.is_empty() {
-            warnings.add(
+            warnings.add_messages(
                 node,
                 vec![format!(
                     "the reboot starts the stopped {}; switch onboot off to keep that from happening",
-                    guests(&own.start_at_boot)
+                    format_guest_ids(&own.start_at_boot)
                 )],
             );
         }
         let of_verdict = std::mem::take(&mut own.warnings);
         if !own.idle {
-            warnings.add(node, of_verdict);
-            refusals.add(node, std::mem::take(&mut own.refusals));
+            warnings.add_messages(node, of_verdict);
+            refusals.add_messages(node, std::mem::take(&mut own.refusals));
             plan.downtime.0.extend(&own.downtime.0);
         }
     }
-    plan.warnings.extend(obstacles::warnings(round, view));
-    plan.warnings.extend(warnings.lines(all.len()));
-    plan.refusals.extend(refusals.lines(all.len()));
+    plan.warnings.extend(obstacles::obstacle_warnings(round, view));
+    plan.warnings.extend(warnings.into_lines(all.len()));
+    plan.refusals.extend(refusals.into_lines(all.len()));
     let refused = !plan.refusals.is_empty();
     round.offer = Some(plan);
     if refused {
-        turn.end(RoundEnding::Refused);
+        turn.end_round(RoundEnding::Refused);
     }
     Ok(())
 }
 
-fn of_its_guests(node: &NodeName, view: &View) -> Result<NodePlan, Wait> {
-    let policy =
-        view.rules.policy(&MANUAL.into()).ok_or_else(|| Wait::PolicyGone { policy: MANUAL.into() })?;
-    view.node(node)?;
-    view.survey(node)?;
-    let (verdict, planned) = judge(node, None, policy, view);
-    let (plan, cluster, own) = (planned?.plan, view.cluster()?, own_guest(node, view)?);
+fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan, Wait> {
+    let policy = view
+        .rules
+        .find_policy(&MANUAL_POLICY.into())
+        .ok_or_else(|| Wait::PolicyGone { policy: MANUAL_POLICY.into() })?;
+    view.node_detail(node)?;
+    view.node_survey(node)?;
+    let (verdict, planned) = verdict_and_plan(node, None, policy, view);
+    let (plan, cluster, own) = (planned?.plan, view.cluster()?, find_own_guest(node, view)?);
     let counts = |reason: &Wait| match reason {
-        Wait::SelfOnNode { .. } => !own.is_some_and(|(id, guest)| moves_itself(id, guest, &plan)),
+        Wait::SelfOnNode { .. } => !own.is_some_and(|(id, guest)| may_move_itself(id, guest, &plan)),
         Wait::DrainsToday { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
         _ => true,
     };
-    // These do not pass by themselves, and the round would wait at this node without end.
-    let (lasting, reasons): (Vec<_>, Vec<_>) =
-        verdict.reasons().into_iter().filter(counts).partition(|reason| {
-            matches!(reason, Wait::NodeServesStorage { .. } | Wait::GuestServesStorage { .. })
-        });
+    // These reasons never clear by themselves, so the round would wait at this node forever.
+    let (lasting, reasons): (Vec<_>, Vec<_>) = verdict
+        .blocking_reasons()
+        .into_iter()
+        .filter(counts)
+        .partition(|reason| matches!(reason, Wait::NodeServesStorage { .. } | Wait::GuestServesStorage { .. }));
     let reasons = reasons.into_iter().map(|reason| format!("could not leave now, {reason}"));
-    let refusals =
-        lasting.iter().map(|reason| format!("{reason}; {}; or write except: [{node}]", reason.remedy()));
+    let refusals = lasting.iter().map(|reason| format!("{reason}; {}; or write except: [{node}]", reason.remedy()));
     let starts = |id: &GuestId| {
         cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
-            && view.guest(*id).is_ok_and(|detail| detail.onboot)
+            && view.guest_detail(*id).is_ok_and(|detail| detail.onboot)
     };
-    Ok(NodePlan {
+    Ok(RoundNodePlan {
         guests: plan.moves.len() + plan.ha.len(),
         move_secs: plan.forecast.map_or(0, |forecast| forecast.secs),
-        downtime: Downtime::of(&plan, Some(cluster)),
+        downtime: PlannedDowntime::from_plan(&plan, Some(cluster)),
         runs_pitlane: own.is_some(),
         needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
         warnings: reasons.chain(plan.warnings.iter().map(Wait::to_string)).collect(),
         refusals: refusals.collect(),
-        ..NodePlan::default()
+        ..RoundNodePlan::default()
     })
 }
 
-/// `all`: in the order of the work. The packages and the script of the first node are those of all.
-fn of_all_nodes(file: &RoundFile, all: &[(NodeName, &Software)], view: &View) -> Result<RoundPlan, Wait> {
+/// `all` is in the order of the work. The first node's packages and script become the plan for all nodes.
+fn plan_shared_work(
+    file: &RoundFile,
+    all: &[(NodeName, &NodeSoftware)],
+    view: &DecisionView,
+) -> Result<RoundPlan, Wait> {
     let mut plan =
-        RoundPlan { versions: versions::running(view)?.into_keys().collect(), ..RoundPlan::default() };
+        RoundPlan { versions: versions::running_versions(view)?.into_keys().collect(), ..RoundPlan::default() };
     for (_, software) in all.iter().rev() {
-        plan.versions.extend(versions::named(|package| software.packages.get(package)));
-        plan.script =
-            file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
-        if let Some(upgrade) = fitness::upgrade(file, software) {
+        plan.versions.extend(versions::product_versions(|package| software.packages.get(package)));
+        plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
+        if let Some(upgrade) = fitness::pending_upgrade(file, software) {
             plan.packages.extend(upgrade.installs.clone());
             plan.removals.extend(upgrade.removals.clone());
         }
     }
-    plan.refusals.extend(versions::three_of_ceph(
+    plan.refusals.extend(versions::three_ceph_versions_refusal(
         file,
         all.iter().map(|(node, software)| (node, *software)),
         view,
     )?);
-    if view.ha()?.in_use() && !view.ha()?.armed {
+    if view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
         plan.refusals.push(format!("{}; {}", Wait::HaDisarmed, Wait::HaDisarmed.remedy()));
     }
-    let mut now = all.iter().filter_map(|(_, software)| software.packages.get(PROXMOX));
-    if let Some(new) = plan.packages.get(PROXMOX).filter(|new| now.any(|old| is_older(old, new))) {
+    let mut now = all.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
+    if let Some(new) = plan.packages.get(PROXMOX_PACKAGE).filter(|new| now.any(|old| is_older_release(old, new))) {
         plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
     }
     Ok(plan)
 }
 
-/// How a node differs from the first one.
-fn differences(
+/// Describes how a node's software differs from that of the first node.
+fn differences_from_first(
     file: &RoundFile,
     plan: &RoundPlan,
-    software: &Software,
-    (first, of_first): &(NodeName, &Software),
+    software: &NodeSoftware,
+    (first, of_first): &(NodeName, &NodeSoftware),
 ) -> Vec<String> {
-    if file.work != Work::Upgrade {
+    if file.work != RoundWork::Upgrade {
         return Vec::from_iter(
-            fitness::other_script(file, plan, software).map(|why| format!("{why}, which {first} has")),
+            fitness::describe_script_mismatch(file, plan, software).map(|why| format!("{why}, which {first} has")),
         );
     }
     let other: Vec<&String> = software.repositories.symmetric_difference(&of_first.repositories).collect();
@@ -252,30 +253,30 @@ fn differences(
             software.suite, of_first.suite
         )]
     } else if !other.is_empty() {
-        vec![format!("its repositories differ from those of {first} in {}; make them the same", list(other))]
+        vec![format!("its repositories differ from those of {first} in {}; make them the same", format_list(other))]
     } else {
-        let other = fitness::other_packages(file, plan, software);
+        let other = fitness::find_package_mismatch(file, plan, software);
         Vec::from_iter(
-            other.map(|(_, news)| format!("it would end with {news}; run apt-get update on every node")),
+            other.map(|(_, mismatch)| format!("it would end with {mismatch}; run apt-get update on every node")),
         )
     }
 }
 
-/// What holds for many nodes is said once.
+/// Groups nodes by message, so that a message that applies to many nodes appears once.
 #[derive(Default)]
-struct ByText(BTreeMap<String, BTreeSet<NodeName>>);
+struct NodesByMessage(BTreeMap<String, BTreeSet<NodeName>>);
 
-impl ByText {
-    fn add(&mut self, node: &NodeName, texts: Vec<String>) {
+impl NodesByMessage {
+    fn add_messages(&mut self, node: &NodeName, texts: Vec<String>) {
         for text in texts {
             self.0.entry(text).or_default().insert(node.clone());
         }
     }
 
-    fn lines(self, all: usize) -> impl Iterator<Item = String> {
+    fn into_lines(self, all: usize) -> impl Iterator<Item = String> {
         self.0.into_iter().map(move |(text, nodes)| match nodes.len() {
             n if n == all && n > 1 => format!("each node: {text}"),
-            _ => format!("{}: {text}", list(nodes)),
+            _ => format!("{}: {text}", format_list(nodes)),
         })
     }
 }

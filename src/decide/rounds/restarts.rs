@@ -1,22 +1,23 @@
-//! Whether a finished node of a round has restarted between two looks.
+//! Detects whether a finished node of a round has restarted between two observations.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::Opinion;
+use pitlane_model::observed::ClusterSnapshot;
 
-/// The cluster's list tells an uptime some seconds late, and stands still for minutes when a storage hangs.
+/// The tolerance for uptimes. The cluster's resource list reports them a few seconds late, and stalls for minutes if a
+/// storage hangs.
 const UPTIME_LAG: Duration = Duration::from_secs(300);
 
-/// In seconds, of the members that tell one.
-pub(super) fn uptimes(cluster: &Opinion) -> BTreeMap<NodeName, u64> {
+/// Returns the uptime in seconds of each member that reports one.
+pub(super) fn member_uptimes(cluster: &ClusterSnapshot) -> BTreeMap<NodeName, u64> {
     let known = cluster.nodes.iter().filter_map(|(node, row)| Some((node.clone(), row.capacity?.uptime)));
     known.filter(|(_, secs)| *secs > 0).collect()
 }
 
-/// It has restarted if it has run for less than the time since it was done. That time is taken from the other members' uptimes,
-/// which no clock can change; `by_clock` serves where they have all restarted, too.
+/// A node has restarted if its uptime is shorter than the time since it was done. That time comes from the other
+/// members' uptimes, which clock changes do not affect; `by_clock` is the fallback if they have all restarted too.
 pub(super) fn has_restarted(
     node: &NodeName,
     when_done: &BTreeMap<NodeName, u64>,

@@ -1,111 +1,108 @@
-//! A round allows the versions of Proxmox and Ceph that it found and those that it brings, and no other. It never makes Ceph run
-//! three: then no node could leave, not even a sick one.
+//! A round allows only the Proxmox and Ceph versions that it found or that it installs. It never makes Ceph run three
+//! versions at once, because then no node could be drained, not even a faulty one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::software::{CEPH, PROXMOX, Software, upstream};
-use pitlane_model::round::{Round, RoundFile, RoundNode, RoundPlan, Work};
+use pitlane_model::observed::software::{CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, upstream_version};
+use pitlane_model::round::{Round, RoundFile, RoundNode, RoundPlan, RoundWork};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
 use super::fitness;
-use crate::view::View;
+use crate::view::DecisionView;
 
-/// `Proxmox 9.2.11` or `Ceph 19.2.3` → a place where it runs. Proxmox's are known only where a node is judged in this turn.
-pub fn running(view: &View) -> Result<BTreeMap<String, String>, Wait> {
+/// Maps each running version, such as `Proxmox 9.2.11` or `Ceph 19.2.3`, to one host that runs it. Proxmox versions are
+/// known only in a turn that has a node survey.
+pub fn running_versions(view: &DecisionView) -> Result<BTreeMap<String, String>, Wait> {
     let machines = view.seen.surveys.values().flat_map(|survey| &survey.machines);
     let proxmox = machines.filter_map(|(node, machine)| {
-        let version = Some(upstream(&machine.any_age()?.version)).filter(|version| !version.is_empty())?;
+        let version = Some(upstream_version(&machine.last_value()?.version)).filter(|version| !version.is_empty())?;
         Some((format!("Proxmox {version}"), node.to_string()))
     });
-    let hosts = of_osds(view)?;
-    let ceph = hosts.iter().flat_map(|(host, versions)| {
-        versions.iter().map(|version| (format!("Ceph {version}"), (*host).to_owned()))
-    });
+    let hosts = osd_versions_by_host(view)?;
+    let ceph = hosts
+        .iter()
+        .flat_map(|(host, versions)| versions.iter().map(|version| (format!("Ceph {version}"), (*host).to_owned())));
     Ok(proxmox.chain(ceph).collect())
 }
 
-/// Why the versions speak against the work on this node.
-pub fn third(
+/// Returns why the running versions forbid the work on this node, if they do.
+pub fn version_refusal(
     round: &Round,
     plan: &RoundPlan,
     node: &NodeName,
-    software: &Software,
-    view: &View,
+    software: &NodeSoftware,
+    view: &DecisionView,
 ) -> Result<Option<String>, Wait> {
     let mut known = plan.versions.clone();
     for packages in round.nodes.iter().map(|done| &done.result.installed).chain([&plan.packages]) {
-        known.extend(named(|package| packages.get(package)));
+        known.extend(product_versions(|package| packages.get(package)));
     }
-    let foreign = running(view)?.into_iter().find(|(version, _)| !known.contains(version));
-    // What a script installs is unknown.
-    match foreign.filter(|_| round.file.work != Work::Script) {
-        Some((version, place)) => {
-            Ok(Some(format!("{place} runs {version}, which the round neither found nor brings")))
-        }
-        None => three_of_ceph(&round.file, [(node, software)], view),
+    let foreign = running_versions(view)?.into_iter().find(|(version, _)| !known.contains(version));
+    // A script may install any version, so the check is skipped for scripts.
+    match foreign.filter(|_| round.file.work != RoundWork::Script) {
+        Some((version, place)) => Ok(Some(format!("{place} runs {version}, which the round neither found nor brings"))),
+        None => three_ceph_versions_refusal(&round.file, [(node, software)], view),
     }
 }
 
-/// The versions of Proxmox and Ceph among some packages.
-pub fn named<'p>(version_of: impl Fn(&str) -> Option<&'p String>) -> Vec<String> {
-    let products = [("Proxmox", PROXMOX), ("Ceph", CEPH)].into_iter();
+/// Returns the Proxmox and Ceph versions among some packages.
+pub fn product_versions<'p>(version_of: impl Fn(&str) -> Option<&'p String>) -> Vec<String> {
+    let products = [("Proxmox", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)].into_iter();
     products
-        .filter_map(|(product, package)| Some(format!("{product} {}", upstream(version_of(package)?))))
+        .filter_map(|(product, package)| Some(format!("{product} {}", upstream_version(version_of(package)?))))
         .collect()
 }
 
-/// Would the OSDs run three versions at some time, if these nodes are worked on in this order?
-pub fn three_of_ceph<'a>(
+/// Returns a refusal if the OSDs would ever run three versions while these nodes are updated in this order.
+pub fn three_ceph_versions_refusal<'a>(
     file: &RoundFile,
-    nodes: impl IntoIterator<Item = (&'a NodeName, &'a Software)>,
-    view: &View<'a>,
+    nodes: impl IntoIterator<Item = (&'a NodeName, &'a NodeSoftware)>,
+    view: &DecisionView<'a>,
 ) -> Result<Option<String>, Wait> {
-    let mut hosts = of_osds(view)?;
+    let mut hosts = osd_versions_by_host(view)?;
     for (node, software) in
-        nodes.into_iter().filter(|(_, software)| fitness::reboot(file, software, view).is_some())
+        nodes.into_iter().filter(|(_, software)| fitness::reboot_reason(file, software, view).is_some())
     {
-        let version =
-            if file.work == Work::Upgrade { software.upgraded(CEPH) } else { software.packages.get(CEPH) };
-        let Some((host, version)) = view.one_host(node)?.zip(version) else { continue };
-        hosts.insert(host.as_str(), [upstream(version)].into());
+        let version = if file.work == RoundWork::Upgrade {
+            software.version_after_upgrade(CEPH_PACKAGE)
+        } else {
+            software.packages.get(CEPH_PACKAGE)
+        };
+        let Some((host, version)) = view.crush_host_unless_split(node)?.zip(version) else { continue };
+        hosts.insert(host.as_str(), [upstream_version(version)].into());
         let all: BTreeSet<_> = hosts.values().flatten().collect();
         if all.len() > 2 {
             return Ok(Some(format!(
                 "after {node}, Ceph would run {}; bring it to one version first",
-                list(all)
+                format_list(all)
             )));
         }
     }
     Ok(None)
 }
 
-/// The nodes whose QEMU is at least the plan's. None if the plan does not change it.
-pub fn with_new_hypervisor(round: &Round) -> BTreeSet<NodeName> {
+/// Returns the nodes whose QEMU is at least the planned version. The set is empty if the plan does not change QEMU.
+pub fn nodes_with_new_hypervisor(round: &Round) -> BTreeSet<NodeName> {
     let Some(planned) = round.approved.as_ref().map(|approved| &approved.plan.packages) else {
         return BTreeSet::new();
     };
-    let numbers = |version: &str| -> Vec<u64> {
-        version.split(|c: char| !c.is_ascii_digit()).flat_map(str::parse).collect()
-    };
+    let numbers =
+        |version: &str| -> Vec<u64> { version.split(|c: char| !c.is_ascii_digit()).flat_map(str::parse).collect() };
     let is_new = |entry: &&RoundNode| {
-        let compared = entry
-            .result
-            .hypervisor
-            .iter()
-            .filter_map(|(name, own)| Some(numbers(own) >= numbers(planned.get(name)?)));
+        let compared =
+            entry.result.hypervisor.iter().filter_map(|(name, own)| Some(numbers(own) >= numbers(planned.get(name)?)));
         compared.min() == Some(true)
     };
     round.nodes.iter().filter(is_new).map(|entry| entry.node.clone()).collect()
 }
 
-/// Host → what its OSDs run.
-fn of_osds<'a>(view: &View<'a>) -> Result<BTreeMap<&'a str, BTreeSet<&'a str>>, Wait> {
+fn osd_versions_by_host<'a>(view: &DecisionView<'a>) -> Result<BTreeMap<&'a str, BTreeSet<&'a str>>, Wait> {
     let mut hosts: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     if view.has_ceph() {
-        for osd in view.ceph()?.osds.values().filter(|osd| osd.up) {
-            hosts.entry(osd.host.as_str()).or_default().extend(osd.version.as_deref().map(upstream));
+        for osd in view.ceph_status()?.osds.values().filter(|osd| osd.up) {
+            hosts.entry(osd.host.as_str()).or_default().extend(osd.version.as_deref().map(upstream_version));
         }
     }
     Ok(hosts)

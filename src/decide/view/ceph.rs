@@ -1,5 +1,5 @@
-//! Ceph as a decision may use it: whose OSDs stand where, which of them are missed, on which machine a daemon runs, and
-//! whether a mark on a host means that a person is at work there.
+//! Ceph queries for decisions: which CRUSH host belongs to a node, which OSDs are missing, where a daemon runs, and
+//! whether a flag on a host means that an operator is working there.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -9,51 +9,52 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::rules::CephSetup;
-use pitlane_model::seen::{Blind, Trouble};
-use pitlane_model::time::age;
+use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::time::age_at;
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::{View, not_asked};
+use super::{DecisionView, not_read_yet};
 
-/// People who set noout by hand switch the machine off soon after. A mark that is older and has led to nothing was forgotten.
-const MARK_MEANT: Duration = Duration::from_secs(3600);
+/// Operators who set noout by hand switch the machine off soon after. If nothing has happened after this long, the flag
+/// counts as forgotten.
+const NOOUT_FORGOTTEN_AFTER: Duration = Duration::from_secs(3600);
 
-/// Whose flags stand on a host.
+/// Who is responsible for the flags on a CRUSH host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mark {
-    /// A case of ours holds the node.
+pub enum HostFlagOwner {
+    /// One of our cases holds the node.
     Ours,
-    /// A person is at work there, or is about to be.
-    Theirs,
-    /// noout on a node that runs with all its OSDs. No person seems to be at work there.
+    /// An operator is working on the node, or is about to.
+    Operator,
+    /// noout is set on a node that runs with all its OSDs, and nobody seems to be working on it.
     Forgotten,
 }
 
-impl<'a> View<'a> {
+impl<'a> DecisionView<'a> {
     pub fn has_ceph(&self) -> bool {
         self.rules.ceph == CephSetup::Hyperconverged
     }
 
-    /// What Ceph shows, if its monitors have quorum: without it everything it shows may be old.
-    pub fn ceph(&self) -> Result<&'a CephView, Wait> {
-        let ceph = self.fresh(Source::Ceph, &self.seen.ceph)?;
-        if ceph.quorate() {
+    /// Returns Ceph's status, but only if its monitors have quorum; without it, everything may be out of date.
+    pub fn ceph_status(&self) -> Result<&'a CephView, Wait> {
+        let ceph = self.require_fresh(Source::Ceph, &self.seen.ceph)?;
+        if ceph.has_quorum() {
             Ok(ceph)
         } else {
             Err(Wait::CephNoQuorum { have: ceph.quorum.len(), monitors: ceph.monitors.len() })
         }
     }
 
-    /// The node's CRUSH host; `None` for a node that carries no OSD, or without Ceph.
+    /// Returns the node's CRUSH host, or `None` if the node has no OSDs or there is no Ceph.
     ///
     /// # Errors
-    /// Its OSDs stand in several; or the member of some host is unknown: it may be this one.
-    pub fn host(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
+    /// The node's OSDs are spread over several hosts, or some host matches no member and may be this node's.
+    pub fn crush_host(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
         if !self.has_ceph() {
             return Ok(None);
         }
-        let ceph = self.ceph()?;
+        let ceph = self.ceph_status()?;
         if let Some(hosts) = ceph.split.get(node) {
             return Err(Wait::HostSplit { node: node.clone(), hosts: hosts.iter().cloned().collect() });
         }
@@ -63,110 +64,111 @@ impl<'a> View<'a> {
         }
     }
 
-    /// As [`View::host`]; `None`, too, where its OSDs stand in several: one check says so, and the others have their own answer.
-    pub fn one_host(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
-        match self.host(node) {
+    /// Like [`DecisionView::crush_host`], but returns `None` if the node's OSDs are spread over several hosts. One
+    /// check reports that, so the others need not.
+    pub fn crush_host_unless_split(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
+        match self.crush_host(node) {
             Err(Wait::HostSplit { .. }) => Ok(None),
             host => host,
         }
     }
 
-    pub fn ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
+    pub fn host_ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
         match self.seen.ok_to_stop.get(host) {
-            Some(seen) => self.fresh(Source::OkToStop, seen),
-            None => Err(not_asked(Source::OkToStop)),
+            Some(seen) => self.require_fresh(Source::OkToStop, seen),
+            None => Err(not_read_yet(Source::OkToStop)),
         }
     }
 
-    /// The joint answer about exactly these OSDs of a node that is served in place.
-    pub fn may_stop(&self, node: &NodeName, osds: &BTreeSet<OsdId>) -> Result<&'a OkToStop, Wait> {
+    /// Returns Ceph's `ok-to-stop` answer for these OSDs together, on a node whose disks are replaced in place.
+    pub fn osds_ok_to_stop(&self, node: &NodeName, osds: &BTreeSet<OsdId>) -> Result<&'a OkToStop, Wait> {
         match self.seen.may_stop.get(node) {
             Some(seen) => {
-                let answer = self.fresh(Source::OkToStop, seen)?;
-                // It was asked before the last disk was found: the next look asks about all of them.
-                if osds.is_subset(&answer.asked) { Ok(answer) } else { Err(not_asked(Source::OkToStop)) }
+                let answer = self.require_fresh(Source::OkToStop, seen)?;
+                // If Ceph was asked before the last disk was found, the next observation asks about all of them.
+                if osds.is_subset(&answer.asked) { Ok(answer) } else { Err(not_read_yet(Source::OkToStop)) }
             }
-            None => Err(not_asked(Source::OkToStop)),
+            None => Err(not_read_yet(Source::OkToStop)),
         }
     }
 
-    /// OSDs of the case's node that have to come back and are not up and in. Those that were out before it left, dead or
-    /// emptied, do not count as missing.
+    /// Returns the OSDs of the case's node that should be up and in, but are not. OSDs that were already out before the
+    /// drain do not count.
     ///
     /// # Errors
-    /// It cannot be seen.
-    pub fn osds_missing(&self, case: &Case) -> Result<Vec<OsdId>, Wait> {
-        let Some(host) = self.host(&case.node)? else { return Ok(Vec::new()) };
-        let missing = self.ceph()?.osds_of(host).filter(|(id, osd)| {
+    /// Ceph cannot be observed.
+    pub fn missing_osds(&self, case: &Case) -> Result<Vec<OsdId>, Wait> {
+        let Some(host) = self.crush_host(&case.node)? else { return Ok(Vec::new()) };
+        let missing = self.ceph_status()?.osds_on_host(host).filter(|(id, osd)| {
             let works = osd.up && osd.r#in;
             !works && (osd.r#in || !case.parts.osds_out.contains(id))
         });
         Ok(missing.map(|(id, _)| *id).collect())
     }
 
-    /// Every placement group has all its copies.
+    /// Checks that every placement group has all its copies.
     ///
     /// # Errors
-    /// Some have not, or it cannot be seen.
-    pub fn pgs_clean(&self) -> Result<(), Wait> {
-        let unclean = self.ceph()?.unclean_pgs();
+    /// Some are not clean, or Ceph cannot be observed.
+    pub fn ensure_pgs_clean(&self) -> Result<(), Wait> {
+        let unclean = self.ceph_status()?.unclean_pgs();
         if unclean.is_empty() {
             return Ok(());
         }
-        Err(Wait::PgsUnclean { states: list(unclean.iter().map(|(state, n)| format!("{n} {state}"))) })
+        Err(Wait::PgsUnclean { states: format_list(unclean.iter().map(|(state, n)| format!("{n} {state}"))) })
     }
 
-    /// The same, as far as it is this node's doing: while its own OSDs are all there and another host's are down, nothing gets
-    /// clean by waiting for it, and its noout protects nothing.
+    /// Checks that the placement groups are clean, except for copies missing on other hosts. If this node's OSDs are
+    /// all up and another host's are down, waiting does not help and this node's noout protects nothing.
     ///
     /// # Errors
-    /// Some have not, or it cannot be seen.
-    pub fn pgs_clean_but_for_others(&self, node: &NodeName) -> Result<(), Wait> {
-        // A case whose own OSDs are unknown waits for all.
-        let Ok(Some(own)) = self.one_host(node) else { return self.pgs_clean() };
-        let ceph = self.ceph()?;
+    /// Some are not clean, or Ceph cannot be observed.
+    pub fn ensure_pgs_clean_for_node(&self, node: &NodeName) -> Result<(), Wait> {
+        // If the node's own OSDs are unknown, all placement groups must be clean.
+        let Ok(Some(own)) = self.crush_host_unless_split(node) else { return self.ensure_pgs_clean() };
+        let ceph = self.ceph_status()?;
         let missing: BTreeSet<&HostName> =
             ceph.osds.values().filter(|osd| !(osd.up && osd.r#in)).map(|osd| &osd.host).collect();
         let of_others = !missing.is_empty() && !missing.contains(own);
-        if of_others && ceph.unclean_pgs().keys().all(|state| lacks(state)) {
+        if of_others && ceph.unclean_pgs().keys().all(|state| is_stuck_undersized(state)) {
             Ok(())
         } else {
-            self.pgs_clean()
+            self.ensure_pgs_clean()
         }
     }
 
-    /// What the flags on a member's host mean; `None`: it has none.
+    /// Returns who is responsible for the flags on a member's host, or `None` if it has no flags.
     ///
     /// # Errors
-    /// It cannot be seen.
-    pub fn mark(&self, node: &NodeName, host: &HostName) -> Result<Option<Mark>, Wait> {
-        let ceph = self.ceph()?;
+    /// Ceph or the cluster cannot be observed.
+    pub fn host_flag_owner(&self, node: &NodeName, host: &HostName) -> Result<Option<HostFlagOwner>, Wait> {
+        let ceph = self.ceph_status()?;
         let Some(flags) = ceph.host_flags.get(host).filter(|flags| !flags.is_empty()) else {
             return Ok(None);
         };
         let holds = |case: &Case| {
-            &case.node == node && case.holds_the_node()
+            &case.node == node && case.is_holding_node()
                 || case.owed.noout.as_ref().is_some_and(|(noout_host, _)| noout_host == host)
         };
         if self.state.cases.iter().any(holds) {
-            return Ok(Some(Mark::Ours));
+            return Ok(Some(HostFlagOwner::Ours));
         }
-        let whole = ceph.osds_of(host).all(|(_, osd)| osd.up || !osd.r#in);
-        let fresh = ceph.noout_since.get(host).is_some_and(|since| age(self.now, *since) < MARK_MEANT);
-        let forgotten = flags.iter().eq(["noout"]) && whole && !fresh && self.cluster()?.online(node);
-        Ok(Some(if forgotten { Mark::Forgotten } else { Mark::Theirs }))
+        let whole = ceph.osds_on_host(host).all(|(_, osd)| osd.up || !osd.r#in);
+        let fresh = ceph.noout_since.get(host).is_some_and(|since| age_at(self.now, *since) < NOOUT_FORGOTTEN_AFTER);
+        let forgotten = flags.iter().eq(["noout"]) && whole && !fresh && self.cluster()?.is_online(node);
+        Ok(Some(if forgotten { HostFlagOwner::Forgotten } else { HostFlagOwner::Operator }))
     }
 
-    /// Monitors in quorum that stay when the node is off. Another node that we handed over is on still, and may be switched
-    /// off at any moment.
+    /// Counts the monitors in quorum that remain when the node is off. Nodes of other cases count as off too, because
+    /// they may be switched off at any moment.
     ///
     /// # Errors
-    /// Ceph cannot be seen, or it depends on monitors whose machine is unknown.
-    pub fn monitors_without(&self, node: &NodeName) -> Result<usize, Wait> {
-        let ceph = self.ceph()?;
+    /// Ceph cannot be observed, or the majority depends on monitors whose machine is unknown.
+    pub fn monitors_left_without(&self, node: &NodeName) -> Result<usize, Wait> {
+        let ceph = self.ceph_status()?;
         let (mut stay, mut unknown) = (0, Vec::new());
         for monitor in &ceph.quorum {
-            match self.leaves(&format!("mon.{monitor}"), node)? {
+            match self.daemon_stops_with_node(&format!("mon.{monitor}"), node)? {
                 Some(true) => {}
                 Some(false) => stay += 1,
                 None => unknown.push(monitor),
@@ -174,44 +176,43 @@ impl<'a> View<'a> {
         }
         let majority = |monitors: usize| monitors * 2 > ceph.monitors.len();
         if !majority(stay) && majority(stay + unknown.len()) {
-            return Err(nowhere("monitor", &unknown));
+            return Err(unknown_daemon_host("monitor", &unknown));
         }
         Ok(stay)
     }
 
-    /// Does this daemon of Ceph (`mgr.x`) stop when the node is off? `None`: unknown where it runs. Proxmox names
-    /// daemons after their node; of others Ceph knows the machine.
+    /// Returns whether a Ceph daemon such as `mgr.x` stops when the node is off, or `None` if its machine is unknown.
+    /// Proxmox names daemons after their node; for other daemons Ceph reports the machine.
     ///
     /// # Errors
-    /// Ceph or the cluster cannot be seen.
-    pub fn leaves(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
-        let host = self.ceph()?.machines.get(daemon);
+    /// Ceph or the cluster cannot be observed.
+    pub fn daemon_stops_with_node(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
+        let host = self.ceph_status()?.machines.get(daemon);
         let name = daemon.split_once('.').map_or(daemon, |(_, name)| name);
         let machine = host.map_or(name, String::as_str);
         let mut members = self.cluster()?.nodes.iter();
-        let member =
-            members.find(|(name, row)| name.as_str() == machine || row.address.as_deref() == Some(machine));
+        let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_deref() == Some(machine));
         Ok(match member {
-            Some((member, _)) => Some(member == node || self.off_with_others(node).contains(member)),
-            // A machine of its own. An address that no member has may be a member's in another network.
+            Some((member, _)) => Some(member == node || self.nodes_off_for_other_cases(node).contains(member)),
+            // A host name that is no member's is a separate machine. An unknown address proves nothing: it may be a
+            // member's in another network.
             None if host.is_some() && machine.parse::<IpAddr>().is_err() => Some(false),
             None => None,
         })
     }
 }
 
-/// It is unknown whether these daemons stay.
-pub(crate) fn nowhere<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
-    let why = format!("it does not say on which machine {kind} {} runs", list(names));
-    Wait::CannotSee { source: Source::Ceph, why: Blind::Unknown(Trouble::Nonsense(why)) }
+/// Returns the wait for daemons whose machine is unknown.
+pub(crate) fn unknown_daemon_host<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
+    let why = format!("it does not say on which machine {kind} {} runs", format_list(names));
+    Wait::CannotSee { source: Source::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
 }
 
-/// A placement group that serves, lacks a copy, and is not getting one.
-fn lacks(state: &str) -> bool {
+/// Whether a placement group in this state is active, lacks a copy, and is not recovering one.
+fn is_stuck_undersized(state: &str) -> bool {
     const SETTLED: [&str; 4] = ["active", "undersized", "degraded", "remapped"];
     let words: Vec<&str> = state.split('+').collect();
-    ["active", "undersized"].iter().all(|word| words.contains(word))
-        && words.iter().all(|word| SETTLED.contains(word))
+    ["active", "undersized"].iter().all(|word| words.contains(word)) && words.iter().all(|word| SETTLED.contains(word))
 }
 
 #[cfg(test)]
@@ -219,72 +220,78 @@ mod tests {
     use pitlane_model::case::Phase;
     use pitlane_model::observed::{Observed, Osd};
     use pitlane_model::seen::Seen;
-    use pitlane_model::state::State;
+    use pitlane_model::state::StoredState;
 
     use super::*;
-    use crate::fixture::{NOW, at, case, change_members, rules, world};
+    use crate::fixture::{NOW, case_in_phase, change_snapshots, observed_cluster, secs_after_noon, test_rules};
 
-    fn with(ceph: CephView) -> Observed {
-        let mut seen = world();
+    fn observed_with_ceph(ceph: CephView) -> Observed {
+        let mut seen = observed_cluster();
         let quorum = ["a", "b", "c"].map(str::to_owned);
         let ceph = CephView { quorum: quorum.clone().into(), monitors: quorum.into(), ..ceph };
-        seen.ceph = Seen::known(ceph, at(NOW));
+        seen.ceph = Seen::known(ceph, secs_after_noon(NOW));
         seen
     }
 
     #[test]
     fn a_monitor_counts_where_its_machine_is() {
         let monitors = |machines: &[(&str, &str)]| {
-            let machines =
-                machines.iter().map(|(name, on)| (format!("mon.{name}"), (*on).to_owned())).collect();
-            let (state, rules, mut seen) =
-                (State::default(), rules(), with(CephView { machines, ..CephView::default() }));
-            change_members(&mut seen, |opinion| {
-                opinion.nodes.get_mut(&NodeName::from("pve2")).expect("a member").address =
-                    Some("192.0.2.12".into());
+            let machines = machines.iter().map(|(name, on)| (format!("mon.{name}"), (*on).to_owned())).collect();
+            let (state, rules, mut seen) = (
+                StoredState::default(),
+                test_rules(),
+                observed_with_ceph(CephView { machines, ..CephView::default() }),
+            );
+            change_snapshots(&mut seen, |snapshot| {
+                snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").address = Some("192.0.2.12".into());
             });
-            View::new(&state, &seen, &rules).monitors_without(&"pve2".into())
+            DecisionView::new(&state, &seen, &rules).monitors_left_without(&"pve2".into())
         };
         assert_eq!(monitors(&[("a", "pve1"), ("b", "192.0.2.12"), ("c", "storage7")]), Ok(2));
-        assert_eq!(
-            monitors(&[("a", "pve2"), ("b", "192.0.2.12")]),
-            Ok(0),
-            "whatever c is, it is no majority"
-        );
-        for blind in [&[("a", "pve1")][..], &[("a", "pve1"), ("b", "10.9.9.9")], &[]] {
-            assert!(matches!(monitors(blind), Err(Wait::CannotSee { .. })), "{blind:?}: never elsewhere");
+        assert_eq!(monitors(&[("a", "pve2"), ("b", "192.0.2.12")]), Ok(0), "whatever c is, it is no majority");
+        for unlocated in [&[("a", "pve1")][..], &[("a", "pve1"), ("b", "10.9.9.9")], &[]] {
+            assert!(matches!(monitors(unlocated), Err(Wait::CannotSee { .. })), "{unlocated:?}: never elsewhere");
         }
     }
 
-    /// What a mark on pve3 means: since when, whether its OSD is up, and who holds the node.
-    fn mark(since: Option<u64>, up: bool, has_case: bool) -> Option<Mark> {
+    /// Returns the owner of noout on pve3, given the flag's age in seconds, whether the OSD is up, and whether a case
+    /// holds the node.
+    fn flag_owner_on_pve3(since: Option<u64>, up: bool, has_case: bool) -> Option<HostFlagOwner> {
         let host = HostName::from("pve3");
         let osd = Osd { host: host.clone(), up, r#in: true, version: None, class: None };
-        let seen = with(CephView {
+        let seen = observed_with_ceph(CephView {
             osds: [(OsdId(4), osd)].into(),
             hosts: [("pve3".into(), host.clone())].into(),
             host_flags: [(host.clone(), ["noout".to_owned()].into())].into(),
-            noout_since: since.map(|ago| (host.clone(), at(NOW - ago))).into_iter().collect(),
+            noout_since: since.map(|ago| (host.clone(), secs_after_noon(NOW - ago))).into_iter().collect(),
             ..CephView::default()
         });
-        let mut state = State::default();
+        let mut state = StoredState::default();
         if has_case {
-            let stranded = Phase::Stranded { since: at(0), cancelled: None };
-            state.cases.push(Case { node: "pve3".into(), ..case(stranded) });
+            let stranded = Phase::Stranded { since: secs_after_noon(0), cancelled: None };
+            state.cases.push(Case { node: "pve3".into(), ..case_in_phase(stranded) });
         }
-        let rules = rules();
-        View::new(&state, &seen, &rules).mark(&"pve3".into(), &host).expect("it is seen")
+        let rules = test_rules();
+        DecisionView::new(&state, &seen, &rules).host_flag_owner(&"pve3".into(), &host).expect("it is seen")
     }
 
     #[test]
-    fn a_mark_on_a_sound_node_is_forgotten_unless_it_is_new() {
-        let hour = MARK_MEANT.as_secs();
-        assert_eq!(mark(None, true, false), Some(Mark::Forgotten), "it was there when we first looked");
+    fn noout_on_a_healthy_node_counts_as_forgotten_unless_it_is_recent() {
+        let hour = NOOUT_FORGOTTEN_AFTER.as_secs();
         assert_eq!(
-            [hour - 1, hour].map(|ago| mark(Some(ago), true, false)),
-            [Some(Mark::Theirs), Some(Mark::Forgotten)]
+            flag_owner_on_pve3(None, true, false),
+            Some(HostFlagOwner::Forgotten),
+            "it was there when we first looked"
         );
-        assert_eq!(mark(None, false, false), Some(Mark::Theirs), "its OSD is down: somebody is at work");
-        assert_eq!(mark(None, true, true), Some(Mark::Ours));
+        assert_eq!(
+            [hour - 1, hour].map(|ago| flag_owner_on_pve3(Some(ago), true, false)),
+            [Some(HostFlagOwner::Operator), Some(HostFlagOwner::Forgotten)]
+        );
+        assert_eq!(
+            flag_owner_on_pve3(None, false, false),
+            Some(HostFlagOwner::Operator),
+            "its OSD is down: somebody is at work"
+        );
+        assert_eq!(flag_owner_on_pve3(None, true, true), Some(HostFlagOwner::Ours));
     }
 }

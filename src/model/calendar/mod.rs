@@ -1,7 +1,7 @@
-//! When work may begin: weekly windows of a zone's wall clock, without closed days, with extra hours.
+//! Calendars that say when work may begin: weekly windows in local time, minus closed days, plus extra windows.
 //!
-//! Open is what a clock on the wall of that zone says, and nothing else: an hour that a spring leaves out is not there, an
-//! hour that an autumn repeats is there twice. The machine's own zone never matters, and this module reads no clock.
+//! Windows follow the wall clock of the calendar's time zone: an hour skipped by daylight saving time does not occur,
+//! and a repeated hour occurs twice. The machine's own time zone is irrelevant, and this module reads no clock.
 
 #[cfg(test)]
 mod tests;
@@ -14,14 +14,14 @@ use std::time::Duration;
 use jiff::civil;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-pub use text::{ClockTime, Date, Zone};
+pub use text::{CalendarDate, ClockTime, NamedTimeZone};
 
 use super::ids::CalendarName;
-use super::time::{Period, Time, after, age};
+use super::time::{Period, Time, age_at, time_after};
 
-/// Enough for every calendar that opens once a week …
+/// The first search horizon, long enough for any calendar that opens once a week.
 const NEAR_DAYS: u32 = 9;
-/// … and for those that open on some days of the year. What opens later than that counts as never.
+/// The full search horizon, for calendars that open only a few days a year. A later opening counts as never.
 pub const FAR_DAYS: u32 = 400;
 
 /// One `NAME.calendar.yaml`.
@@ -33,35 +33,37 @@ pub struct Calendar {
     #[schemars(rename = "calendar")]
     pub name: CalendarName,
     /// Whose clocks count, as the IANA database names them: `Europe/Berlin`.
-    pub zone: Zone,
+    pub zone: NamedTimeZone,
     /// Windows that come back each week. One that ends before it begins reaches over midnight, and belongs to the day on
     /// which it begins.
     #[serde(default)]
     #[schemars(length(max = 200))]
-    pub open: Vec<Weekly>,
+    pub open: Vec<WeeklyWindow>,
     /// Whole days on which no window of `open` begins; one that reaches into them ends at midnight.
     #[serde(default)]
     #[schemars(length(max = 200))]
-    pub closed: Vec<Closed>,
+    pub closed: Vec<ClosedDays>,
     /// Windows of single days, open whatever else is said.
     #[serde(default)]
     #[schemars(length(max = 200))]
-    pub also_open: Vec<Extra>,
+    pub also_open: Vec<ExtraWindow>,
 }
 
 /// A window that comes back each week.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Weekly {
+#[schemars(rename = "Weekly")]
+pub struct WeeklyWindow {
     #[schemars(length(min = 1))]
     pub days: BTreeSet<Day>,
     #[serde(flatten)]
-    pub hours: Hours,
+    pub hours: OpeningHours,
 }
 
 /// From one time of the clock to the next time that it shows the other: over midnight, if that is the next day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Hours {
+#[schemars(rename = "Hours")]
+pub struct OpeningHours {
     pub from: ClockTime,
     /// `24:00` is the end of the day.
     pub to: ClockTime,
@@ -70,11 +72,12 @@ pub struct Hours {
 /// Whole days, both ends included.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Closed {
-    pub day: Date,
+#[schemars(rename = "Closed")]
+pub struct ClosedDays {
+    pub day: CalendarDate,
     /// The last of several days; `day` alone if not given.
-    #[schemars(with = "Option<Date>")]
-    pub until: Date,
+    #[schemars(with = "Option<CalendarDate>")]
+    pub until: CalendarDate,
     /// Stands beside the reason: Christmas, change freeze.
     #[serde(default)]
     pub why: Option<String>,
@@ -83,10 +86,11 @@ pub struct Closed {
 /// A window of one day.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Extra {
-    pub day: Date,
+#[schemars(rename = "Extra")]
+pub struct ExtraWindow {
+    pub day: CalendarDate,
     #[serde(flatten)]
-    pub hours: Hours,
+    pub hours: OpeningHours,
     #[serde(default)]
     pub why: Option<String>,
 }
@@ -104,7 +108,7 @@ pub enum Day {
 }
 
 impl Day {
-    fn of(date: civil::Date) -> Self {
+    fn from_date(date: civil::Date) -> Self {
         use civil::Weekday;
         match date.weekday() {
             Weekday::Monday => Self::Mon,
@@ -118,49 +122,46 @@ impl Day {
     }
 }
 
-/// An instant, and how the zone's people say it: `Mon 2026-03-30 07:00 Europe/Berlin`.
+/// An instant together with its local time as text: `Mon 2026-03-30 07:00 Europe/Berlin`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Moment {
+pub struct LocalMoment {
     pub at: Time,
     pub wall: String,
 }
 
-impl fmt::Display for Moment {
+impl fmt::Display for LocalMoment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(&self.wall)
     }
 }
 
-/// Why work may not begin by a calendar, and from when on it may.
+/// Why a calendar does not allow work to begin, and when it will.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shut {
+pub struct CalendarClosure {
     pub calendar: CalendarName,
-    /// `None`: not within [`FAR_DAYS`].
-    pub opens: Option<Moment>,
-    /// How long the work takes, where it is open earlier and not for so long.
+    /// The next opening; `None` if there is none within [`FAR_DAYS`].
+    pub opens: Option<LocalMoment>,
+    /// How long the work takes. Set only if the calendar opens earlier, but not for long enough.
     pub needs: Option<Period>,
-    /// Why this day is closed, where the calendar says so.
+    /// The reason for the closed day, if the calendar gives one.
     pub why: Option<String>,
 }
 
-impl Shut {
-    /// Without what changes from turn to turn.
-    pub fn subject(&self) -> String {
+impl CalendarClosure {
+    /// A key that identifies this closure and does not change from turn to turn.
+    pub fn stable_key(&self) -> String {
         let opens = self.opens.as_ref().map_or_else(|| "never".to_owned(), |opens| opens.at.to_string());
         format!("{}/{opens}", self.calendar)
     }
 }
 
-impl fmt::Display for Shut {
+impl fmt::Display for CalendarClosure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { calendar, opens, needs, why } = self;
         let why = why.as_ref().map_or_else(String::new, |why| format!(" ({why})"));
         match (needs, opens) {
             (Some(needs), Some(opens)) => {
-                write!(
-                    f,
-                    "the drain takes about {needs}, and {calendar} is not open for so long before {opens}"
-                )
+                write!(f, "the drain takes about {needs}, and {calendar} is not open for so long before {opens}")
             }
             (Some(needs), None) => {
                 write!(
@@ -176,141 +177,145 @@ impl fmt::Display for Shut {
     }
 }
 
-/// Open from the first of these instants until the second, without a break.
+/// A period in which a calendar is open without a break.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span {
+pub struct OpenSpan {
     pub opens: Time,
-    /// `None`: not within [`FAR_DAYS`].
+    /// `None` if the calendar does not close within [`FAR_DAYS`].
     pub closes: Option<Time>,
 }
 
-impl Span {
-    pub fn lasts(&self) -> Duration {
-        self.closes.map_or(Duration::MAX, |closes| age(closes, self.opens))
+impl OpenSpan {
+    pub fn duration(&self) -> Duration {
+        self.closes.map_or(Duration::MAX, |closes| age_at(closes, self.opens))
     }
 }
 
-impl Hours {
-    /// Open at this minute, counted from the midnight with which the window's day begins?
-    fn covers(self, minute: u32) -> bool {
-        let (from, to) = (self.from.minutes(), self.to.minutes());
-        let to = if to > from { to } else { to + ClockTime::DAY };
+impl OpeningHours {
+    /// Whether the window includes `minute`, counted from the start of the day on which the window begins.
+    fn contains_minute(self, minute: u32) -> bool {
+        let (from, to) = (self.from.minute_of_day(), self.to.minute_of_day());
+        let to = if to > from { to } else { to + ClockTime::MINUTES_PER_DAY };
         (from..to).contains(&minute)
     }
 }
 
 impl Calendar {
     pub fn is_open(&self, at: Time) -> bool {
-        let wall = self.zone.wall(at);
+        let wall = self.zone.local_time(at);
         let minute = u32::from(wall.hour().unsigned_abs()) * 60 + u32::from(wall.minute().unsigned_abs());
         let today = Some((wall.date(), minute));
-        // A window of yesterday may reach over midnight.
-        let yesterday = wall.date().yesterday().ok().map(|day| (day, minute + ClockTime::DAY));
+        // A window that began yesterday may extend past midnight.
+        let yesterday = wall.date().yesterday().ok().map(|day| (day, minute + ClockTime::MINUTES_PER_DAY));
         let days = || [today, yesterday].into_iter().flatten();
         if self
             .also_open
             .iter()
-            .any(|extra| days().any(|(day, minute)| extra.day.0 == day && extra.hours.covers(minute)))
+            .any(|extra| days().any(|(day, minute)| extra.day.0 == day && extra.hours.contains_minute(minute)))
         {
             return true;
         }
-        self.closed_on(wall.date()).is_none()
+        self.closed_entry_for(wall.date()).is_none()
             && days().any(|(day, minute)| {
-                let weekday = Day::of(day);
-                self.open.iter().any(|w| w.days.contains(&weekday) && w.hours.covers(minute))
-                    && self.closed_on(day).is_none()
+                let weekday = Day::from_date(day);
+                self.open.iter().any(|w| w.days.contains(&weekday) && w.hours.contains_minute(minute))
+                    && self.closed_entry_for(day).is_none()
             })
     }
 
-    /// The entry that closes this day of the zone, if there is one.
-    fn closed_on(&self, day: civil::Date) -> Option<&Closed> {
+    /// The entry that closes this local day, if there is one.
+    fn closed_entry_for(&self, day: civil::Date) -> Option<&ClosedDays> {
         self.closed.iter().find(|closed| (closed.day.0..=closed.until.0).contains(&day))
     }
 
-    /// Why the day of this instant is closed, where the file says so.
-    pub fn why_closed(&self, at: Time) -> Option<&str> {
-        self.closed_on(self.zone.wall(at).date())?.why.as_deref()
+    /// Why the day of `at` is closed, if the calendar gives a reason.
+    pub fn closure_reason(&self, at: Time) -> Option<&str> {
+        self.closed_entry_for(self.zone.local_time(at).date())?.why.as_deref()
     }
 
-    /// The first instant from `at` on at which it is open.
-    pub fn opens_at(&self, at: Time) -> Option<Time> {
-        self.first(at, |_| true).map(|span| span.opens)
+    /// The first instant at or after `at` at which the calendar is open.
+    pub fn next_opening(&self, at: Time) -> Option<Time> {
+        self.find_open_span(at, |_| true).map(|span| span.opens)
     }
 
-    /// The first stretch of open time from `at` on that is as wanted. One that has begun counts with what is left of it.
-    pub fn first(&self, at: Time, wanted: impl Fn(&Span) -> bool) -> Option<Span> {
-        let near = self.spans(at, NEAR_DAYS);
-        // Beyond the days that were computed it is unknown how much longer it is open.
+    /// The first open span at or after `at` that satisfies `wanted`. Of a span that has begun, only the remainder
+    /// counts.
+    pub fn find_open_span(&self, at: Time, wanted: impl Fn(&OpenSpan) -> bool) -> Option<OpenSpan> {
+        let near = self.open_spans(at, NEAR_DAYS);
+        // A span that reaches the end of the short horizon has an unknown length, so it is skipped here.
         let found = near.into_iter().filter(|span| span.closes.is_some()).find(&wanted);
-        found.or_else(|| self.spans(at, FAR_DAYS).into_iter().map(|span| self.to_its_end(span)).find(wanted))
+        found.or_else(|| {
+            self.open_spans(at, FAR_DAYS).into_iter().map(|span| self.extend_cut_off_span(span)).find(wanted)
+        })
     }
 
-    /// A stretch that was cut off where the look ended, looked at from its beginning.
-    fn to_its_end(&self, span: Span) -> Span {
-        let again = || self.spans(span.opens, FAR_DAYS).into_iter().next();
+    /// Recomputes a span that the search horizon cut off, starting the search at the span's beginning.
+    fn extend_cut_off_span(&self, span: OpenSpan) -> OpenSpan {
+        let again = || self.open_spans(span.opens, FAR_DAYS).into_iter().next();
         if span.closes.is_some() { span } else { again().unwrap_or(span) }
     }
 
-    /// An instant in the words of the zone. Where an autumn shows the same time twice, it says which.
-    pub fn moment(&self, at: Time) -> Moment {
-        let wall = self.zone.wall(at);
+    /// Formats an instant in the calendar's time zone. A local time that occurs twice in autumn also gets its UTC
+    /// offset.
+    pub fn local_moment(&self, at: Time) -> LocalMoment {
+        let wall = self.zone.local_time(at);
         let text = wall.strftime("%a %Y-%m-%d %H:%M").to_string();
-        let which = match self.zone.when(wall).as_slice() {
+        let which = match self.zone.instants_of(wall).as_slice() {
             [_, _] => format!(" ({})", self.zone.0.to_offset(at)),
             _ => String::new(),
         };
-        Moment { at, wall: format!("{text}{which} {}", self.zone) }
+        LocalMoment { at, wall: format!("{text}{which} {}", self.zone) }
     }
 
-    /// All stretches of open time within so many days.
-    fn spans(&self, from: Time, days: u32) -> Vec<Span> {
+    /// All open spans within `days` days after `from`.
+    fn open_spans(&self, from: Time, days: u32) -> Vec<OpenSpan> {
         let mut spans = Vec::new();
         let mut since = None;
-        for at in self.seams(from, days) {
+        for at in self.possible_transitions(from, days) {
             match (self.is_open(at), since) {
                 (true, None) => since = Some(at),
                 (false, Some(opens)) => {
-                    spans.push(Span { opens, closes: Some(at) });
+                    spans.push(OpenSpan { opens, closes: Some(at) });
                     since = None;
                 }
                 _ => {}
             }
         }
-        spans.extend(since.map(|opens| Span { opens, closes: None }));
+        spans.extend(since.map(|opens| OpenSpan { opens, closes: None }));
         spans
     }
 
-    /// Every instant at which it may open or close: between two of them nothing changes. Where a window begins or ends by
-    /// the clock on the wall, at midnight, and where the zone sets its clocks.
-    fn seams(&self, from: Time, days: u32) -> BTreeSet<Time> {
+    /// Every instant at which the calendar may open or close: the ends of windows, midnight, and the zone's clock
+    /// changes.
+    fn possible_transitions(&self, from: Time, days: u32) -> BTreeSet<Time> {
         let zone = &self.zone.0;
-        let until = after(from, Duration::from_secs(u64::from(days) * 24 * 3600));
-        let mut seams = BTreeSet::from([from]);
+        let until = time_after(from, Duration::from_secs(u64::from(days) * 24 * 3600));
+        let mut transitions = BTreeSet::from([from]);
         let set = zone.following(from).map(|transition| transition.timestamp());
-        seams.extend(set.take_while(|at| *at < until));
-        let weekly: BTreeSet<u32> = self.open.iter().flat_map(|window| window.hours.ends()).collect();
-        // Clocks may have been set by more than a day: two on either side.
-        let first = self.zone.wall(from).date().saturating_sub(jiff::Span::new().days(2));
+        transitions.extend(set.take_while(|at| *at < until));
+        let weekly: BTreeSet<u32> = self.open.iter().flat_map(|window| window.hours.boundary_minutes()).collect();
+        // A zone may shift its clocks by more than a day, so two extra days are checked on either side.
+        let first = self.zone.local_time(from).date().saturating_sub(jiff::Span::new().days(2));
         for day in first.series(jiff::Span::new().days(1)).take(days as usize + 5) {
             let extra = self
                 .also_open
                 .iter()
                 .filter(|extra| extra.day.0 == day || extra.day.0.tomorrow().is_ok_and(|next| next == day));
             let marks: BTreeSet<u32> =
-                weekly.iter().copied().chain(extra.flat_map(|e| e.hours.ends())).chain([0]).collect();
+                weekly.iter().copied().chain(extra.flat_map(|e| e.hours.boundary_minutes())).chain([0]).collect();
             for minute in marks {
                 let (hour, minute) = ((minute / 60) as i8, (minute % 60) as i8);
                 let wall = day.at(hour, minute, 0, 0);
-                seams.extend(self.zone.when(wall).into_iter().filter(|at| *at > from && *at < until));
+                transitions.extend(self.zone.instants_of(wall).into_iter().filter(|at| *at > from && *at < until));
             }
         }
-        seams
+        transitions
     }
 }
 
-impl Hours {
-    /// The minutes of the day at which it begins and ends.
-    fn ends(self) -> [u32; 2] {
-        [self.from, self.to].map(|time| time.minutes() % ClockTime::DAY)
+impl OpeningHours {
+    /// The minutes of the day at which the window begins and ends.
+    fn boundary_minutes(self) -> [u32; 2] {
+        [self.from, self.to].map(|time| time.minute_of_day() % ClockTime::MINUTES_PER_DAY)
     }
 }

@@ -1,4 +1,4 @@
-//! Times of a clock, dates and zones, as people write them.
+//! Parses and formats times of day, dates and time zones.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,16 +9,15 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::time::Time;
 
-/// What a clock on the wall shows, to the minute: `07:00`. The end of a day is `24:00`.
+/// A time of day, to the minute: `07:00`. The end of a day is `24:00`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ClockTime(u32);
 
 impl ClockTime {
-    /// Minutes of a day.
-    pub const DAY: u32 = 24 * 60;
+    pub const MINUTES_PER_DAY: u32 = 24 * 60;
 
-    /// Since the day began.
-    pub fn minutes(self) -> u32 {
+    /// Minutes since midnight.
+    pub fn minute_of_day(self) -> u32 {
         self.0
     }
 }
@@ -39,7 +38,7 @@ impl FromStr for ClockTime {
         };
         text.split_once(':')
             .and_then(|(hour, minute)| Some((two(hour)?, two(minute)?)))
-            .filter(|(hour, minute)| *minute < 60 && hour * 60 + minute <= Self::DAY)
+            .filter(|(hour, minute)| *minute < 60 && hour * 60 + minute <= Self::MINUTES_PER_DAY)
             .map(|(hour, minute)| Self(hour * 60 + minute))
             .ok_or_else(|| {
                 format!("{text:?} is no time of day; write for example 07:00, or 24:00 for the end of a day")
@@ -49,15 +48,15 @@ impl FromStr for ClockTime {
 
 /// A day: `2026-12-24`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Date(pub civil::Date);
+pub struct CalendarDate(pub civil::Date);
 
-impl fmt::Display for Date {
+impl fmt::Display for CalendarDate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
 
-impl FromStr for Date {
+impl FromStr for CalendarDate {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -72,26 +71,24 @@ impl FromStr for Date {
             return Err(format!("{text:?} is no date; write year, month and day, such as 2026-12-24"));
         };
         civil::Date::new(year, month, day).map(Self).map_err(|_| match civil::Date::new(year, month, 1) {
-            Ok(first) => format!(
-                "there is no {text}: that month has {} days; write a day that exists",
-                first.days_in_month()
-            ),
+            Ok(first) => {
+                format!("there is no {text}: that month has {} days; write a day that exists", first.days_in_month())
+            }
             Err(_) => format!("there is no {text}: months go from 01 to 12; write such as 2026-12-24"),
         })
     }
 }
 
-/// A zone of the world, by its name in the IANA database, with its rules as they were when it was read.
+/// An IANA time zone, with the rules that applied when it was loaded.
 ///
-/// The machine's own database goes first, because it is kept up to date; the one that comes with the program serves where
-/// there is none.
+/// The system's database is preferred because it is kept up to date. The bundled one is the fallback.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Zone(pub(super) TimeZone);
+pub struct NamedTimeZone(pub(super) TimeZone);
 
-/// Names of files that are no places.
-const NO_PLACES: [&str; 4] = ["localtime", "factory", "etc/unknown", "posixrules"];
+/// Entries of the zone database that are not real time zones.
+const PSEUDO_ZONES: [&str; 4] = ["localtime", "factory", "etc/unknown", "posixrules"];
 
-impl Zone {
+impl NamedTimeZone {
     pub fn utc() -> Self {
         Self(TimeZone::UTC)
     }
@@ -100,13 +97,13 @@ impl Zone {
         &self.0
     }
 
-    /// What the clocks there show.
-    pub fn wall(&self, at: Time) -> civil::DateTime {
+    /// The local date and time in this zone.
+    pub fn local_time(&self, at: Time) -> civil::DateTime {
         self.0.to_datetime(at)
     }
 
-    /// When its clocks show this: once, twice in an autumn, or never in a spring.
-    pub fn when(&self, wall: civil::DateTime) -> Vec<Time> {
+    /// The instants at which this local time occurs: normally one, two in a repeated hour, none in a skipped hour.
+    pub fn instants_of(&self, wall: civil::DateTime) -> Vec<Time> {
         let offsets = match self.0.to_ambiguous_timestamp(wall).offset() {
             AmbiguousOffset::Unambiguous { offset } => vec![offset],
             AmbiguousOffset::Fold { before, after } => vec![before, after],
@@ -115,23 +112,23 @@ impl Zone {
         offsets.into_iter().filter_map(|offset| offset.to_timestamp(wall).ok()).collect()
     }
 
-    /// All names that are known to the program itself, for "did you mean".
-    pub fn names() -> Vec<String> {
+    /// The names in the bundled database, for "did you mean" suggestions.
+    pub fn bundled_names() -> Vec<String> {
         TimeZoneDatabase::bundled().available().map(|name| name.as_str().to_owned()).collect()
     }
 }
 
-impl fmt::Display for Zone {
+impl fmt::Display for NamedTimeZone {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.0.iana_name().unwrap_or("UTC"))
     }
 }
 
-impl FromStr for Zone {
+impl FromStr for NamedTimeZone {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        let place = !NO_PLACES.contains(&name.to_ascii_lowercase().as_str());
+        let place = !PSEUDO_ZONES.contains(&name.to_ascii_lowercase().as_str());
         let found = tz::db().get(name).or_else(|_| TimeZoneDatabase::bundled().get(name));
         found
             .ok()
@@ -141,7 +138,7 @@ impl FromStr for Zone {
     }
 }
 
-/// Shows and reads as its text.
+/// Implements `Serialize` and `Deserialize` through `Display` and `FromStr`.
 macro_rules! as_text {
     ($($type:ty),*) => {$(
         impl Serialize for $type {
@@ -158,4 +155,4 @@ macro_rules! as_text {
     )*};
 }
 
-as_text!(ClockTime, Date, Zone);
+as_text!(ClockTime, CalendarDate, NamedTimeZone);

@@ -1,22 +1,22 @@
-//! What customers answer, and the links by which they do.
+//! Customers' answers, and the links through which they answer.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::directory::CustomerId;
-use super::letter::Letter;
+use super::letter::CustomerLetter;
 use crate::hex;
 use crate::ids::{CaseId, Person};
-use crate::plain::one_line;
 use crate::record::Record;
+use crate::sanitize::one_line;
 use crate::time::Time;
 
-/// Of one customer to one case: a link must not be able to fill the store.
+/// The number of answers kept per customer and case, so that a link cannot be used to fill the store.
 const ANSWERS_MAX: usize = 20;
 
-/// Written by the customer's page, or by an operator who spoke to them.
+/// One customer's answers about one case, entered on the customer's page or by an operator who spoke to them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answers {
+pub struct AnswerHistory {
     pub customer: CustomerId,
     pub case: CaseId,
     /// Oldest first.
@@ -26,13 +26,13 @@ pub struct Answers {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerAnswer {
     pub at: Time,
-    /// As [`Letter::question`].
+    /// The question that was answered; see [`CustomerLetter::question`].
     pub question: usize,
-    /// The date that it is about.
+    /// The start of the work that the answer refers to.
     pub begins: Time,
     pub choice: AnswerChoice,
     pub text: String,
-    /// The operator who wrote it down; `None`: the customer gave it on their page.
+    /// The operator who recorded the answer; `None` if the customer entered it on their page.
     pub by: Option<Person>,
 }
 
@@ -40,21 +40,21 @@ pub struct CustomerAnswer {
 #[serde(rename_all = "kebab-case")]
 pub enum AnswerChoice {
     Read,
-    /// Another time, please.
+    /// The customer asks for another date.
     Later,
     Call,
 }
 
-/// What a token opens. Written before the letter with the token leaves.
+/// What a link's token gives access to. It is stored before the letter with the token is sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnswerLink {
     pub sha256: String,
     pub customer: CustomerId,
-    /// `None`: the customer's calendar.
+    /// The case whose page the link opens; `None` for the customer's calendar.
     pub case: Option<CaseId>,
 }
 
-/// The link was fetched, perhaps by a mail scanner. It is shown in the ledger, and no decision reads it.
+/// Records that a link was fetched, possibly by a mail scanner. The ledger shows it, but no decision depends on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkOpened {
     pub customer: CustomerId,
@@ -66,15 +66,15 @@ pub struct LinkOpened {
 impl CustomerAnswer {
     pub const TEXT_MAX: usize = 400;
 
-    pub fn to(letter: &Letter, choice: AnswerChoice, text: &str, at: Time) -> Self {
+    pub fn for_letter(letter: &CustomerLetter, choice: AnswerChoice, text: &str, at: Time) -> Self {
         let text = one_line(text).chars().take(Self::TEXT_MAX).collect();
         Self { at, question: letter.question, begins: letter.update.begins, choice, text, by: None }
     }
 }
 
-impl Answers {
-    /// The same answer twice is one.
-    pub fn add(&mut self, answer: CustomerAnswer) {
+impl AnswerHistory {
+    /// Appends an answer, unless it repeats the previous one.
+    pub fn add_answer(&mut self, answer: CustomerAnswer) {
         if self.all.last().is_none_or(|last| CustomerAnswer { at: answer.at, ..last.clone() } != answer) {
             self.all.push(answer);
             self.all.drain(..self.all.len().saturating_sub(ANSWERS_MAX));
@@ -95,19 +95,19 @@ impl AnswerChoice {
 }
 
 impl AnswerLink {
-    pub fn hash(token: &str) -> String {
+    pub fn hash_token(token: &str) -> String {
         hex::encode(Sha256::digest(token))
     }
 }
 
-impl Record for Answers {
+impl Record for AnswerHistory {
     const KIND: &'static str = "answers";
 
     fn key(&self) -> String {
-        Letter::prefix(&self.customer, self.case)
+        CustomerLetter::key_prefix(&self.customer, self.case)
     }
 
-    fn case(&self) -> Option<CaseId> {
+    fn owning_case(&self) -> Option<CaseId> {
         Some(self.case)
     }
 }
@@ -119,7 +119,7 @@ impl Record for AnswerLink {
         self.sha256.clone()
     }
 
-    fn case(&self) -> Option<CaseId> {
+    fn owning_case(&self) -> Option<CaseId> {
         self.case
     }
 }
@@ -128,10 +128,10 @@ impl Record for LinkOpened {
     const KIND: &'static str = "link-opened";
 
     fn key(&self) -> String {
-        format!("{}{:05}", Letter::prefix(&self.customer, self.case), self.question)
+        format!("{}{:05}", CustomerLetter::key_prefix(&self.customer, self.case), self.question)
     }
 
-    fn case(&self) -> Option<CaseId> {
+    fn owning_case(&self) -> Option<CaseId> {
         Some(self.case)
     }
 }

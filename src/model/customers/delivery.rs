@@ -1,28 +1,30 @@
-//! How far a letter has come, and which of the customer's routes is tried next.
+//! The delivery state of a letter, and which of the customer's routes is tried next.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::directory::Route;
+use super::directory::CustomerRoute;
 use crate::notice::{ChannelName, retry_at};
-use crate::time::{Time, age};
+use crate::time::{Time, age_at};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LetterDelivery {
-    /// Channels that run on the node in question. A letter may be lost in their queue, so it takes another route as well.
-    pub aboard: BTreeSet<ChannelName>,
-    pub tries: Vec<RouteTry>,
-    /// Every route was tried, and none is enough.
+    /// Channels that run on the node under maintenance. A letter may be lost in their queue, so it is also sent by
+    /// another route.
+    #[serde(rename = "aboard")]
+    pub channels_on_node: BTreeSet<ChannelName>,
+    pub tries: Vec<RouteAttempt>,
+    /// Every route was tried without a reliable acceptance.
     pub exhausted: bool,
-    /// It is tried no more: it was accepted, replaced by a newer letter, or given up.
+    /// No more attempts are made: the letter was accepted, replaced by a newer one, or given up.
     pub ended: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RouteTry {
-    pub route: Route,
+pub struct RouteAttempt {
+    pub route: CustomerRoute,
     pub first_at: Time,
     pub last_at: Time,
     pub count: u32,
@@ -32,11 +34,11 @@ pub struct RouteTry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RouteOutcome {
-    /// By the relay or gateway. That is not delivery.
+    /// The relay or gateway accepted the letter, which does not prove that it was delivered.
     Accepted,
-    /// The address is refused for good.
+    /// The address was permanently rejected.
     Bounced(String),
-    /// It may work later, or may have arrived.
+    /// A temporary failure: a retry may succeed, and the letter may even have arrived.
     Failed(String),
 }
 
@@ -46,77 +48,74 @@ impl<E: std::error::Error> From<Result<(), E>> for RouteOutcome {
     }
 }
 
-/// What a letter needs next.
+/// The next step in the delivery of a letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reach<'a> {
-    Send(&'a Route),
-    /// A route has failed, and still has time.
+pub enum DeliveryStep<'a> {
+    Send(&'a CustomerRoute),
+    /// A route has failed, but will be retried before the next one is used.
     Wait,
     Exhausted,
     Done,
 }
 
 impl LetterDelivery {
-    pub fn next<'a>(&self, routes: &'a [Route], give_way_after: Duration, now: Time) -> Reach<'a> {
+    pub fn next_step<'a>(&self, routes: &'a [CustomerRoute], give_way_after: Duration, now: Time) -> DeliveryStep<'a> {
         if self.accepted_at().is_some() {
-            return Reach::Done;
+            return DeliveryStep::Done;
         }
         let mut again = None;
-        for route in routes.iter().filter(|route| !self.bounces(route)) {
+        for route in routes.iter().filter(|route| !self.has_address_bounced(route)) {
             let Some(last) = self.tries.iter().find(|last| &last.route == route) else {
-                return Reach::Send(route);
+                return DeliveryStep::Send(route);
             };
             if last.outcome == RouteOutcome::Accepted {
                 continue;
             }
-            // A try that is dated ahead is from before the clock was set back.
+            // An attempt dated in the future was made before the clock was set back.
             let due = now >= retry_at(last.last_at, last.count) || last.last_at > now;
             again = again.or(due.then_some(route));
-            if age(now, last.first_at) < give_way_after && !self.aboard.contains(&route.channel) {
-                return again.map_or(Reach::Wait, Reach::Send);
+            if age_at(now, last.first_at) < give_way_after && !self.channels_on_node.contains(&route.channel) {
+                return again.map_or(DeliveryStep::Wait, DeliveryStep::Send);
             }
         }
-        again.map_or(Reach::Exhausted, Reach::Send)
+        again.map_or(DeliveryStep::Exhausted, DeliveryStep::Send)
     }
 
-    pub fn tried(&mut self, route: &Route, outcome: RouteOutcome, now: Time) {
+    pub fn record_attempt(&mut self, route: &CustomerRoute, outcome: RouteOutcome, now: Time) {
         match self.tries.iter_mut().find(|last| &last.route == route) {
             Some(last) => {
                 (last.first_at, last.last_at) = (last.first_at.min(now), now);
                 (last.count, last.outcome) = (last.count.saturating_add(1), outcome);
             }
-            None => self.tries.push(RouteTry {
-                route: route.clone(),
-                first_at: now,
-                last_at: now,
-                count: 1,
-                outcome,
-            }),
+            None => {
+                self.tries.push(RouteAttempt { route: route.clone(), first_at: now, last_at: now, count: 1, outcome })
+            }
         }
     }
 
-    /// Mail to this address bounced after the relay had accepted it. The letter takes its next route.
-    pub fn came_back(&mut self, address: &str, why: &str) {
+    /// Records that mail to `address` bounced after the relay had accepted it. The letter then takes its next route.
+    pub fn record_late_bounce(&mut self, address: &str, why: &str) {
         for last in self.tries.iter_mut().filter(|last| last.route.address == address) {
             (last.outcome, self.ended) = (RouteOutcome::Bounced(why.to_owned()), false);
         }
     }
 
-    /// By a channel that does not run on the node.
+    /// When a channel that does not run on the node accepted the letter.
     pub fn accepted_at(&self) -> Option<Time> {
-        let enough = |last: &&RouteTry| {
-            last.outcome == RouteOutcome::Accepted && !self.aboard.contains(&last.route.channel)
+        let enough = |last: &&RouteAttempt| {
+            last.outcome == RouteOutcome::Accepted && !self.channels_on_node.contains(&last.route.channel)
         };
         self.tries.iter().find(enough).map(|last| last.last_at)
     }
 
-    pub fn bounced(&self) -> impl Iterator<Item = &RouteTry> {
+    pub fn bounced_attempts(&self) -> impl Iterator<Item = &RouteAttempt> {
         self.tries.iter().filter(|last| matches!(last.outcome, RouteOutcome::Bounced(_)))
     }
 
-    /// Another relay would accept the same dead address, and hide that it is dead.
-    fn bounces(&self, route: &Route) -> bool {
-        self.bounced().any(|last| last.route.address == route.address)
+    /// Whether the route's address bounced on any channel. Another relay would accept the invalid address and hide the
+    /// problem.
+    fn has_address_bounced(&self, route: &CustomerRoute) -> bool {
+        self.bounced_attempts().any(|last| last.route.address == route.address)
     }
 }
 
@@ -124,46 +123,46 @@ impl LetterDelivery {
 mod tests {
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(300);
+    const GIVE_WAY_AFTER: Duration = Duration::from_secs(300);
 
-    fn at(secs: i64) -> Time {
+    fn at_second(secs: i64) -> Time {
         Time::from_second(secs).expect("a time")
     }
 
-    fn routes() -> [Route; 3] {
+    fn test_routes() -> [CustomerRoute; 3] {
         [("mail", "a@example.org"), ("spare", "a@example.org"), ("sms", "+44")]
-            .map(|(channel, address)| Route { channel: channel.into(), address: address.to_owned() })
+            .map(|(channel, address)| CustomerRoute { channel: channel.into(), address: address.to_owned() })
     }
 
     #[test]
-    fn a_route_that_fails_is_tried_again_and_then_gives_way() {
-        let (routes, mut delivery) = (routes(), LetterDelivery::default());
-        delivery.tried(&routes[0], RouteOutcome::Failed("451".into()), at(0));
-        let next = [1, 5, 300].map(|secs| delivery.next(&routes, PATIENCE, at(secs)));
-        assert_eq!(next, [Reach::Wait, Reach::Send(&routes[0]), Reach::Send(&routes[1])]);
+    fn a_failing_route_is_retried_before_the_next_is_used() {
+        let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
+        delivery.record_attempt(&routes[0], RouteOutcome::Failed("451".into()), at_second(0));
+        let next = [1, 5, 300].map(|secs| delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(secs)));
+        assert_eq!(next, [DeliveryStep::Wait, DeliveryStep::Send(&routes[0]), DeliveryStep::Send(&routes[1])]);
         assert_eq!(
-            delivery.next(&routes[..1], PATIENCE, at(300)),
-            Reach::Send(&routes[0]),
+            delivery.next_step(&routes[..1], GIVE_WAY_AFTER, at_second(300)),
+            DeliveryStep::Send(&routes[0]),
             "the only one is tried on"
         );
     }
 
     #[test]
     fn a_dead_address_is_not_given_to_another_relay() {
-        let (routes, mut delivery) = (routes(), LetterDelivery::default());
-        delivery.tried(&routes[0], RouteOutcome::Bounced("550".into()), at(0));
-        assert_eq!(delivery.next(&routes, PATIENCE, at(0)), Reach::Send(&routes[2]));
-        assert_eq!(delivery.next(&routes[..2], PATIENCE, at(0)), Reach::Exhausted);
+        let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
+        delivery.record_attempt(&routes[0], RouteOutcome::Bounced("550".into()), at_second(0));
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Send(&routes[2]));
+        assert_eq!(delivery.next_step(&routes[..2], GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Exhausted);
     }
 
     #[test]
     fn a_channel_on_the_node_is_not_enough() {
-        let routes = routes();
-        let mut delivery = LetterDelivery { aboard: ["mail".into()].into(), ..LetterDelivery::default() };
-        delivery.tried(&routes[0], RouteOutcome::Accepted, at(0));
-        assert_eq!(delivery.next(&routes[..1], PATIENCE, at(900)), Reach::Exhausted);
-        assert_eq!(delivery.next(&routes, PATIENCE, at(0)), Reach::Send(&routes[1]));
-        delivery.tried(&routes[1], RouteOutcome::Accepted, at(0));
-        assert_eq!(delivery.next(&routes, PATIENCE, at(0)), Reach::Done);
+        let routes = test_routes();
+        let mut delivery = LetterDelivery { channels_on_node: ["mail".into()].into(), ..LetterDelivery::default() };
+        delivery.record_attempt(&routes[0], RouteOutcome::Accepted, at_second(0));
+        assert_eq!(delivery.next_step(&routes[..1], GIVE_WAY_AFTER, at_second(900)), DeliveryStep::Exhausted);
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Send(&routes[1]));
+        delivery.record_attempt(&routes[1], RouteOutcome::Accepted, at_second(0));
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Done);
     }
 }

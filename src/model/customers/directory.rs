@@ -7,7 +7,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::rules::{CustomerRules, OwnerSource};
-use crate::calendar::Zone;
+use crate::calendar::NamedTimeZone;
 use crate::ids::GuestId;
 use crate::notice::ChannelName;
 use crate::observed::Guest;
@@ -15,7 +15,7 @@ use crate::time::Period;
 
 const ID_MAX: usize = 64;
 
-/// In small letters, as Proxmox writes tags. It is part of keys and addresses.
+/// A customer's ID, in lower case like Proxmox tags. It appears in store keys and URLs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct CustomerId(String);
@@ -24,38 +24,38 @@ pub struct CustomerId(String);
 pub struct Customer {
     pub id: CustomerId,
     pub name: String,
-    /// In the order in which they are tried.
-    pub routes: Vec<Route>,
+    /// The routes to the customer, in the order in which they are tried.
+    pub routes: Vec<CustomerRoute>,
     pub phone: Option<String>,
     pub language: String,
-    pub zone: Zone,
-    /// Two capital letters; for holidays.
+    pub zone: NamedTimeZone,
+    /// The two-letter country code, in upper case. It selects the holidays.
     pub country: Option<String>,
-    /// They were promised to hear of work at least so long before.
+    /// The minimum notice period that the customer was promised.
     pub notice: Option<Period>,
-    /// They were promised to hear also of work that they cannot notice.
+    /// The customer was promised a letter even for work that does not affect them.
     pub all_work: bool,
 }
 
-/// One way to a customer.
+/// A channel and an address by which a customer can be reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Route {
+pub struct CustomerRoute {
     pub channel: ChannelName,
-    /// Empty where the channel is the customer's own.
+    /// Empty if the channel is dedicated to this customer.
     pub address: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomerList {
     pub customers: BTreeMap<CustomerId, Customer>,
-    /// The guests that the list itself names.
+    /// The guests whose owners the list names directly.
     pub guests: BTreeMap<GuestId, BTreeSet<CustomerId>>,
 }
 
 impl CustomerList {
-    /// The first source that names an owner counts. `None` also if it names two, or one who is not in the list: a guess could tell
-    /// one customer about the guest of another.
-    pub fn owner(
+    /// Finds a guest's owner from the first source that names one. Returns `None` if that source names two, or a
+    /// customer who is not in the list: a guess could disclose one customer's guest to another.
+    pub fn find_owner(
         &self,
         id: GuestId,
         guest: &Guest,
@@ -66,9 +66,7 @@ impl CustomerList {
         let prefix = rules.tag_prefix.to_lowercase();
         let names = |source: &OwnerSource| -> Vec<&str> {
             match source {
-                OwnerSource::List => {
-                    self.guests.get(&id).into_iter().flatten().map(CustomerId::as_str).collect()
-                }
+                OwnerSource::List => self.guests.get(&id).into_iter().flatten().map(CustomerId::as_str).collect(),
                 OwnerSource::Tag => tags.iter().filter_map(|tag| tag.strip_prefix(&prefix)).collect(),
                 OwnerSource::Notes => in_notes.into_iter().collect(),
                 OwnerSource::Pool => {
@@ -83,14 +81,12 @@ impl CustomerList {
     }
 }
 
-/// The line `customer: acme` of a guest's notes, which are Markdown. The rest is not kept: people write passwords there.
+/// Extracts the ID from a line `customer: acme` in a guest's Markdown notes. The rest is discarded, because notes may
+/// contain passwords.
 pub fn customer_in_notes(notes: &str) -> Option<String> {
-    let bare =
-        |text: &str| text.trim_matches(|c: char| c.is_whitespace() || "*`#->".contains(c)).to_lowercase();
-    let (_, name) = notes
-        .lines()
-        .filter_map(|line| line.split_once([':', '=']))
-        .find(|(key, _)| bare(key) == "customer")?;
+    let bare = |text: &str| text.trim_matches(|c: char| c.is_whitespace() || "*`#->".contains(c)).to_lowercase();
+    let (_, name) =
+        notes.lines().filter_map(|line| line.split_once([':', '='])).find(|(key, _)| bare(key) == "customer")?;
     Some(bare(name).chars().take(ID_MAX + 1).collect())
 }
 
@@ -99,8 +95,8 @@ impl CustomerId {
         &self.0
     }
 
-    /// What the keys of this customer's records begin with.
-    pub fn prefix(&self) -> String {
+    /// The prefix of the store keys of this customer's records.
+    pub fn key_prefix(&self) -> String {
         format!("{self}/")
     }
 }
@@ -112,9 +108,7 @@ impl FromStr for CustomerId {
         let plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
         match plain && text.len() <= ID_MAX && text.starts_with(char::is_alphanumeric) {
             true => Ok(Self(text.to_ascii_lowercase())),
-            false => Err(format!(
-                "{text:?} is no customer id; write letters, digits and - _ . +, at most {ID_MAX}"
-            )),
+            false => Err(format!("{text:?} is no customer id; write letters, digits and - _ . +, at most {ID_MAX}")),
         }
     }
 }
@@ -133,7 +127,7 @@ impl fmt::Display for CustomerId {
     }
 }
 
-impl fmt::Display for Route {
+impl fmt::Display for CustomerRoute {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.address.as_str() {
             "" => self.channel.fmt(f),
@@ -148,9 +142,7 @@ mod tests {
 
     #[test]
     fn notes_name_the_customer_in_any_markdown() {
-        for notes in
-            ["customer: acme", "root: secret\r\n\r\n- **Customer:** ACME  \r\n", "# Shop\ncustomer=`acme`"]
-        {
+        for notes in ["customer: acme", "root: secret\r\n\r\n- **Customer:** ACME  \r\n", "# Shop\ncustomer=`acme`"] {
             assert_eq!(customer_in_notes(notes).as_deref(), Some("acme"), "{notes}");
         }
         assert_eq!(customer_in_notes("former customer: acme"), None);

@@ -1,165 +1,159 @@
-//! What operators see of customers: the ledger of a case, a letter before it leaves, and all that is stored of one customer.
+//! Views of customers for operators: the ledger of a case, letter previews, and all data stored about one customer.
 
 use serde::{Deserialize, Serialize};
 
-use super::answer::{AnswerChoice, Answers, CustomerAnswer, LinkOpened};
+use super::answer::{AnswerChoice, AnswerHistory, CustomerAnswer, LinkOpened};
+use super::correspondence::{ContactStatus, Correspondence};
 use super::delivery::RouteOutcome;
-use super::directory::{Customer, CustomerId, CustomerList, Route};
-use super::letter::{Letter, Outlook};
-use super::thread::{Standing, Thread};
+use super::directory::{Customer, CustomerId, CustomerList, CustomerRoute};
+use super::letter::{CustomerLetter, CustomerOutlook};
 use crate::ids::{CaseId, GuestId};
-use crate::maintenance::Harm;
-use crate::words::{count, guests, list};
+use crate::maintenance::GuestHarm;
+use crate::words::{format_count, format_guest_ids, format_list};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerLedger {
     pub case: CaseId,
-    /// Those who need the operator come first.
-    pub customers: Vec<LedgerLine>,
-    /// As in [`Outlook`], until the work begins.
+    /// The customers; those who need the operator's attention come first.
+    pub customers: Vec<CustomerLedgerRow>,
+    /// The number of affected customers who get no letter, taken from [`CustomerOutlook`] until the work begins.
     pub undisturbed: usize,
     pub unowned: Vec<GuestId>,
-    /// Why the list of customers cannot be read.
+    /// Why the customer list could not be read.
     pub unseen: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LedgerLine {
+pub struct CustomerLedgerRow {
     pub id: CustomerId,
     pub name: String,
     pub phone: Option<String>,
-    pub standing: Standing,
-    /// They are on the list of telephone numbers.
+    pub standing: ContactStatus,
+    /// The operator should phone this customer.
     pub to_call: bool,
-    /// The one that counts.
+    /// The answer that currently applies.
     pub answer: Option<CustomerAnswer>,
     /// Oldest first.
-    pub letters: Vec<Letter>,
+    pub letters: Vec<CustomerLetter>,
 }
 
-/// A letter in words. Its link opens nothing.
+/// A rendered letter for preview. Its link does not work.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Preview {
-    pub to: Vec<Route>,
+pub struct LetterPreview {
+    pub to: Vec<CustomerRoute>,
     pub subject: String,
     pub body: String,
 }
 
-/// What an operator has learned from a customer, or from the mail system.
+/// An answer or bounce that an operator enters on a customer's behalf.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RecordedAnswer {
-    pub answer: Reported,
+    pub answer: ReportedAnswer,
     #[serde(default)]
     pub text: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Reported {
+pub enum ReportedAnswer {
     Read,
     Later,
     Call,
-    /// The mail came back after the relay had accepted it.
+    /// The mail bounced after the relay had accepted it.
     Bounced,
 }
 
-/// Everything that pitlane has of one customer.
+/// All data that pitlane holds about one customer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerData {
-    /// From the operator's list.
+    /// The customer's entry in the operator's list.
     pub customer: Option<Customer>,
-    pub letters: Vec<Letter>,
-    pub answers: Vec<Answers>,
+    pub letters: Vec<CustomerLetter>,
+    pub answers: Vec<AnswerHistory>,
     pub opened: Vec<LinkOpened>,
 }
 
 impl CustomerLedger {
-    pub fn of<'a>(
+    pub fn from_correspondence<'a>(
         case: CaseId,
-        threads: impl Iterator<Item = Thread<'a>>,
+        correspondences: impl Iterator<Item = Correspondence<'a>>,
         opened: &[LinkOpened],
-        outlook: &Outlook,
+        outlook: &CustomerOutlook,
         list: Result<&CustomerList, String>,
     ) -> Self {
-        let line = |letter: &Letter, standing| {
+        let line = |letter: &CustomerLetter, status| {
             let (id, letters) = (letter.customer.clone(), vec![letter.clone()]);
             let known = list.as_ref().ok().and_then(|list| list.customers.get(&id));
             let name = known.map_or_else(|| id.to_string(), |customer| customer.name.clone());
             let phone = known.and_then(|customer| customer.phone.clone());
-            LedgerLine { id, name, phone, standing, to_call: false, answer: None, letters }
+            CustomerLedgerRow { id, name, phone, standing: status, to_call: false, answer: None, letters }
         };
         let mut customers = Vec::new();
-        for thread in threads {
-            let newest = thread.newest;
-            let fetched = opened
-                .iter()
-                .any(|link| link.customer == newest.customer && link.question == newest.question);
-            let standing = match thread.standing() {
-                Standing::Accepted if fetched => Standing::Opened,
-                Standing::Accepted | Standing::Answered
-                    if newest.update.stage.under_way() && newest.delivery.exhausted =>
+        for correspondence in correspondences {
+            let newest = correspondence.newest;
+            let fetched =
+                opened.iter().any(|link| link.customer == newest.customer && link.question == newest.question);
+            let status = match correspondence.contact_status() {
+                ContactStatus::Accepted if fetched => ContactStatus::Opened,
+                ContactStatus::Accepted | ContactStatus::Answered
+                    if newest.update.stage.is_under_way() && newest.delivery.exhausted =>
                 {
-                    Standing::NotReached
+                    ContactStatus::NotReached
                 }
-                standing => standing,
+                status => status,
             };
-            let to_call = outlook.awaited.contains(&newest.customer) && standing != Standing::Answered
-                || thread.needs_a_call();
-            let (answer, letters) = (thread.answer().cloned(), thread.letters.into_iter().cloned().collect());
-            customers.push(LedgerLine { to_call, answer, letters, ..line(newest, standing) });
+            let to_call = outlook.awaited.contains(&newest.customer) && status != ContactStatus::Answered
+                || correspondence.needs_a_call();
+            let (answer, letters) =
+                (correspondence.current_answer().cloned(), correspondence.letters.into_iter().cloned().collect());
+            customers.push(CustomerLedgerRow { to_call, answer, letters, ..line(newest, status) });
         }
         for draft in &outlook.drafts {
             if customers.iter().all(|known| known.id != draft.customer) {
-                customers.push(line(draft, Standing::Draft));
+                customers.push(line(draft, ContactStatus::Draft));
             }
         }
         customers.sort_by_key(|line| line.standing);
-        Self {
-            case,
-            customers,
-            undisturbed: outlook.undisturbed,
-            unowned: outlook.unowned.clone(),
-            unseen: list.err(),
-        }
+        Self { case, customers, undisturbed: outlook.undisturbed, unowned: outlook.unowned.clone(), unseen: list.err() }
     }
 
-    /// Sentences: how many there are, and what is not known.
-    pub fn summary(&self) -> Vec<String> {
+    /// Sentences that count the customers by status and name what is unknown.
+    pub fn summary_sentences(&self) -> Vec<String> {
         let alike = self.customers.chunk_by(|a, b| a.standing == b.standing);
-        let standings = list(alike.map(|some| format!("{} {}", some.len(), some[0].standing)));
+        let statuses = format_list(alike.map(|some| format!("{} {}", some.len(), some[0].standing)));
         let mut all = vec![match self.customers.len() {
             0 => "There are no letters.".to_owned(),
-            n => format!("Letters to {}: {standings}.", count(n, "customer")),
+            n => format!("Letters to {}: {statuses}.", format_count(n, "customer")),
         }];
         if self.undisturbed > 0 {
-            all.push(format!("No letter is needed for {}.", count(self.undisturbed, "customer")));
+            all.push(format!("No letter is needed for {}.", format_count(self.undisturbed, "customer")));
         }
         if !self.unowned.is_empty() {
-            all.push(format!("No owner is known of {}, which the work interrupts.", guests(&self.unowned)));
+            all.push(format!("No owner is known of {}, which the work interrupts.", format_guest_ids(&self.unowned)));
         }
         all.extend(self.unseen.iter().map(|why| format!("The list of customers cannot be read: {why}.")));
         all
     }
 }
 
-impl LedgerLine {
-    /// `shop restarts, db is off`.
-    pub fn effect(&self) -> String {
+impl CustomerLedgerRow {
+    /// The effect on this customer's guests: `shop restarts, db is off`.
+    pub fn describe_effect(&self) -> String {
         let guests = self.letters.last().into_iter().flat_map(|letter| letter.guests.values());
-        list(guests.filter_map(|guest| match guest.harm {
-            Harm::Nothing => None,
-            Harm::Restart => Some(format!("{} restarts", guest.name)),
-            Harm::Off => Some(format!("{} is off", guest.name)),
+        format_list(guests.filter_map(|guest| match guest.harm {
+            GuestHarm::Nothing => None,
+            GuestHarm::Restart => Some(format!("{} restarts", guest.name)),
+            GuestHarm::Off => Some(format!("{} is off", guest.name)),
         }))
     }
 }
 
-impl Letter {
-    /// What became of it on each route.
-    pub fn progress(&self) -> String {
+impl CustomerLetter {
+    /// The outcome of the delivery on each route, as text.
+    pub fn describe_delivery(&self) -> String {
         let tries = self.delivery.tries.iter().map(|last| match &last.outcome {
-            RouteOutcome::Accepted if self.delivery.aboard.contains(&last.route.channel) => {
+            RouteOutcome::Accepted if self.delivery.channels_on_node.contains(&last.route.channel) => {
                 format!("{}: accepted, but this channel runs on the node", last.route)
             }
             RouteOutcome::Accepted => format!("{}: accepted", last.route),
@@ -175,8 +169,8 @@ impl Letter {
     }
 }
 
-impl Reported {
-    pub fn choice(self) -> Option<AnswerChoice> {
+impl ReportedAnswer {
+    pub fn answer_choice(self) -> Option<AnswerChoice> {
         match self {
             Self::Read => Some(AnswerChoice::Read),
             Self::Later => Some(AnswerChoice::Later),

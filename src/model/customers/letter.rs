@@ -1,4 +1,4 @@
-//! One letter to one customer about one case. Each has the whole content, so only the newest has to arrive.
+//! A letter to one customer about one case. Each letter is complete in itself, so only the newest has to arrive.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,39 +6,39 @@ use serde::{Deserialize, Serialize};
 
 use super::delivery::LetterDelivery;
 use super::directory::CustomerId;
-use super::rules::OnSilence;
+use super::rules::NoAnswerRule;
 use crate::ids::{CaseId, GuestId};
-use crate::maintenance::{Harm, Update};
+use crate::maintenance::{GuestHarm, MaintenanceUpdate};
 use crate::record::Record;
 use crate::recovery::{DataState, RecoveryLosses};
 use crate::time::{Period, Time};
 
-/// `decide` writes it once. After that only its `delivery` changes.
+/// A letter to a customer. `decide` creates it; afterwards only its `delivery` changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Letter {
+pub struct CustomerLetter {
     pub customer: CustomerId,
     pub case: CaseId,
-    /// From 0, for this customer and case.
+    /// The sequence number, counted from 0 for each customer and case.
     pub number: usize,
-    /// The number of the letter that first named this date and effect. An answer counts for one question.
+    /// The number of the letter that first announced this date and effect. An answer applies to one such question.
     pub question: usize,
-    /// When letter 0 was written. It is part of ids: after the loss of the store, case numbers begin again.
+    /// When letter 0 was written. It is part of message IDs, because case numbers restart if the store is lost.
     pub first_at: Time,
-    pub occasion: Occasion,
-    /// With the time of this letter and the harm to this customer.
-    pub update: Update,
+    pub occasion: LetterOccasion,
+    /// The state of the maintenance, with the time of this letter and the harm to this customer.
+    pub update: MaintenanceUpdate,
     pub guests: GuestEffects,
-    pub silence: OnSilence,
+    pub silence: NoAnswerRule,
     pub delivery: LetterDelivery,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Occasion {
+pub enum LetterOccasion {
     Announced,
     Reminder,
     Moved,
-    /// The effect on their guests.
+    /// The effect on the customer's guests has changed.
     Changed,
     Postponed,
     Cancelled,
@@ -55,68 +55,68 @@ pub type GuestEffects = BTreeMap<GuestId, GuestEffect>;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestEffect {
     pub name: String,
-    pub harm: Harm,
-    /// Of a restart: how long it is off each time.
+    pub harm: GuestHarm,
+    /// For a restart: how long the guest is down each time.
     pub off_for: Option<Period>,
-    /// Of an outage: with which data it comes back.
+    /// For an outage: the state of the data with which the guest is recovered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<DataState>,
-    /// Of an outage: what else it does not get back.
+    /// For an outage: what else the recovery cannot restore.
     #[serde(default, skip_serializing_if = "RecoveryLosses::is_empty")]
     pub losses: RecoveryLosses,
 }
 
-/// Whom the present plan of a case concerns. For showing; not stored.
+/// The customers affected by the current plan of a case. It is only displayed, never stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Outlook {
-    /// First letters, as they would leave with the approval.
-    pub drafts: Vec<Letter>,
+pub struct CustomerOutlook {
+    /// The first letters, as they would be sent on approval.
+    pub drafts: Vec<CustomerLetter>,
     /// Customers whose answer the work waits for.
     pub awaited: BTreeSet<CustomerId>,
-    /// Customers who have guests there and get no letter.
+    /// The number of customers who have guests on the node but get no letter.
     pub undisturbed: usize,
     /// Guests that would be interrupted and have no known owner.
     pub unowned: Vec<GuestId>,
 }
 
-pub fn worst(guests: &GuestEffects) -> Harm {
+pub fn worst_harm(guests: &GuestEffects) -> GuestHarm {
     guests.values().map(|guest| guest.harm).max().unwrap_or_default()
 }
 
-/// Does any guest fare worse in `these` than in `those`?
-pub fn worse(these: &GuestEffects, those: &GuestEffects) -> bool {
-    these.iter().any(|(id, guest)| guest.harm > those.get(id).map_or(Harm::Nothing, |other| other.harm))
+/// Whether any guest suffers more harm in `these` than in `those`.
+pub fn has_worse_harm(these: &GuestEffects, those: &GuestEffects) -> bool {
+    these.iter().any(|(id, guest)| guest.harm > those.get(id).map_or(GuestHarm::Nothing, |other| other.harm))
 }
 
-impl Letter {
-    /// What the keys of one customer's letters about one case begin with.
-    pub fn prefix(customer: &CustomerId, case: CaseId) -> String {
-        format!("{}{case}/", customer.prefix())
+impl CustomerLetter {
+    /// The prefix of the store keys of one customer's letters about one case.
+    pub fn key_prefix(customer: &CustomerId, case: CaseId) -> String {
+        format!("{}{case}/", customer.key_prefix())
     }
 }
 
-impl Record for Letter {
+impl Record for CustomerLetter {
     const KIND: &'static str = "letter";
 
     fn key(&self) -> String {
-        format!("{}{:05}", Self::prefix(&self.customer, self.case), self.number)
+        format!("{}{:05}", Self::key_prefix(&self.customer, self.case), self.number)
     }
 
-    fn case(&self) -> Option<CaseId> {
+    fn owning_case(&self) -> Option<CaseId> {
         Some(self.case)
     }
 
-    fn pending(&self) -> bool {
+    fn is_pending(&self) -> bool {
         !self.delivery.ended
     }
 }
 
-impl Occasion {
-    pub fn of_outage(self) -> bool {
+impl LetterOccasion {
+    pub fn is_about_outage(self) -> bool {
         matches!(self, Self::Outage | Self::OutageUpdate | Self::Recovered)
     }
 
-    /// Also the end of the keys of its texts.
+    /// The occasion's name, which is also the suffix of its text keys.
     pub fn name(self) -> &'static str {
         match self {
             Self::Announced => "announced",

@@ -1,4 +1,4 @@
-//! A letter in the customer's language and time zone: as mail, as a short text, and as an entry for their calendar.
+//! Renders a letter in the customer's language and time zone: as mail, as a short text, and as a calendar entry.
 
 use std::sync::Arc;
 
@@ -6,32 +6,32 @@ use jiff::tz::TimeZone;
 
 use super::answer::AnswerLink;
 use super::directory::{Customer, CustomerId};
-use super::letter::{GuestEffect, Letter, Occasion};
-use super::rules::OnSilence;
-use crate::icalendar::{Event, calendar};
-use crate::maintenance::{Eta, Harm, Stage};
-use crate::plain::plain;
-use crate::public::Provider;
+use super::letter::{CustomerLetter, GuestEffect, LetterOccasion};
+use super::rules::NoAnswerRule;
+use crate::icalendar::{CalendarEvent, render_icalendar};
+use crate::maintenance::{EtaStatus, GuestHarm, MaintenanceStage};
+use crate::provider::HostingProvider;
 use crate::recovery::{DataState, RecoveryLosses};
-use crate::texts::{Language, Texts};
+use crate::sanitize::sanitize_name;
 use crate::time::Time;
+use crate::translations::{LanguageTexts, Translations};
 
-/// Hexadecimal digits of a token or id: 128 bits.
+/// The length of a token or ID in hexadecimal digits (128 bits).
 const TOKEN_LEN: usize = 32;
 
-/// What is the same in every letter.
+/// The data that all letters share.
 #[derive(Clone)]
 pub struct Letterhead {
-    pub provider: Provider,
-    pub texts: Arc<Texts>,
-    /// Tokens are made from it, so that a second copy has the same link and the store needs only hashes.
+    pub provider: HostingProvider,
+    pub texts: Arc<Translations>,
+    /// Tokens are derived from this secret, so a resent letter has the same link and the store needs only hashes.
     pub secret: String,
 }
 
-/// What a channel sends.
+/// A rendered letter, ready to be sent by a channel.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Message {
-    /// The same for every copy of the letter.
+pub struct LetterMessage {
+    /// The message ID, which stays the same when the letter is sent again.
     pub id: String,
     /// The id of the first letter about the case.
     pub thread: String,
@@ -39,183 +39,183 @@ pub struct Message {
     pub reply_to: String,
     pub subject: String,
     pub body: String,
-    /// The customer's page.
+    /// The URL of the customer's page.
     pub link: String,
     pub calendar: String,
 }
 
-/// The sentences of one letter.
-pub struct Wording<'a> {
-    pub letter: &'a Letter,
-    pub language: &'a Language,
+/// Renders the sentences of one letter.
+pub struct LetterWording<'a> {
+    pub letter: &'a CustomerLetter,
+    pub language: &'a LanguageTexts,
     pub zone: &'a TimeZone,
-    provider: &'a Provider,
+    provider: &'a HostingProvider,
 }
 
 impl Letterhead {
-    /// Opens the customer's page about this case.
-    pub fn token(&self, letter: &Letter) -> String {
-        short_hash(&format!("answer\n{}\n{}", self.id(letter, 0), self.secret))
+    /// The token for the customer's page about this case.
+    pub fn answer_token(&self, letter: &CustomerLetter) -> String {
+        short_hash(&format!("answer\n{}\n{}", self.message_id(letter, 0), self.secret))
     }
 
-    /// Opens the customer's calendar, which cannot answer.
+    /// The token for the customer's calendar. It does not allow answering.
     pub fn calendar_token(&self, customer: &CustomerId) -> String {
-        short_hash(&format!("calendar\n{}\n{customer}\n{}", self.provider.site(), self.secret))
+        short_hash(&format!("calendar\n{}\n{customer}\n{}", self.provider.site_id(), self.secret))
     }
 
-    pub fn links(&self, letter: &Letter) -> [AnswerLink; 2] {
+    pub fn answer_links(&self, letter: &CustomerLetter) -> [AnswerLink; 2] {
         let customer = &letter.customer;
-        [(self.token(letter), Some(letter.case)), (self.calendar_token(customer), None)].map(
-            |(token, case)| AnswerLink { sha256: AnswerLink::hash(&token), customer: customer.clone(), case },
-        )
+        [(self.answer_token(letter), Some(letter.case)), (self.calendar_token(customer), None)].map(|(token, case)| {
+            AnswerLink { sha256: AnswerLink::hash_token(&token), customer: customer.clone(), case }
+        })
     }
 
-    /// Without the customer it has the provider's language and zone.
-    pub fn wording<'a>(&'a self, letter: &'a Letter, customer: Option<&'a Customer>) -> Wording<'a> {
+    /// Uses the customer's language and time zone, or the provider's if `customer` is `None`.
+    pub fn wording_for<'a>(&'a self, letter: &'a CustomerLetter, customer: Option<&'a Customer>) -> LetterWording<'a> {
         let provider = &self.provider;
-        let (language, zone) =
-            customer.map_or((&provider.language, &provider.zone), |own| (&own.language, &own.zone));
-        Wording { letter, language: self.texts.language(language), zone: zone.time_zone(), provider }
+        let (language, zone) = customer.map_or((&provider.language, &provider.zone), |own| (&own.language, &own.zone));
+        LetterWording { letter, language: self.texts.language_or_default(language), zone: zone.time_zone(), provider }
     }
 
-    pub fn message(&self, letter: &Letter, customer: &Customer, token: &str) -> Message {
-        let (wording, link) =
-            (self.wording(letter, Some(customer)), format!("{}/a/{token}", self.provider.url));
-        Message {
-            id: self.id(letter, letter.number),
-            thread: self.id(letter, 0),
+    pub fn render_message(&self, letter: &CustomerLetter, customer: &Customer, token: &str) -> LetterMessage {
+        let (wording, link) = (self.wording_for(letter, Some(customer)), format!("{}/a/{token}", self.provider.url));
+        LetterMessage {
+            id: self.message_id(letter, letter.number),
+            thread: self.message_id(letter, 0),
             at: letter.update.at,
             reply_to: self.provider.mail.clone(),
-            subject: format!("[{}] {}: {}", self.provider.name, wording.title(), wording.when()),
-            body: wording.body(&customer.name, &link),
-            calendar: calendar(&self.provider, &[wording.event()]),
+            subject: format!("[{}] {}: {}", self.provider.name, wording.title(), wording.describe_period()),
+            body: wording.render_body(&customer.name, &link),
+            calendar: render_icalendar(&self.provider, &[wording.calendar_event()]),
             link,
         }
     }
 
-    fn id(&self, letter: &Letter, number: usize) -> String {
-        let Letter { customer, case, first_at, .. } = letter;
-        short_hash(&format!("{}\n{customer}\n{case}\n{first_at}\n{number}", self.provider.site()))
+    fn message_id(&self, letter: &CustomerLetter, number: usize) -> String {
+        let CustomerLetter { customer, case, first_at, .. } = letter;
+        short_hash(&format!("{}\n{customer}\n{case}\n{first_at}\n{number}", self.provider.site_id()))
     }
 }
 
 fn short_hash(text: &str) -> String {
-    AnswerLink::hash(text)[..TOKEN_LEN].to_owned()
+    AnswerLink::hash_token(text)[..TOKEN_LEN].to_owned()
 }
 
-impl Wording<'_> {
+impl LetterWording<'_> {
     pub fn title(&self) -> String {
-        self.language.say(&format!("letter.title.{}", self.occasion()), &[])
+        self.language.render_text(&format!("letter.title.{}", self.occasion_key()), &[])
     }
 
     pub fn introduction(&self) -> String {
-        self.language.say(&format!("letter.intro.{}", self.occasion()), &[])
+        self.language.render_text(&format!("letter.intro.{}", self.occasion_key()), &[])
     }
 
-    pub fn when(&self) -> String {
-        let (update, moment) = (&self.letter.update, |at| self.language.moment(at, self.zone));
+    pub fn describe_period(&self) -> String {
+        let (update, moment) = (&self.letter.update, |at| self.language.format_date_time(at, self.zone));
         match update.eta {
-            Eta::Unknown => self.language.say(
-                "letter.open_end",
-                &[("begins", &moment(update.begins)), ("next", &moment(update.ends))],
-            ),
-            Eta::OnTime | Eta::Late => self.language.window(update.begins, update.ends, self.zone),
+            EtaStatus::Unknown => self
+                .language
+                .render_text("letter.open_end", &[("begins", &moment(update.begins)), ("next", &moment(update.ends))]),
+            EtaStatus::OnTime | EtaStatus::Late => {
+                self.language.format_time_range(update.begins, update.ends, self.zone)
+            }
         }
     }
 
-    /// `None` where the work is over, or has no date.
-    pub fn effect(&self, guest: &GuestEffect) -> Option<String> {
+    /// Describes the effect on one guest. Returns `None` if the work is over or has no date.
+    pub fn describe_effect(&self, guest: &GuestEffect) -> Option<String> {
         let stage = self.letter.update.stage;
-        if let Some(data) = guest.data.filter(|_| self.letter.occasion.of_outage()) {
-            return Some(self.in_outage(guest.harm, data, &guest.losses));
+        if let Some(data) = guest.data.filter(|_| self.letter.occasion.is_about_outage()) {
+            return Some(self.describe_outage_effect(guest.harm, data, &guest.losses));
         }
-        (stage == Stage::Announced || stage.under_way()).then(|| match guest.harm {
-            Harm::Nothing => self.language.say("letter.effect.nothing", &[]),
-            Harm::Off => self.language.say("letter.effect.off", &[]),
-            Harm::Restart => {
-                let duration = self.language.duration(guest.off_for.unwrap_or_default().0);
-                self.language.say("letter.effect.restart", &[("duration", &duration)])
+        (stage == MaintenanceStage::Announced || stage.is_under_way()).then(|| match guest.harm {
+            GuestHarm::Nothing => self.language.render_text("letter.effect.nothing", &[]),
+            GuestHarm::Off => self.language.render_text("letter.effect.off", &[]),
+            GuestHarm::Restart => {
+                let duration = self.language.format_duration(guest.off_for.unwrap_or_default().0);
+                self.language.render_text("letter.effect.restart", &[("duration", &duration)])
             }
         })
     }
 
-    fn in_outage(&self, harm: Harm, data: DataState, losses: &RecoveryLosses) -> String {
+    fn describe_outage_effect(&self, harm: GuestHarm, data: DataState, losses: &RecoveryLosses) -> String {
         let state = match harm {
-            Harm::Nothing => "letter.outage.back",
-            _ if self.letter.update.stage.over() => return self.language.say("letter.outage.left", &[]),
+            GuestHarm::Nothing => "letter.outage.back",
+            _ if self.letter.update.stage.is_over() => return self.language.render_text("letter.outage.left", &[]),
             _ => "letter.outage.down",
         };
         let data = match data {
-            DataState::Whole if !losses.disks.is_empty() => {
-                self.language.say("letter.data.others_whole", &[])
-            }
-            DataState::Whole => self.language.say("letter.data.whole", &[]),
-            DataState::AsOf(at) => {
-                self.language.say("letter.data.as_of", &[("time", &self.language.moment(at, self.zone))])
-            }
-            DataState::Unknown => self.language.say("letter.data.unknown", &[]),
+            DataState::Whole if !losses.disks.is_empty() => self.language.render_text("letter.data.others_whole", &[]),
+            DataState::Whole => self.language.render_text("letter.data.whole", &[]),
+            DataState::AsOf(at) => self
+                .language
+                .render_text("letter.data.as_of", &[("time", &self.language.format_date_time(at, self.zone))]),
+            DataState::Unknown => self.language.render_text("letter.data.unknown", &[]),
         };
-        let mut sentences = vec![self.language.text(state).to_owned()];
+        let mut sentences = vec![self.language.raw_text(state).to_owned()];
         sentences.extend(losses.disks.iter().map(|disk| {
-            let size = crate::words::size(disk.bytes);
-            self.language.say("letter.data.disk_lost", &[("disk", &plain(&disk.key)), ("size", &size)])
+            let size = crate::words::format_size(disk.bytes);
+            self.language.render_text("letter.data.disk_lost", &[("disk", &sanitize_name(&disk.key)), ("size", &size)])
         }));
         sentences.push(data);
-        sentences.extend(losses.settings_reverted.then(|| self.language.say("letter.data.settings", &[])));
+        sentences.extend(losses.settings_reverted.then(|| self.language.render_text("letter.data.settings", &[])));
         sentences.join(" ")
     }
 
-    /// What happens without an answer.
-    pub fn silence(&self) -> &str {
-        self.language.text(match self.letter.silence {
-            OnSilence::GoOn => "letter.silence.go_on",
-            OnSilence::Ask => "letter.silence.ask",
-            OnSilence::Wait => "letter.silence.wait",
+    /// The sentence that says what happens if the customer does not answer.
+    pub fn describe_no_answer(&self) -> &str {
+        self.language.raw_text(match self.letter.silence {
+            NoAnswerRule::GoOn => "letter.silence.go_on",
+            NoAnswerRule::Ask => "letter.silence.ask",
+            NoAnswerRule::Wait => "letter.silence.wait",
         })
     }
 
-    /// It links to the public page: calendars are shared with people who are not meant to answer.
-    pub fn event(&self) -> Event {
-        let Letter { case, number, update, customer, guests, .. } = self.letter;
-        Event {
+    /// The calendar entry. It links to the public page, because calendars are shared with people who should not be able
+    /// to answer.
+    pub fn calendar_event(&self) -> CalendarEvent {
+        let CustomerLetter { case, number, update, customer, guests, .. } = self.letter;
+        CalendarEvent {
             case: *case,
             sequence: *number,
             update: *update,
             account: customer.to_string(),
-            objects: guests.values().map(|guest| plain(&guest.name)).collect(),
-            summary: self.language.say("letter.calendar", &[("provider", &self.provider.name)]),
-            description: format!("{}\n{}", self.introduction(), self.servers()),
+            objects: guests.values().map(|guest| sanitize_name(&guest.name)).collect(),
+            summary: self.language.render_text("letter.calendar", &[("provider", &self.provider.name)]),
+            description: format!("{}\n{}", self.introduction(), self.render_server_list()),
             link: self.provider.maintenance_url(*case),
         }
     }
 
-    fn body(&self, name: &str, link: &str) -> String {
-        let say = |key, values: &[(&str, &str)]| self.language.say(key, values);
+    fn render_body(&self, name: &str, link: &str) -> String {
+        let say = |key, values: &[(&str, &str)]| self.language.render_text(key, values);
         let paragraphs = [
-            say("letter.greeting", &[("name", &plain(name))]),
+            say("letter.greeting", &[("name", &sanitize_name(name))]),
             self.introduction(),
-            say("letter.when", &[("when", &self.when())]),
-            self.servers(),
+            say("letter.when", &[("when", &self.describe_period())]),
+            self.render_server_list(),
             match self.letter.update.stage {
-                Stage::Announced => format!("{}\n{link}\n{}", say("letter.answer", &[]), self.silence()),
+                MaintenanceStage::Announced => {
+                    format!("{}\n{link}\n{}", say("letter.answer", &[]), self.describe_no_answer())
+                }
                 _ => format!("{}\n{link}", say("letter.follow", &[])),
             },
-            say("letter.closing", &[("provider", &self.provider.name), ("contact", self.provider.contact())]),
+            say("letter.closing", &[("provider", &self.provider.name), ("contact", self.provider.phone_or_mail())]),
         ];
         paragraphs.join("\n\n") + "\n"
     }
 
-    fn servers(&self) -> String {
-        let lines = self.letter.guests.values().map(|guest| match self.effect(guest) {
-            Some(effect) => format!("\n- {}: {effect}", plain(&guest.name)),
-            None => format!("\n- {}", plain(&guest.name)),
+    fn render_server_list(&self) -> String {
+        let lines = self.letter.guests.values().map(|guest| match self.describe_effect(guest) {
+            Some(effect) => format!("\n- {}: {effect}", sanitize_name(&guest.name)),
+            None => format!("\n- {}", sanitize_name(&guest.name)),
         });
-        self.language.say("letter.servers", &[]) + &lines.collect::<String>()
+        self.language.render_text("letter.servers", &[]) + &lines.collect::<String>()
     }
 
-    fn occasion(&self) -> &'static str {
+    fn occasion_key(&self) -> &'static str {
         match self.letter.occasion {
-            Occasion::Begun if self.letter.update.emergency => "emergency",
+            LetterOccasion::Begun if self.letter.update.emergency => "emergency",
             occasion => occasion.name(),
         }
     }

@@ -1,24 +1,26 @@
-//! Customers: who owns which guest, what is written to them, and what they answer.
+//! Customers: who owns which guest, the letters sent to them, and their answers.
 //!
-//! Names and addresses stay in the operator's list. The store has letters and answers by the customer's id; the journal has only
-//! numbers, because nothing can be deleted from it.
+//! Names and addresses stay in the operator's customer list. The store keeps letters and answers by customer ID. The
+//! journal holds only counts, because nothing can be deleted from it.
 
 mod answer;
-mod daytime;
+mod business_hours;
+mod correspondence;
 mod delivery;
 mod directory;
 mod ledger;
 mod letter;
 mod message;
 mod rules;
-mod thread;
 
-pub use answer::{AnswerChoice, AnswerLink, Answers, CustomerAnswer, LinkOpened};
-pub use daytime::{Daytime, Holiday, has_holidays};
-pub use delivery::{LetterDelivery, Reach, RouteOutcome, RouteTry};
-pub use directory::{Customer, CustomerId, CustomerList, Route, customer_in_notes};
-pub use ledger::{CustomerData, CustomerLedger, LedgerLine, Preview, RecordedAnswer, Reported};
-pub use letter::{GuestEffect, GuestEffects, Letter, Occasion, Outlook, worse, worst};
-pub use message::{Letterhead, Message, Wording};
-pub use rules::{ByEffect, CustomerRules, EffectRule, OnSilence, OwnerSource};
-pub use thread::{Standing, Thread};
+pub use answer::{AnswerChoice, AnswerHistory, AnswerLink, CustomerAnswer, LinkOpened};
+pub use business_hours::{BusinessHours, Holiday, has_holidays};
+pub use correspondence::{ContactStatus, Correspondence};
+pub use delivery::{DeliveryStep, LetterDelivery, RouteAttempt, RouteOutcome};
+pub use directory::{Customer, CustomerId, CustomerList, CustomerRoute, customer_in_notes};
+pub use ledger::{CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer, ReportedAnswer};
+pub use letter::{
+    CustomerLetter, CustomerOutlook, GuestEffect, GuestEffects, LetterOccasion, has_worse_harm, worst_harm,
+};
+pub use message::{LetterMessage, LetterWording, Letterhead};
+pub use rules::{CustomerRules, EffectRule, EffectRules, NoAnswerRule, OwnerSource};

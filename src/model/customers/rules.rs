@@ -1,11 +1,11 @@
-//! What the operator decided about customers: who hears of which work, when, and what their silence means.
+//! The operator's rules for customers: who is informed of which work, when, and what happens if they do not answer.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::maintenance::Harm;
+use crate::maintenance::GuestHarm;
 use crate::time::Period;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -18,9 +18,9 @@ pub struct CustomerRules {
     #[schemars(length(min = 1))]
     pub tag_prefix: String,
     /// What happens if a guest without a known owner would be interrupted.
-    pub unowned: OnSilence,
+    pub unowned: NoAnswerRule,
     /// By what the work does to a customer's guests. A policy may have its own.
-    pub effects: ByEffect,
+    pub effects: EffectRules,
     /// So long before the date the operator gets the list of customers to call.
     pub call_before: Period,
     /// A channel that fails for so long gives way to the customer's next one.
@@ -47,7 +47,8 @@ pub enum OwnerSource {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct ByEffect {
+#[schemars(rename = "ByEffect")]
+pub struct EffectRules {
     /// Their guests move live, or are off anyway. Not given: they get no letter.
     pub nothing: Option<EffectRule>,
     /// A guest restarts. Not given: letters 7d, 2d and 2h before, and the operator is asked.
@@ -61,13 +62,14 @@ pub struct ByEffect {
 pub struct EffectRule {
     /// The first letter leaves with the approval; reminders follow so long before the date. Empty: no letters at all.
     pub announce: Vec<Period>,
-    pub silence: OnSilence,
+    pub silence: NoAnswerRule,
 }
 
 /// What a missing answer means, from the mildest to the strictest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum OnSilence {
+#[schemars(rename = "OnSilence")]
+pub enum NoAnswerRule {
     /// The work begins.
     GoOn,
     /// The work begins if an operator says so.
@@ -81,8 +83,8 @@ impl Default for CustomerRules {
         Self {
             owners: vec![OwnerSource::List, OwnerSource::Tag, OwnerSource::Notes, OwnerSource::Pool],
             tag_prefix: "customer-".to_owned(),
-            unowned: OnSilence::Ask,
-            effects: ByEffect::default(),
+            unowned: NoAnswerRule::Ask,
+            effects: EffectRules::default(),
             call_before: Period::hours(24),
             give_way_after: Period::mins(5),
             letters_per_minute: 60,
@@ -92,24 +94,24 @@ impl Default for CustomerRules {
 }
 
 impl CustomerRules {
-    /// `policy`: the rules of the case's policy, which come first.
-    pub fn of(&self, harm: Harm, policy: Option<&ByEffect>) -> EffectRule {
-        let written = policy.and_then(|own| own.of(harm)).or(self.effects.of(harm));
+    /// The rule for this kind of harm. `policy` holds the rules of the case's policy, which take precedence.
+    pub fn rule_for(&self, harm: GuestHarm, policy: Option<&EffectRules>) -> EffectRule {
+        let written = policy.and_then(|own| own.rule_for(harm)).or(self.effects.rule_for(harm));
         let announce = || [7 * 24, 2 * 24, 2].map(Period::hours).to_vec();
         written.cloned().unwrap_or_else(|| match harm {
-            Harm::Nothing => EffectRule { announce: Vec::new(), silence: OnSilence::GoOn },
-            Harm::Restart => EffectRule { announce: announce(), silence: OnSilence::Ask },
-            Harm::Off => EffectRule { announce: announce(), silence: OnSilence::Wait },
+            GuestHarm::Nothing => EffectRule { announce: Vec::new(), silence: NoAnswerRule::GoOn },
+            GuestHarm::Restart => EffectRule { announce: announce(), silence: NoAnswerRule::Ask },
+            GuestHarm::Off => EffectRule { announce: announce(), silence: NoAnswerRule::Wait },
         })
     }
 }
 
-impl ByEffect {
-    fn of(&self, harm: Harm) -> Option<&EffectRule> {
+impl EffectRules {
+    fn rule_for(&self, harm: GuestHarm) -> Option<&EffectRule> {
         match harm {
-            Harm::Nothing => self.nothing.as_ref(),
-            Harm::Restart => self.restart.as_ref(),
-            Harm::Off => self.outage.as_ref(),
+            GuestHarm::Nothing => self.nothing.as_ref(),
+            GuestHarm::Restart => self.restart.as_ref(),
+            GuestHarm::Off => self.outage.as_ref(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Guests leave, and what is held of the cluster for it.
 
 use crate::observed::PartSource;
-use crate::words::list;
+use crate::words::format_list;
 
 macro_rules! leaving {
     ([$($left:tt)*] $($before:tt)*) => { note! { [$($left)*] $($before)*
@@ -9,7 +9,7 @@ macro_rules! leaving {
     PartsListed { sources: Vec<(PartSource, usize)>, blind: Vec<(PartSource, String)> }
         says(
             "On record before the work: {}{}.",
-            list(sources.iter().map(|(source, n)| format!("{} from {source}", count(*n, "part")))),
+            format_list(sources.iter().map(|(source, n)| format!("{} from {source}", format_count(*n, "part")))),
             leaving::nothing_from(blind, sources)
         );
     /// Another policy than the case's own believes an alarm of it, and its calendar does not hold it back.
@@ -23,7 +23,7 @@ macro_rules! leaving {
         says("HA is asked to empty {node}.");
     NooutAsked { host: HostName }
         says("Ceph is asked for noout on {host}, to wait instead of copying.");
-    Leaves { guest: GuestId, name: String, to: NodeName, how: How }
+    Leaves { guest: GuestId, name: String, to: NodeName, how: MoveMethod }
         says("Guest {guest} ({name}) leaves for {to}, {how}.");
     MakesRoom { guest: GuestId, name: String, from: NodeName, to: NodeName }
         says("Guest {guest} ({name}) leaves {from} for {to}, live, to make room.");
@@ -48,7 +48,7 @@ macro_rules! leaving {
         says("Guest {guest} ({name}) is not moved again by itself after {tries} tries: {error}.");
     /// Frozen, or down although it ran before.
     Ill { wait: Wait }
-        says("{}.", upper(&wait.to_string()));
+        says("{}.", capitalize_first(&wait.to_string()));
     Woken { guest: GuestId, name: String, node: NodeName }
         says("Guest {guest} ({name}) stands still on {node} and is not locked; it is woken.");
     RunsAgain { guest: GuestId, name: String }
@@ -57,7 +57,7 @@ macro_rules! leaving {
     BroughtBack { guest: GuestId, name: String, from: NodeName, to: NodeName, why: String }
         says("Guest {guest} ({name}) does not start on {from} and goes back to {to}: {why}.");
     Retried { by: Person, guests: Vec<GuestId> }
-        says("{by} has {} tried again now.", list(guests.iter().map(|id| format!("guest {id}"))));
+        says("{by} has {} tried again now.", format_list(guests.iter().map(|id| format!("guest {id}"))));
     MoveCancelled { guest: GuestId, after: Period }
         says("The move of guest {guest} is cancelled after {after}.");
     CameBack { guest: GuestId, name: String }
@@ -95,7 +95,7 @@ pub(super) fn nothing_from(blind: &[(PartSource, String)], sources: &[(PartSourc
     let of = |what: &str, some: bool| {
         let not = blind.iter().filter(|(source, _)| partly(source) == some);
         let not: Vec<String> = not.map(|(source, why)| format!("{source} ({why})")).collect();
-        if not.is_empty() { String::new() } else { format!("; {what} from {}", list(not)) }
+        if not.is_empty() { String::new() } else { format!("; {what} from {}", format_list(not)) }
     };
     of("nothing", false) + &of("not everything", true)
 }

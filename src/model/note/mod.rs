@@ -8,19 +8,19 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::case::{Ending, PhaseName};
-use super::customers::Occasion;
+use super::case::{CaseEnding, PhaseName};
+use super::customers::LetterOccasion;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef};
-use super::notice::{ChannelName, Urgency};
+use super::notice::{ChannelName, NoticeUrgency};
 use super::observed::{LocateTarget, PartKey, PartSource};
-use super::plan::How;
+use super::plan::MoveMethod;
 use super::rates::DrainTimes;
-use super::recovery::{GuestOutcome, Trial, VendorEntry};
+use super::recovery::{GuestOutcome, RestoreTest, VendorEntry};
 use super::rules::ProofCheck;
-use super::time::{Period, Time, in_days, to_the_second};
+use super::time::{Period, Time, format_in_days, format_timestamp};
 use super::wait::Wait;
-use super::words::{self, because, count, list, upper};
+use super::words::{self, capitalize_first, format_count, format_list, reason_suffix};
 
 #[macro_use]
 mod customers;

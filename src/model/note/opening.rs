@@ -6,10 +6,10 @@ macro_rules! opening {
     AlarmOpened { node: NodeName, fault: FaultKey }
         says("An alarm opens a case for {node}: {fault}.");
     PersonOpened { node: NodeName, by: Person, reason: String }
-        says("{by} opens a case for {node}{}.", because(reason));
+        says("{by} opens a case for {node}{}.", reason_suffix(reason));
     /// Asked for what an alarm had opened already.
     PersonJoined { by: Person, reason: String }
-        says("{by} asks for the drain too{}.", because(reason));
+        says("{by} asks for the drain too{}.", reason_suffix(reason));
     FaultJoined { fault: FaultKey }
         says("Another alarm joins the case: {fault}.");
     Steady { fault: FaultKey, spell: Period }
@@ -22,8 +22,8 @@ macro_rules! opening {
     CameAgain { fault: FaultKey, times: u32, within: Period, cases: Vec<CaseId>, enough: bool }
         says(
             "{fault} fails again: {times} times within {}, and was served in {}{}.",
-            in_days(*within),
-            list(cases.iter().map(|case| format!("case {case}"))),
+            format_in_days(*within),
+            format_list(cases.iter().map(|case| format!("case {case}"))),
             if *enough { "; the work order asks for replacement" } else { "" }
         );
 

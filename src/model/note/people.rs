@@ -11,7 +11,7 @@ macro_rules! people {
         says(
             "{}: {class} on {} at once looks like a room or a feed; none is drained for it.",
             people::called(*nobody),
-            list(nodes)
+            format_list(nodes)
         );
     Blind { span: Period, nobody: bool }
         says("{}: the cluster has not been seen for {span}.", people::called(*nobody));
@@ -19,10 +19,10 @@ macro_rules! people {
         says("Notices do not reach {channel}: {error}. It is tried on and on.");
     BackupFails { error: String }
         says("Our own store could not be copied: {error}. It is tried on and on.");
-    WouldNotify { urgency: Urgency, title: String }
+    WouldNotify { urgency: NoticeUrgency, title: String }
         says(
             "Would {}: {title}; mode observe sends nothing.",
-            if *urgency == Urgency::Page { "call a person" } else { "tell people" }
+            if *urgency == NoticeUrgency::Page { "call a person" } else { "tell people" }
         );
 
     Remark { by: Person, text: String }
@@ -33,7 +33,7 @@ macro_rules! people {
     Refused { by: Person, why: String }
         says("A request by {by} is refused: {why}.");
     Paused { by: Person, reason: String }
-        says("{by} pulls the kill switch{}. Nothing new is begun.", because(reason));
+        says("{by} pulls the kill switch{}. Nothing new is begun.", reason_suffix(reason));
     Resumed { by: Person }
         says("{by} releases the kill switch.");
     /// Seconds; negative: back.

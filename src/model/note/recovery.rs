@@ -4,8 +4,8 @@ macro_rules! recovery {
     ([$($left:tt)*] $($before:tt)*) => { note! { [$($left)*] $($before)*
 
     RedCard { guests: Vec<GuestId>, finding: String }
-        says("Red card for {}: {finding}.", words::guests(guests));
-    RestoreTried { trial: Trial }
+        says("Red card for {}: {finding}.", words::format_guest_ids(guests));
+    RestoreTried { trial: RestoreTest }
         says("{trial}.");
     OutageSeen { node: NodeName, headline: String }
         says("{headline}.");
@@ -20,11 +20,11 @@ macro_rules! recovery {
     GuestRecovered { guest: GuestId, name: String, node: NodeName, down: Period }
         says("{guest} ({name}) is back on {node} after {down}.");
     LineMarked { guest: GuestId, name: String, by: Person, mark: String, reason: String }
-        says("{by} marks {guest} ({name}) as {mark}{}.", because(reason));
+        says("{by} marks {guest} ({name}) as {mark}{}.", reason_suffix(reason));
     OutageCauseGone { node: NodeName }
         says("{node} works again, so its plan stops.");
     OutageOver { node: NodeName, guests: Vec<GuestOutcome> }
-        says("The outage of {node} is over: {} of {} back.", guests.iter().filter(|guest| guest.down.is_some()).count(), count(guests.len(), "guest"));
+        says("The outage of {node} is over: {} of {} back.", guests.iter().filter(|guest| guest.down.is_some()).count(), format_count(guests.len(), "guest"));
     OutageClosed { node: NodeName, by: Person }
         says("{by} closes the recovery of {node}.");
     VendorNoted { by: Person, entry: VendorEntry }

@@ -1,11 +1,11 @@
 //! Everything goes back, and the case is closed.
 
-use crate::words::count;
+use crate::words::format_count;
 
 macro_rules! returning {
     ([$($left:tt)*] $($before:tt)*) => { note! { [$($left)*] $($before)*
 
-    ReturnBegins { why: Ending }
+    ReturnBegins { why: CaseEnding }
         says("Everything goes back: {why}.");
     ReturnStopped { fault: FaultKey }
         says("The return stops: {fault} fails again.");
@@ -29,7 +29,7 @@ macro_rules! returning {
         says("The locate LED of {node} is dark ({target}).");
     LocateLeft { node: NodeName, target: LocateTarget, why: String }
         says("The locate LED of {node} stays as it is ({target}): {why}.");
-    GoesHome { guest: GuestId, name: String, how: How }
+    GoesHome { guest: GuestId, name: String, how: MoveMethod }
         says("Guest {guest} ({name}) goes home, {how}.");
     HaBringsHome { guest: GuestId, name: String }
         says("HA brings guest {guest} ({name}) home.");
@@ -59,8 +59,8 @@ macro_rules! returning {
             ticket.as_ref().map_or_else(|| "The work order".to_owned(), |ticket| format!("Work order {ticket}"))
         );
     Died { node: NodeName, aboard: usize }
-        says("{node} died with {} aboard.", count(*aboard, "guest"));
-    Closed { ending: Ending, took: Period, stay: usize }
+        says("{node} died with {} aboard.", format_count(*aboard, "guest"));
+    Closed { ending: CaseEnding, took: Period, stay: usize }
         says("Closed after {took}: {ending}. {}", returning::still_owed(*stay));
 
     } };
@@ -69,6 +69,6 @@ macro_rules! returning {
 pub(super) fn still_owed(stay: usize) -> String {
     match stay {
         0 => "Nothing is owed.".to_owned(),
-        stay => format!("{} away from home; nothing else is owed.", count(stay, "guest")),
+        stay => format!("{} away from home; nothing else is owed.", format_count(stay, "guest")),
     }
 }

@@ -18,7 +18,7 @@ macro_rules! technician {
     LocateAsked { node: NodeName, target: LocateTarget }
         says("The BMC is asked to light the locate LED of {node} ({target}).");
     SilenceAsked { node: NodeName, alertnames: Vec<String>, lease: Period }
-        says("Alertmanager is to hold back {} of {node}, for {lease} at a time.", list(alertnames));
+        says("Alertmanager is to hold back {} of {node}, for {lease} at a time.", format_list(alertnames));
     SilenceNotSet { node: NodeName, error: String }
         says("The silence for {node} in Alertmanager cannot be set: {error}. Nothing waits for it; it is tried again.");
     /// Ended or changed by a person in Alertmanager.
@@ -35,28 +35,28 @@ macro_rules! technician {
         says(
             "The silence for {node} cannot be ended, and somebody lengthened it to {}. Nothing waits for it any more; it is \
              ended when Alertmanager answers again.",
-            to_the_second(*until)
+            format_timestamp(*until)
         );
     ClaimedDone { by: Person, note: String }
-        says("{by} says that the work is done{}.", because(note));
+        says("{by} says that the work is done{}.", reason_suffix(note));
     HandsOff { by: Person }
         says("{by} says that nobody works on the machine any more.");
     /// Done in the ticket, and then taken up again there.
     TakenUpAgain
         says("The work order was opened again in the ticket system: the technician has the node.");
     Cancelled { by: Person, reason: String }
-        says("{by} calls it off{}; guests wait until nobody works on the machine.", because(reason));
+        says("{by} calls it off{}; guests wait until nobody works on the machine.", reason_suffix(reason));
     CalledOffHalfway { by: Person, reason: String }
         says(
             "{by} calls it off{}; the technician has a work order, so everything stays as it is until nobody works on the \
              machine.",
-            because(reason)
+            reason_suffix(reason)
         );
     /// The machine is back already, and was being proved.
     CalledOffProving { by: Person, reason: String }
         says(
             "{by} calls it off{}; the machine's own return is watched for a moment, then everything goes back.",
-            because(reason)
+            reason_suffix(reason)
         );
     Overrun { time_box: Period }
         says("The time box of {time_box} is over and the case is still open.");
@@ -64,22 +64,22 @@ macro_rules! technician {
     LastSafeAbort { within: Period, ends: Time, way_back: Period, choose: bool }
         says(
             "The latest safe abort: the way back takes about {way_back}, and the time box of {within} ends at {}.",
-            to_the_second(*ends)
+            format_timestamp(*ends)
         );
 
     NodeBack { node: NodeName }
         says("{node} is online again.");
     PartReplaced { part: PartKey, old: String, new: String }
-        says("{} {}.", upper(&part.to_string()), technician::replaced(old, new));
+        says("{} {}.", capitalize_first(&part.to_string()), technician::replaced(old, new));
     PartAccepted { part: PartKey, by: Person, reason: String }
-        says("{by} explains {part}{}; the proof goes on without it.", because(reason));
+        says("{by} explains {part}{}; the proof goes on without it.", reason_suffix(reason));
     SourceGivenUp { source: PartSource, by: Person, reason: String }
-        says("{by} goes on without {source}'s list of parts{}.", because(reason));
+        says("{by} goes on without {source}'s list of parts{}.", reason_suffix(reason));
     OsdsGivenUp { osds: Vec<OsdId>, by: Person, reason: String }
         says(
             "{by} explains that not all of {} come back{}; the proof goes on without them.",
-            words::osds(osds),
-            because(reason)
+            words::format_osd_ids(osds),
+            reason_suffix(reason)
         );
     ProofBegins { soak: Period }
         says("All checks are good; they have to stay so for {soak}.");
@@ -93,9 +93,5 @@ macro_rules! technician {
 
 /// `old` is empty where the part's serial was not known.
 pub(super) fn replaced(old: &str, new: &str) -> String {
-    if old.is_empty() {
-        format!("is a new one: {new}")
-    } else {
-        format!("was replaced: {new} instead of {old}")
-    }
+    if old.is_empty() { format!("is a new one: {new}") } else { format!("was replaced: {new} instead of {old}") }
 }

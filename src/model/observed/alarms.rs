@@ -1,8 +1,8 @@
-//! What Alertmanager lists at this moment: the level behind the edges that its webhook delivers.
+//! The alerts that Alertmanager currently lists, which complement the changes delivered by its webhook.
 //!
-//! Listed means firing. Not listed means nothing by itself: a restart empties the list, a member that does not answer
-//! takes its part of the truth along. So absence is counted here, over whole polls, and in memory only: a new
-//! process counts anew.
+//! A listed alert is firing, but a missing one proves nothing: a restart empties the list, and an Alertmanager that
+//! does not answer may hold alerts that the others lack. Absence is therefore counted over complete polls. The count is
+//! kept in memory only and restarts with the process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,43 +10,45 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::pairs;
-use crate::alert::{EpisodeKey, Listed};
-use crate::time::{Time, age};
+use crate::alert::{EpisodeKey, ListedAlert};
+use crate::time::{Time, age_at};
 
-/// Whole polls in a row that must miss an episode before it is held to be over. One or two is a restart.
+/// How many consecutive complete polls must miss an episode before it counts as ended. A restart can explain one or
+/// two.
 const MISSING_POLLS: u32 = 3;
-/// Polls closer together than this are one: Prometheus needs some seconds to tell a new Alertmanager everything.
+/// Polls closer together than this count as one, because Prometheus needs some seconds to resend its alerts to a
+/// restarted Alertmanager.
 const COUNTED_APART: Duration = Duration::from_secs(20);
 
-/// The union of what all members list.
+/// The union of the alerts that all Alertmanager instances list.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct AlarmsView {
-    /// Every member answered, and every alert could be read: what is not listed is listed nowhere.
+    /// The poll is complete: every instance answered and every alert could be parsed.
     pub whole: bool,
-    /// For people: who did not answer, or what could not be read.
+    /// Messages about instances that did not answer and alerts that could not be parsed.
     pub silent: Vec<String>,
-    /// At most one for each episode.
-    pub listed: Vec<Listed>,
-    /// When each episode was last listed, as far back as a policy may ask.
+    /// The listed alerts, at most one per episode.
+    pub listed: Vec<ListedAlert>,
+    /// When each episode was last listed, kept for as long as a policy may need it.
     #[serde(with = "pairs")]
     pub last_listed: BTreeMap<EpisodeKey, Time>,
-    /// Episodes that we hold as firing and that were listed nowhere.
+    /// Episodes that are stored as firing but were not listed anywhere.
     #[serde(with = "pairs")]
-    pub missing: BTreeMap<EpisodeKey, Missing>,
+    pub missing: BTreeMap<EpisodeKey, MissedPolls>,
 }
 
-/// In how many whole polls in a row, and when the last of them was.
+/// The number of consecutive complete polls that missed an episode, and the time of the last one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Missing {
+pub struct MissedPolls {
     pub polls: u32,
     pub last: Time,
 }
 
 impl AlarmsView {
-    /// This poll, made at `at`, after the one `before`. `firing`: what we hold as firing. `memory`: how long it is
-    /// remembered that an episode was listed.
+    /// Combines this poll, made at `at`, with the history in the previous one. `firing` holds the episodes stored as
+    /// firing, and `memory` is how long a listing is kept.
     #[must_use]
-    pub fn following(
+    pub fn with_history(
         mut self,
         before: Option<&Self>,
         firing: &BTreeSet<EpisodeKey>,
@@ -54,7 +56,7 @@ impl AlarmsView {
         memory: Duration,
     ) -> Self {
         if let Some(before) = before {
-            let recent = before.last_listed.iter().filter(|(_, last)| age(at, **last) <= memory);
+            let recent = before.last_listed.iter().filter(|(_, last)| age_at(at, **last) <= memory);
             self.last_listed = recent.map(|(key, last)| (key.clone(), *last)).collect();
         }
         self.last_listed.extend(self.listed.iter().map(|listed| (listed.episode.key(), at)));
@@ -63,9 +65,9 @@ impl AlarmsView {
             let listed: BTreeSet<EpisodeKey> = self.listed.iter().map(|l| l.episode.key()).collect();
             let missing = firing.difference(&listed).map(|key| {
                 let count = match before.and_then(|before| before.missing.get(key)) {
-                    None => Missing { polls: 1, last: at },
-                    Some(same) if age(at, same.last) < COUNTED_APART => *same,
-                    Some(more) => Missing { polls: more.polls.saturating_add(1), last: at },
+                    None => MissedPolls { polls: 1, last: at },
+                    Some(same) if age_at(at, same.last) < COUNTED_APART => *same,
+                    Some(more) => MissedPolls { polls: more.polls.saturating_add(1), last: at },
                 };
                 (key.clone(), count)
             });
@@ -74,8 +76,8 @@ impl AlarmsView {
         self
     }
 
-    /// Missed often enough: over, whether or not an end is ever reported.
-    pub fn gone(&self) -> Vec<EpisodeKey> {
+    /// The episodes that were missed often enough to count as ended, even if no end is ever reported.
+    pub fn vanished_episodes(&self) -> Vec<EpisodeKey> {
         let gone = self.missing.iter().filter(|(_, missing)| missing.polls >= MISSING_POLLS);
         gone.map(|(key, _)| key.clone()).collect()
     }
@@ -84,38 +86,39 @@ impl AlarmsView {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::alert::Episode;
+    use crate::alert::AlertEpisode;
     use crate::labels::Labels;
-    use crate::time::after;
+    use crate::time::time_after;
 
     const HOUR: Duration = Duration::from_secs(3600);
 
-    fn at(secs: u64) -> Time {
-        after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
+    fn at_second(secs: u64) -> Time {
+        time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
     }
 
-    fn fan() -> Listed {
-        let episode = Episode {
+    fn fan_alert() -> ListedAlert {
+        let episode = AlertEpisode {
             fingerprint: "fan".into(),
             labels: Labels::new(),
-            starts_at: at(0),
-            received_at: at(0),
+            starts_at: at_second(0),
+            received_at: at_second(0),
             ends_at: None,
         };
-        Listed { episode, updated_at: at(0), suppressed: false }
+        ListedAlert { episode, updated_at: at_second(0), suppressed: false }
     }
 
-    /// Polls as (second, whole, lists the fan); the fan is held as firing all the time. Is it gone after each?
-    fn polls(rounds: &[(u64, bool, bool)]) -> Vec<bool> {
-        let firing = [fan().episode.key()].into();
+    /// Runs polls given as (second, complete, lists the fan alert), and returns whether the alert counts as ended after
+    /// each. It is stored as firing throughout.
+    fn run_polls(poll_results: &[(u64, bool, bool)]) -> Vec<bool> {
+        let firing = [fan_alert().episode.key()].into();
         let mut before = None;
-        rounds
+        poll_results
             .iter()
             .map(|(second, whole, lists)| {
-                let listed = if *lists { vec![fan()] } else { Vec::new() };
+                let listed = if *lists { vec![fan_alert()] } else { Vec::new() };
                 let view = AlarmsView { whole: *whole, listed, ..AlarmsView::default() };
-                let view = view.following(before.as_ref(), &firing, at(*second), HOUR);
-                let gone = !view.gone().is_empty();
+                let view = view.with_history(before.as_ref(), &firing, at_second(*second), HOUR);
+                let gone = !view.vanished_episodes().is_empty();
                 before = Some(view);
                 gone
             })
@@ -123,39 +126,39 @@ mod tests {
     }
 
     #[test]
-    fn three_whole_polls_without_it_end_it() {
-        assert_eq!(polls(&[(0, true, false), (30, true, false), (60, true, false)]), [false, false, true]);
+    fn three_complete_polls_without_an_alert_end_it() {
+        assert_eq!(run_polls(&[(0, true, false), (30, true, false), (60, true, false)]), [false, false, true]);
     }
 
     #[test]
-    fn polls_in_a_hurry_count_once() {
+    fn polls_in_quick_succession_count_once() {
         let hurried = [(0, true, false), (5, true, false), (19, true, false), (20, true, false)];
-        assert_eq!(polls(&hurried), [false; 4]);
+        assert_eq!(run_polls(&hurried), [false; 4]);
     }
 
     #[test]
     fn a_poll_that_lists_it_begins_the_count_anew() {
-        let rounds =
+        let poll_results =
             [(0, true, false), (30, true, false), (60, true, true), (90, true, false), (120, true, false)];
-        assert_eq!(polls(&rounds), [false; 5]);
+        assert_eq!(run_polls(&poll_results), [false; 5]);
     }
 
     #[test]
     fn a_member_that_does_not_answer_begins_the_count_anew() {
-        let rounds =
+        let poll_results =
             [(0, true, false), (30, true, false), (60, false, false), (90, true, false), (120, true, false)];
-        assert_eq!(polls(&rounds), [false; 5]);
-        assert_eq!(polls(&[(0, false, false), (60, false, false), (120, false, false)]), [false; 3]);
+        assert_eq!(run_polls(&poll_results), [false; 5]);
+        assert_eq!(run_polls(&[(0, false, false), (60, false, false), (120, false, false)]), [false; 3]);
     }
 
     #[test]
     fn when_it_was_last_listed_is_remembered_for_a_while() {
         let none = BTreeSet::new();
-        let first = AlarmsView { whole: true, listed: vec![fan()], ..AlarmsView::default() };
-        let first = first.following(None, &none, at(0), HOUR);
-        let later = AlarmsView::default().following(Some(&first), &none, at(3600), HOUR);
-        assert_eq!(later.last_listed.get(&fan().episode.key()), Some(&at(0)));
-        let much_later = AlarmsView::default().following(Some(&later), &none, at(3601), HOUR);
+        let first = AlarmsView { whole: true, listed: vec![fan_alert()], ..AlarmsView::default() };
+        let first = first.with_history(None, &none, at_second(0), HOUR);
+        let later = AlarmsView::default().with_history(Some(&first), &none, at_second(3600), HOUR);
+        assert_eq!(later.last_listed.get(&fan_alert().episode.key()), Some(&at_second(0)));
+        let much_later = AlarmsView::default().with_history(Some(&later), &none, at_second(3601), HOUR);
         assert!(much_later.last_listed.is_empty());
     }
 }

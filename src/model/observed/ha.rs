@@ -1,4 +1,4 @@
-//! What Proxmox's HA manager shows: its states, its requests, its rules.
+//! The observed state of Proxmox's HA manager: its states, requests and rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,34 +7,33 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{GuestId, NodeName};
 use crate::time::Time;
 
-/// The HA manager's own status file.
+/// The contents of the HA manager's status file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaView {
-    /// It was not disarmed (`disarm-ha`).
+    /// HA has not been disarmed with `disarm-ha`.
     pub armed: bool,
     pub master: Option<NodeName>,
-    /// When the CRM last wrote; older than 30 s is "old timestamp - dead?" in Proxmox's words.
+    /// When the CRM last wrote its status. After 30 s Proxmox reports "old timestamp - dead?".
     pub crm_at: Option<Time>,
     pub nodes: BTreeMap<NodeName, HaNode>,
     pub services: BTreeMap<GuestId, HaService>,
-    /// Nodes whose local manager last called itself active. Only such a node is reset when it loses the quorum.
+    /// Nodes whose local resource manager last reported itself as active. Only these are reset when they lose quorum.
     #[serde(default)]
     pub watchdogs: BTreeSet<NodeName>,
 }
 
 impl HaView {
-    /// Does HA manage anything at all? Without resources its daemons sleep, and that is no fault.
-    pub fn in_use(&self) -> bool {
+    /// Whether HA manages any guest. Without resources its daemons are idle, which is not a fault.
+    pub fn is_in_use(&self) -> bool {
         !self.services.is_empty()
     }
 
-    /// Maintenance was asked for (it may not be in effect yet).
-    pub fn maintenance_requested(&self, node: &NodeName) -> bool {
+    /// Whether maintenance mode was requested. It may not be in effect yet.
+    pub fn is_maintenance_requested(&self, node: &NodeName) -> bool {
         self.nodes.get(node).is_some_and(|n| n.maintenance_requested)
     }
 
-    /// Maintenance is in effect.
-    pub fn in_maintenance(&self, node: &NodeName) -> bool {
+    pub fn is_in_maintenance(&self, node: &NodeName) -> bool {
         self.nodes.get(node).is_some_and(|n| n.state == HaNodeState::Maintenance)
     }
 }
@@ -42,7 +41,7 @@ impl HaView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaNode {
     pub state: HaNodeState,
-    /// `node_request`: survives reboots and the manager's own fail-over until it is taken back.
+    /// Proxmox's `node_request`. It survives reboots and a failover of the manager until it is withdrawn.
     pub maintenance_requested: bool,
     pub lrm: Option<LrmMode>,
     pub lrm_at: Option<Time>,
@@ -69,41 +68,41 @@ pub enum LrmMode {
     Other,
 }
 
-/// One HA guest, as the CRM sees it. A point sample "on the source, no target" is no failure: there are gaps
-/// between queue, state change and task.
+/// An HA guest as the CRM sees it. One reading of "on the source, no target" does not mean that a migration failed:
+/// there are gaps between the queued command, the state change and the task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaService {
     pub node: NodeName,
     /// `started`, `stopped`, `migrate`, `relocate`, `freeze`, `error`, `fence`, `recovery`, …
     pub state: String,
     pub target: Option<NodeName>,
-    /// A queued command.
+    /// A command is queued for this guest.
     pub command: bool,
-    /// Where HA will bring it back to when maintenance ends. Can linger on a guest that is home.
+    /// The node to which HA returns the guest when maintenance ends. It can stay set after the guest has returned.
     pub maintenance_node: Option<NodeName>,
 }
 
-/// Resources and rules as configured (groups of Proxmox 8 in the same form).
+/// The configured HA resources and rules. The groups of Proxmox 8 are converted to the same form.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaRules {
     pub resources: BTreeMap<GuestId, HaResource>,
     pub nodes: Vec<NodeAffinity>,
     pub guests: Vec<ResourceAffinity>,
-    /// Rules that Proxmox marks with errors: silently not applied. Rule → its words.
+    /// The error message of each rule that Proxmox marks as broken and silently ignores.
     pub broken: BTreeMap<String, String>,
-    /// HA moves guests by itself to even the load (`ha-auto-rebalance`).
+    /// HA migrates guests by itself to balance the load (`ha-auto-rebalance`).
     pub auto_rebalance: bool,
     #[serde(default)]
-    pub datacenter: Datacenter,
+    pub datacenter: DatacenterOptions,
 }
 
-/// What the datacenter's options say of migrations.
+/// The datacenter options that affect migrations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Datacenter {
+pub struct DatacenterOptions {
     /// How HA chooses among the nodes that its rules allow (`crs: ha=`).
     #[serde(default)]
     pub scheduler: HaScheduler,
-    /// The basic scheduler counts HA's own guests alone, as it did before ha-manager 5.1.2.
+    /// The basic scheduler counts only HA-managed guests, as in ha-manager before 5.1.2.
     #[serde(default)]
     pub counts_managed_only: bool,
     /// Migrations that HA runs at a time from one node; `None`: Proxmox's default.
@@ -115,23 +114,23 @@ pub struct Datacenter {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum HaScheduler {
-    /// The node with the fewest running guests; memory is not looked at.
+    /// Chooses the node with the fewest running guests, ignoring memory.
     #[default]
     Basic,
-    /// By configured or by live use of memory and processors (`static`, `dynamic`).
+    /// Chooses by the configured (`static`) or live (`dynamic`) use of memory and processors.
     Weighing,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaResource {
-    /// The requested state: only `started` ones are moved by maintenance.
+    /// The requested state. Maintenance mode moves only guests that are `started`.
     pub requested: String,
-    /// Off: it stays where maintenance or a person put it, as long as rules about nodes allow it there.
+    /// If false, the guest stays where maintenance or an operator put it, as long as the node affinity rules allow.
     pub failback: bool,
 }
 
-/// Only the highest priority among the listed nodes that are online counts; a rule that is not strict falls back to
-/// other nodes only when no listed one is online.
+/// A node affinity rule. HA uses only the online listed nodes with the highest priority. A rule that is not strict
+/// allows other nodes only if no listed node is online.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeAffinity {
     pub rule: String,
@@ -145,12 +144,12 @@ pub struct NodeAffinity {
 pub struct ResourceAffinity {
     pub rule: String,
     pub guests: BTreeSet<GuestId>,
-    pub kind: Affinity,
+    pub kind: AffinityKind,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Affinity {
+pub enum AffinityKind {
     Together,
     Apart,
 }

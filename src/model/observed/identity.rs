@@ -1,4 +1,4 @@
-//! What tells a guest from another one with the same ID. Proxmox gives the ID of a destroyed guest out again.
+//! Distinguishes guests that have the same ID, because Proxmox reuses the IDs of destroyed guests.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +10,11 @@ use crate::time::Time;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GuestIdentity {
-    /// `ctime` of `meta`. A clone has its template's, and a container has none.
+    /// The `ctime` of the `meta` option. A clone inherits its template's, and a container has none.
     pub ctime: Option<Time>,
-    /// Of `smbios1`, in lower case. A container has none.
+    /// The UUID of the `smbios1` option, in lower case. A container has none.
     pub uuid: Option<String>,
-    /// Of its network cards, in lower case.
+    /// The MAC addresses of the network cards, in lower case.
     pub macs: BTreeSet<String>,
 }
 
@@ -23,7 +23,7 @@ impl GuestIdentity {
         *self == Self::default()
     }
 
-    /// `None` where the two have nothing to compare.
+    /// Returns `None` if the two identities have nothing to compare.
     pub fn is_same_guest(&self, other: &Self) -> Option<bool> {
         if self.ctime.zip(other.ctime).is_some_and(|(own, other)| own != other) {
             return Some(false);
@@ -35,7 +35,7 @@ impl GuestIdentity {
         }
     }
 
-    /// The configuration in each of the guest's backups contains one of these.
+    /// Values of which at least one appears in the configuration of each backup of this guest.
     pub fn unique_values(&self) -> Vec<&String> {
         self.uuid.as_ref().map_or_else(|| self.macs.iter().collect(), |uuid| vec![uuid])
     }

@@ -1,7 +1,7 @@
-//! What a machine is made of, and what its management controller says of it.
+//! A machine's hardware parts, and the state that its BMC reports.
 //!
-//! Each source is kept apart: Proxmox sees disks and network cards from the inside, the BMC sees power supplies and
-//! fans. A source that cannot be read stays unknown; what it does not see is nowhere taken for absent.
+//! Each source is kept separate: Proxmox sees disks and network cards, and the BMC sees power supplies and fans. A
+//! source that cannot be read stays unknown; its parts are never treated as absent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,16 +11,16 @@ use serde::{Deserialize, Serialize};
 use super::pairs;
 use crate::ids::OsdId;
 use crate::seen::Seen;
-use crate::step::Switch;
+use crate::step::OnOff;
 use crate::time::Time;
 
-/// A node's parts, one list from each source. Read seldom: it is slow for a BMC.
+/// A node's parts, with one list per source. They are read rarely, because a BMC is slow.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Inventories {
-    /// When the sources were last asked, whatever they answered.
+pub struct NodeInventories {
+    /// When the sources were last queried, successfully or not.
     pub asked_at: Time,
-    pub proxmox: Seen<Inventory>,
-    pub bmc: Seen<Inventory>,
+    pub proxmox: Seen<PartInventory>,
+    pub bmc: Seen<PartInventory>,
 }
 
 /// The source that lists the parts.
@@ -31,28 +31,29 @@ pub enum PartSource {
     Bmc,
 }
 
-/// All parts that one source sees. A part that is not in it is not there, as far as that source can tell.
+/// All parts that one source sees. An unlisted part is absent as far as that source can tell.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Inventory {
+pub struct PartInventory {
     #[serde(with = "pairs")]
-    pub parts: BTreeMap<PartKey, Part>,
-    /// Kinds of which the source could not read all, and why: one that is not listed is unknown.
+    pub parts: BTreeMap<PartKey, HardwarePart>,
+    /// The kinds of part that the source could not read completely, with the reason. An unlisted part of such a kind is
+    /// unknown rather than absent.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unseen: BTreeMap<PartKind, String>,
-    /// Storages that the node itself called inactive. The cluster's list says so only five minutes later.
+    /// Storages that the node itself reported as inactive. The cluster's list shows this only five minutes later.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub storages_down: BTreeSet<String>,
-    /// Serial numbers of the machine as a whole, which belong to no part: the system's, and Dell's service tag.
+    /// Serial numbers of the whole machine: the system serial and Dell's service tag.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub system_serials: BTreeSet<String>,
 }
 
-/// A place for a part. It outlives the part that is in it.
+/// Identifies a slot for a part. It stays the same when the part is replaced.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PartKey {
     pub kind: PartKind,
-    /// As its source names it: `PS1`, `DIMM_A1`, `eno1`; for Proxmox's disks the serial, because `/dev/sda` is
-    /// another disk after the next boot.
+    /// The slot's name in its source: `PS1`, `DIMM_A1`, `eno1`. For Proxmox's disks it is the serial number, because
+    /// `/dev/sda` may be another disk after a reboot.
     pub slot: String,
 }
 
@@ -71,33 +72,33 @@ pub enum PartKind {
 
 /// A part, as one source sees it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Part {
+pub struct HardwarePart {
     pub model: String,
-    /// `None` where the source does not know: many fans and most simulators have none.
+    /// `None` if the source reports none, as for many fans and most simulators.
     pub serial: Option<String>,
-    /// What the source says of its health; `None` where it says nothing.
+    /// Whether the source reports the part as healthy; `None` if it reports no health.
     pub good: Option<bool>,
-    /// For people: `OK`, `5400 rpm`, `PASSED`.
+    /// The status as shown to people: `OK`, `5400 rpm`, `PASSED`.
     pub text: String,
-    /// Bytes of a disk or of memory, number of processors; `None` where size says nothing.
+    /// The bytes of a disk or memory module, or the number of processors; `None` for other parts.
     #[serde(default)]
     pub size: Option<u64>,
     /// OSDs on this disk.
     #[serde(default)]
     pub osds: BTreeSet<OsdId>,
-    /// `/dev/sdb`: where the running system finds it.
+    /// The device path in the running system, such as `/dev/sdb`.
     #[serde(default)]
     pub path: Option<String>,
 }
 
-/// What the BMC shows of the machine at this moment.
+/// The machine's current state according to its BMC.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BmcView {
-    /// The mains switch; `None` where the BMC does not say.
-    pub power: Option<Switch>,
-    /// Every locate LED that can be seen. One that is not here cannot be lit, or not be read back.
+    /// The power state; `None` if the BMC does not report it.
+    pub power: Option<OnOff>,
+    /// The state of each readable locate LED. An LED that is absent cannot be lit or cannot be read back.
     #[serde(with = "pairs")]
-    pub lit: BTreeMap<LocateTarget, Switch>,
+    pub lit: BTreeMap<LocateTarget, OnOff>,
 }
 
 /// What a locate LED points at.
@@ -109,8 +110,8 @@ pub enum LocateTarget {
     Part(PartKey),
 }
 
-impl Inventories {
-    pub fn of(&self, source: PartSource) -> &Seen<Inventory> {
+impl NodeInventories {
+    pub fn for_source(&self, source: PartSource) -> &Seen<PartInventory> {
         match source {
             PartSource::Proxmox => &self.proxmox,
             PartSource::Bmc => &self.bmc,
@@ -123,16 +124,8 @@ impl PartSource {
 }
 
 impl PartKind {
-    pub const ALL: [Self; 8] = [
-        Self::Disk,
-        Self::Nic,
-        Self::Memory,
-        Self::Cpu,
-        Self::PowerSupply,
-        Self::Fan,
-        Self::Sensor,
-        Self::Board,
-    ];
+    pub const ALL: [Self; 8] =
+        [Self::Disk, Self::Nic, Self::Memory, Self::Cpu, Self::PowerSupply, Self::Fan, Self::Sensor, Self::Board];
 }
 
 impl PartKey {
@@ -141,18 +134,15 @@ impl PartKey {
     }
 }
 
-impl Inventory {
-    /// Every number by which the machine may be known: its own, and those of its chassis and boards.
+impl PartInventory {
+    /// All serial numbers that may identify the machine: its own and those of its chassis and boards.
     pub fn machine_serials(&self) -> impl Iterator<Item = &str> {
         let boards = self.parts.iter().filter(|(key, _)| key.kind == PartKind::Board);
-        self.system_serials
-            .iter()
-            .chain(boards.filter_map(|(_, part)| part.serial.as_ref()))
-            .map(String::as_str)
+        self.system_serials.iter().chain(boards.filter_map(|(_, part)| part.serial.as_ref())).map(String::as_str)
     }
 
-    /// The disk that a path (`/dev/sdb`, `sdb`) or a serial names.
-    pub fn disk(&self, name: &str) -> Option<(&PartKey, &Part)> {
+    /// Finds a disk by path (`/dev/sdb`, `sdb`) or serial number.
+    pub fn find_disk(&self, name: &str) -> Option<(&PartKey, &HardwarePart)> {
         let short = name.strip_prefix("/dev/").unwrap_or(name);
         let mut disks = self.parts.iter().filter(|(key, _)| key.kind == PartKind::Disk);
         disks.find(|(key, part)| {
@@ -207,15 +197,13 @@ mod tests {
 
     #[test]
     fn a_disk_is_found_by_path_name_and_serial() {
-        let disk = Part { serial: Some("S1".into()), path: Some("/dev/sdb".into()), ..Part::default() };
-        let parts = [
-            (PartKey::new(PartKind::Disk, "S1"), disk),
-            (PartKey::new(PartKind::Nic, "sdb"), Part::default()),
-        ];
-        let inventory = Inventory { parts: parts.into(), ..Inventory::default() };
+        let disk = HardwarePart { serial: Some("S1".into()), path: Some("/dev/sdb".into()), ..HardwarePart::default() };
+        let parts =
+            [(PartKey::new(PartKind::Disk, "S1"), disk), (PartKey::new(PartKind::Nic, "sdb"), HardwarePart::default())];
+        let inventory = PartInventory { parts: parts.into(), ..PartInventory::default() };
         for name in ["sdb", "/dev/sdb", "S1"] {
-            assert_eq!(inventory.disk(name).map(|(key, _)| key.slot.as_str()), Some("S1"), "{name}");
+            assert_eq!(inventory.find_disk(name).map(|(key, _)| key.slot.as_str()), Some("S1"), "{name}");
         }
-        assert_eq!(inventory.disk("sd"), None);
+        assert_eq!(inventory.find_disk("sd"), None);
     }
 }

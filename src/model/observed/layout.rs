@@ -1,33 +1,35 @@
-//! Who serves the cluster's storages, and who uses them. Read once a minute, and only while a node is read in full.
+//! Which machines provide the cluster's storages, and which guests use them. This is read once a minute, and only while
+//! a node is read in detail.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{GuestSetup, Store, Votes, storage_of};
+use super::{CorosyncVotes, GuestSetup, StorageDefinition, storage_of};
 use crate::ids::{GuestId, NodeName};
 use crate::seen::Seen;
 
 /// IP addresses and host names, as they are configured.
-pub type Addresses = BTreeSet<String>;
+pub type AddressSet = BTreeSet<String>;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StorageReadings {
     pub layout: Seen<ClusterLayout>,
-    /// Of the network interfaces of the nodes that are read in full. Read only if a storage has a server.
-    pub interfaces: BTreeMap<NodeName, Seen<Addresses>>,
-    /// Of every running guest. Read only if one of those nodes, or a guest on it, serves a storage.
+    /// The interface addresses of the nodes that are read in detail. Read only if a storage has a server.
+    pub interfaces: BTreeMap<NodeName, Seen<AddressSet>>,
+    /// The storages of every running guest. Read only if a node that is read in detail, or a guest on it, provides a
+    /// storage.
     pub guests: BTreeMap<GuestId, Seen<GuestStorages>>,
 }
 
-/// `storage.cfg` and `corosync.conf`.
+/// The contents of `storage.cfg` and `corosync.conf`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClusterLayout {
-    /// Without lists of backups.
-    pub stores: BTreeMap<String, Store>,
-    pub votes: Votes,
+    /// The configured storages, without their lists of backups.
+    pub stores: BTreeMap<String, StorageDefinition>,
+    pub votes: CorosyncVotes,
     /// Each member's corosync links.
-    pub links: BTreeMap<NodeName, Addresses>,
+    pub links: BTreeMap<NodeName, AddressSet>,
 }
 
 /// The storages that a running guest has open.
@@ -41,14 +43,14 @@ pub struct GuestStorages {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CephStorage {
     pub pools: BTreeSet<String>,
-    /// Empty: those of the members' own Ceph.
-    pub monitors: Addresses,
+    /// The monitors' addresses; empty if the storage uses the members' own Ceph.
+    pub monitors: AddressSet,
 }
 
 impl From<&GuestSetup> for GuestStorages {
     fn from(setup: &GuestSetup) -> Self {
         let cd_images = setup.discs.values().map(|image| storage_of(image).to_owned()).collect();
-        let mut disks = setup.storages();
+        let mut disks = setup.disk_storages();
         disks.extend(setup.cloudinit.iter().map(|(_, volume)| storage_of(volume).to_owned()));
         Self { disks, cd_images }
     }

@@ -1,4 +1,5 @@
-//! Everything one look brought home. A file of it is a bug report: `pitlane explain --observed FILE` decides it again.
+//! Everything that one observation reads. Saved to a file it serves as a bug report: `pitlane explain --observed FILE`
+//! repeats the decision.
 
 pub mod alarms;
 pub mod ceph;
@@ -17,140 +18,143 @@ pub mod votes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-pub use alarms::{AlarmsView, Missing};
-pub use ceph::{CephView, HealthCheck, Mds, OkToStop, Osd, Pool, PoolKind, spreads_over_hosts};
+pub use alarms::{AlarmsView, MissedPolls};
+pub use ceph::{CephHealthCheck, CephPool, CephView, MetadataServer, OkToStop, Osd, PoolKind, is_host_level_or_above};
 pub use ha::{
-    Affinity, Datacenter, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,
+    AffinityKind, DatacenterOptions, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,
     NodeAffinity, ResourceAffinity,
 };
 pub use identity::GuestIdentity;
-pub use inventory::{BmcView, Inventories, Inventory, LocateTarget, Part, PartKey, PartKind, PartSource};
-pub use layout::{Addresses, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
+pub use inventory::{
+    BmcView, HardwarePart, LocateTarget, NodeInventories, PartInventory, PartKey, PartKind, PartSource,
+};
+pub use layout::{AddressSet, CephStorage, ClusterLayout, GuestStorages, StorageReadings};
 pub use memory_use::MemoryUse;
 pub use pve::{
-    Capacity, Guest, GuestDetail, GuestKind, LiveState, Maintained, NodeDetail, NodeRow, Opinion, Power,
-    Privileges, PveView, Storage, Task, TaskEnd, TaskLog, dated_since,
+    ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, NodeCapacity, NodeDetail, NodeStatus, PowerState,
+    PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_dated_since,
 };
-pub use requirements::{FileRole, Requirements, ResourceMapping};
+pub use requirements::{FileRole, GuestRequirements, ResourceMapping};
 use serde::{Deserialize, Serialize};
-pub use setup::{BackupJob, Disk, GuestSetup, JobGuests, storage_of};
-pub use survey::{Backup, Machine, Replica, Store, Survey};
-pub use votes::Votes;
+pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, storage_of};
+pub use survey::{GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition};
+pub use votes::CorosyncVotes;
 
-use super::alert::Episodes;
+use super::alert::AlertEpisodes;
 use super::clock::ClockStatus;
 use super::customers::CustomerList;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
-use super::news::Post;
-use super::recovery::Wills;
-use super::seen::{Seen, Trouble};
-use super::shared::Place;
+use super::recovery::RecoveryCatalog;
+use super::seen::{PortError, Seen};
+use super::shared_budget::BudgetSlot;
 use super::silence::SilencesView;
+use super::status_page::StatusPost;
 use super::time::{Period, Time};
 
-/// One look at the whole world.
+/// One observation of the cluster and all other outside systems.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Observed {
-    /// When the look ended. `decide` takes this as "now".
+    /// When the observation ended. `decide` uses this as the current time.
     pub at: Time,
-    /// Alerts that were delivered and are not too old to matter. Our own store: always known.
-    pub episodes: Episodes,
-    /// What Alertmanager lists, asked for at most every 30 s.
+    /// The delivered alerts that are recent enough to matter. They come from pitlane's own store, so they are always
+    /// known.
+    pub episodes: AlertEpisodes,
+    /// The alerts that Alertmanager lists, polled at most every 30 s.
     #[serde(default)]
     pub alarms: Seen<AlarmsView>,
-    /// Silences of ours, where they may be set or are owed.
+    /// pitlane's own silences. They are read only if silences may be set or one is owed.
     #[serde(default)]
     pub silences: Seen<SilencesView>,
     pub pve: PveView,
-    /// Of the nodes that report it.
+    /// The memory use of the nodes that report it.
     #[serde(default)]
     pub memory_use: BTreeMap<NodeName, MemoryUse>,
     pub ceph: Seen<CephView>,
-    /// Joint answers of `osd ok-to-stop` for every OSD of a host, for the hosts in question.
+    /// For each relevant host, the answer of `osd ok-to-stop` for all of its OSDs together.
     pub ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
-    /// The same about single OSDs of a node whose disks are served in place.
+    /// The answer of `osd ok-to-stop` for the affected OSDs of each node whose disks are replaced in place.
     #[serde(default)]
     pub may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
     #[serde(rename = "hand")]
     pub helper: Seen<HelperView>,
     #[serde(with = "pairs")]
-    pub sensors: BTreeMap<FaultKey, Seen<Reading>>,
+    pub sensors: BTreeMap<FaultKey, Seen<SensorReading>>,
     pub work_orders: BTreeMap<CaseId, Seen<WorkOrderView>>,
-    /// What the wished machines are made of, source by source.
+    /// The parts of the machines in the read plan, by source.
     #[serde(default)]
-    pub inventory: BTreeMap<NodeName, Inventories>,
-    /// What the wished machines' BMCs show now.
+    pub inventory: BTreeMap<NodeName, NodeInventories>,
+    /// The current BMC readings of the machines in the read plan.
     #[serde(default)]
     pub bmc: BTreeMap<NodeName, Seen<BmcView>>,
-    /// Backups, replication and processors, for the wished nodes.
+    /// Backups, replication and processors for the nodes in the read plan.
     #[serde(default)]
-    pub surveys: BTreeMap<NodeName, Survey>,
-    /// Who serves the storages, and who uses them.
+    pub surveys: BTreeMap<NodeName, NodeSurvey>,
+    /// Which nodes provide the storages, and which guests use them.
     #[serde(default)]
     pub storage: StorageReadings,
-    /// Which clusters hold places in the shared budgets; not read where there is none.
+    /// The slots that clusters hold in shared budgets. Not read if no such budget is configured.
     #[serde(default)]
-    pub places: Seen<Vec<Place>>,
-    /// Read while a case is open. A bug report does not contain it.
+    pub places: Seen<Vec<BudgetSlot>>,
+    /// The customer list, read while a case is open. It is left out of bug reports.
     #[serde(skip)]
     pub customers: Seen<Arc<CustomerList>>,
-    /// Of the nodes that a round wishes for, no older than it allows.
+    /// The installed software of the nodes that a round asks about, no older than the round allows.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub software: BTreeMap<NodeName, Seen<software::Software>>,
-    /// Of all members; read while a round has a case.
+    pub software: BTreeMap<NodeName, Seen<software::NodeSoftware>>,
+    /// The running tasks of all members, read while a round has a case.
     #[serde(default)]
-    pub running_tasks: Seen<Vec<Task>>,
-    /// Read while a node or a storage is gone.
+    pub running_tasks: Seen<Vec<PveTask>>,
+    /// The guests' recovery info, read while a node or a storage is down.
     #[serde(skip)]
-    pub wills: Seen<Arc<Wills>>,
-    /// Of the status page; read while it tells of an outage.
+    pub recovery_catalog: Seen<Arc<RecoveryCatalog>>,
+    /// The posts of the status page, read while it reports an outage.
     #[serde(skip)]
-    pub posts: Vec<Post>,
-    /// The kill switch's file is there.
+    pub posts: Vec<StatusPost>,
+    /// The kill switch file exists.
     pub kill_file: bool,
-    /// Why our store's backup fails, if it does.
+    /// Why the backup of pitlane's store is failing, if it is.
     #[serde(default)]
-    pub backup_fails: Option<BackupFails>,
-    /// Since when this process has been looking without a break. What was good before is hearsay.
+    pub backup_fails: Option<StoreBackupFailure>,
+    /// Since when this process has observed without a gap. Earlier good readings are not trusted.
     pub watching_since: Time,
-    /// Since when the cluster cannot be seen, as far as this process knows.
+    /// Since when this process has been unable to observe the cluster.
     #[serde(default)]
     pub blind_since: Option<Time>,
-    /// How long the process had run at `at`, by a count that cannot be set.
+    /// The uptime of the process at `at`, by the monotonic clock.
     #[serde(default)]
     pub ran: Period,
-    /// Seconds by which our own clock was set since the look before; negative: back.
+    /// Seconds by which pitlane's clock jumped since the previous observation; negative if it went back.
     #[serde(default)]
     pub jumped: Option<i64>,
-    /// By how many seconds it was set in all since a member last agreed with it.
+    /// The sum of the clock's jumps, in seconds, since a member last agreed with it.
     #[serde(default)]
     pub clock_off: i64,
     /// How `at` relates to the machine's clock.
     #[serde(default, skip_serializing_if = "ClockStatus::is_default")]
     pub clock: ClockStatus,
-    /// Since the look before, the machine's clock has gone wrong, or is right again.
+    /// Since the previous observation, the machine's clock has become wrong or correct again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub machine_clock_changed: bool,
 }
 
 impl Observed {
-    /// Why what is seen of the cluster cannot be used: no member answers, or only one without quorum.
-    pub fn blind(&self) -> Option<Trouble> {
+    /// Why the observation of the cluster is unusable: no member answers, or only one without quorum.
+    pub fn cluster_read_error(&self) -> Option<PortError> {
         match &self.pve.first {
             Seen::Unknown { why } => Some(why.clone()),
             Seen::Known { value, .. } if !value.quorate => {
-                Some(Trouble::Refused(format!("{} answers, and has no quorum", value.member)))
+                Some(PortError::Refused(format!("{} answers, and has no quorum", value.member)))
             }
             Seen::Known { .. } | Seen::NotAsked => None,
         }
     }
 
-    /// A look at nothing at all: every source unasked.
-    pub fn nothing(at: Time) -> Self {
+    /// An empty observation, in which no source was queried.
+    pub fn empty_at(at: Time) -> Self {
         Self {
             at,
-            episodes: Episodes::default(),
+            episodes: AlertEpisodes::default(),
             alarms: Seen::NotAsked,
             silences: Seen::NotAsked,
             pve: PveView::default(),
@@ -169,7 +173,7 @@ impl Observed {
             customers: Seen::NotAsked,
             software: BTreeMap::new(),
             running_tasks: Seen::NotAsked,
-            wills: Seen::NotAsked,
+            recovery_catalog: Seen::NotAsked,
             posts: Vec::new(),
             kill_file: false,
             backup_fails: None,
@@ -184,26 +188,26 @@ impl Observed {
     }
 }
 
-/// Our own store is not copied as it should be.
+/// The backup of pitlane's own store is failing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BackupFails {
-    /// Since it first failed, as far as this process knows: it names the spell.
+pub struct StoreBackupFailure {
+    /// The first failure that this process saw. It identifies the period of failure.
     pub since: Time,
     pub why: String,
 }
 
-/// What the next look must bring beside the cheap readings.
+/// What the next observation must read in addition to the cheap readings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Wish {
-    /// Nodes to be read in full: guests, tasks, services.
+pub struct ReadPlan {
+    /// Nodes to be read in detail: guests, tasks and services.
     pub nodes: BTreeSet<NodeName>,
-    /// Nodes under maintenance or judged: never to be asked *through*.
+    /// Nodes that are under maintenance or being assessed. API calls are never sent through them.
     pub avoid: BTreeSet<NodeName>,
-    /// Guests to be read in full, wherever they are.
+    /// Guests to be read in detail, on whichever node they are.
     pub guests: BTreeSet<GuestId>,
     /// Faults whose sensor is to be read.
     pub faults: BTreeSet<FaultKey>,
-    /// OSDs of nodes that are served in place: may they stop together?
+    /// OSDs that are repaired in place. Ceph is asked whether each node's set may stop together.
     #[serde(default)]
     pub osds: BTreeMap<NodeName, BTreeSet<OsdId>>,
     /// Cases whose work order is to be read.
@@ -212,10 +216,10 @@ pub struct Wish {
     pub inventory: BTreeSet<NodeName>,
     /// Nodes whose locate LED and power matter.
     pub bmc: BTreeSet<NodeName>,
-    /// Nodes about which a survey is wanted.
+    /// Nodes whose backups, replication and processors are to be read.
     #[serde(default)]
     pub surveys: BTreeSet<NodeName>,
-    /// A silence is owed, and something was last asked of it then: what was seen before is too old.
+    /// When a silence that is owed was last changed. Readings from before that time are too old.
     #[serde(default)]
     pub silences: Option<Time>,
     /// Nodes whose software is to be read, and how old a reading may be.
@@ -225,21 +229,21 @@ pub struct Wish {
     pub running_tasks: bool,
 }
 
-/// The root helper, as one quorate member answers for it.
+/// The state of the root helper, as reported by one quorate member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HelperView {
     pub member: NodeName,
     pub version: String,
     pub quorate: bool,
-    /// Nodes that it lets be in maintenance, and hosts that it lets have noout, at a time; 0 counts as 1.
+    /// How many nodes the helper allows in maintenance, and how many hosts with noout, at a time. 0 counts as 1.
     #[serde(default)]
     pub nodes_max: u32,
-    /// Corosync's expected votes, a quorum device's among them; `None`: it does not say.
+    /// Corosync's expected votes, including those of a quorum device; `None` if not reported.
     #[serde(default)]
     pub votes_expected: Option<u32>,
 }
 
-/// The root helper that is installed on one member, beside the one that this pitlane brings.
+/// The version of the root helper on a member, and the version that this pitlane ships.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HelperVersion {
     pub installed: u64,
@@ -247,17 +251,17 @@ pub struct HelperVersion {
 }
 
 impl HelperVersion {
-    /// It may lack what this pitlane asks for. A newer one knows all of it.
-    pub fn is_old(self) -> bool {
+    /// Whether the installed helper may lack commands that this pitlane uses. A newer helper supports all of them.
+    pub fn is_outdated(self) -> bool {
         self.installed < self.brought
     }
 }
 
-/// What a sensor says now, whatever the alerts say.
+/// A sensor's current state, independent of any alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Reading {
+pub struct SensorReading {
     pub good: bool,
-    /// For people: `3 of 3 samples good`.
+    /// A summary for people: `3 of 3 samples good`.
     pub text: String,
 }
 
@@ -266,17 +270,17 @@ pub struct Reading {
 pub struct WorkOrderView {
     pub ticket: TicketRef,
     pub status: WorkOrderStatus,
-    /// The person who has taken it, by the ticket system's name.
+    /// The assignee, as the ticket system names them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
-    /// Where a person reads it.
+    /// The URL of the ticket's web page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
 }
 
 impl WorkOrderView {
-    /// One that has neither an owner nor a page.
-    pub fn plain(ticket: TicketRef, status: WorkOrderStatus) -> Self {
+    /// A work order without an owner or a URL.
+    pub fn from_status(ticket: TicketRef, status: WorkOrderStatus) -> Self {
         Self { ticket, status, owner: None, url: None }
     }
 }
@@ -285,23 +289,20 @@ impl WorkOrderView {
 #[serde(rename_all = "kebab-case")]
 pub enum WorkOrderStatus {
     Open,
-    /// A person has taken it. For showing: nothing follows from it.
+    /// Somebody has taken the work order. This is only displayed; no decision depends on it.
     InProgress,
     Done,
-    /// Refused or called off in the ticket system. Not "hands off": the machine may still be worked on.
+    /// Rejected or cancelled in the ticket system. Somebody may still be working on the machine.
     Cancelled,
 }
 
-/// A map whose keys are no strings, as a list of pairs.
+/// Serializes a map with non-string keys as a list of pairs.
 pub mod pairs {
     use std::collections::BTreeMap;
 
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    pub fn serialize<K: Serialize, V: Serialize, S: Serializer>(
-        map: &BTreeMap<K, V>,
-        s: S,
-    ) -> Result<S::Ok, S::Error> {
+    pub fn serialize<K: Serialize, V: Serialize, S: Serializer>(map: &BTreeMap<K, V>, s: S) -> Result<S::Ok, S::Error> {
         s.collect_seq(map)
     }
 

@@ -1,4 +1,4 @@
-//! What Proxmox shows of nodes and guests.
+//! The observed state of Proxmox's nodes and guests.
 
 mod detail;
 
@@ -9,25 +9,26 @@ pub use detail::GuestDetail;
 use serde::{Deserialize, Serialize};
 
 use super::ha::{HaRules, HaView};
-use super::votes::Votes;
+use super::votes::CorosyncVotes;
 use crate::ids::{GuestId, NodeName, Upid};
 use crate::seen::Seen;
-use crate::time::{Time, after};
+use crate::time::{Time, time_after};
 
-/// Everything asked of Proxmox in one look.
+/// Everything read from Proxmox in one observation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PveView {
-    /// The member that was asked, and what it says.
-    pub first: Seen<Opinion>,
-    /// Another member, asked the same in the same round. One member alone can be wrong: without quorum it answers old data.
-    pub second: Seen<Opinion>,
+    /// The cluster as reported by the first member that was queried.
+    pub first: Seen<ClusterSnapshot>,
+    /// The cluster as reported by a second member in the same poll. A single member can be wrong: without quorum it
+    /// returns stale data.
+    pub second: Seen<ClusterSnapshot>,
     pub ha: Seen<HaView>,
     pub ha_rules: Seen<HaRules>,
-    pub votes: Seen<Votes>,
-    pub privileges: Seen<Privileges>,
-    /// The nodes wished for, in full.
+    pub votes: Seen<CorosyncVotes>,
+    pub privileges: Seen<TokenPrivileges>,
+    /// Details of the nodes in the read plan.
     pub nodes: BTreeMap<NodeName, Seen<NodeDetail>>,
-    /// Guests on those nodes or owed a way home, in full.
+    /// Details of the guests that are on those nodes or still have to be returned.
     pub guests: BTreeMap<GuestId, Seen<GuestDetail>>,
 }
 
@@ -46,60 +47,62 @@ impl Default for PveView {
     }
 }
 
-/// What one member says of the whole cluster, read in one round from one endpoint.
+/// The whole cluster as one member reports it, read from one endpoint in one poll.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Opinion {
+pub struct ClusterSnapshot {
     pub member: NodeName,
-    /// What the cluster is called; `None` for a node that stands alone.
+    /// The cluster's name; `None` for a standalone node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<String>,
-    /// Without quorum a member answers 200 with old data; only this shows it.
+    /// A member without quorum still answers HTTP 200, but with stale data. Only this field reveals that.
     pub quorate: bool,
-    pub nodes: BTreeMap<NodeName, NodeRow>,
+    pub nodes: BTreeMap<NodeName, NodeStatus>,
     pub guests: BTreeMap<GuestId, Guest>,
 }
 
-impl Opinion {
-    /// Guests that the cluster's configuration puts on `node`. The placement is current; `power` lags some seconds.
+impl ClusterSnapshot {
+    /// The guests that the cluster's configuration places on `node`. The placement is current, but `power` lags by some
+    /// seconds.
     pub fn guests_on<'a>(&'a self, node: &'a NodeName) -> impl Iterator<Item = (&'a GuestId, &'a Guest)> {
         self.guests.iter().filter(move |(_, guest)| &guest.node == node)
     }
 
-    pub fn online(&self, node: &NodeName) -> bool {
+    pub fn is_online(&self, node: &NodeName) -> bool {
         self.nodes.get(node).is_some_and(|row| row.online)
     }
 }
 
-/// A member, as the cluster's membership and its last status say.
+/// A member, according to the cluster's membership and its last status report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct NodeRow {
-    /// Corosync's word.
+pub struct NodeStatus {
+    /// Corosync reports the node as online.
     pub online: bool,
-    /// Corosync address; absent for nodes that were offline when the asked member started.
+    /// The corosync address; `None` if the node was offline when the queried member started.
     pub address: Option<String>,
-    /// `None` where rights to see it are missing, or the node has been silent for long.
-    pub capacity: Option<Capacity>,
+    /// `None` if the token lacks the privilege, or the node has not reported for a long time.
+    pub capacity: Option<NodeCapacity>,
     /// Storages as this node sees them, by name.
     #[serde(default)]
-    pub storages: BTreeMap<String, Storage>,
+    pub storages: BTreeMap<String, StorageStatus>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Storage {
+pub struct StorageStatus {
     pub shared: bool,
-    /// Bytes free; `None` where the row does not say.
+    /// Free bytes, if reported.
     pub free: Option<u64>,
-    /// Its node has not reported it for five minutes.
+    /// The node has not reported this storage for five minutes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub inactive: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Capacity {
+pub struct NodeCapacity {
     pub cores: u32,
-    /// Bytes.
+    /// Total memory in bytes.
     pub memory: u64,
-    /// Bytes in use at its last report, ZFS's cache included. Plans read [`super::MemoryUse`], which corrects its lag.
+    /// Bytes in use at the node's last report, including ZFS's cache. Plans use [`super::MemoryUse`], which corrects
+    /// for the lag.
     pub memory_used: u64,
     /// Seconds since boot.
     pub uptime: u64,
@@ -113,8 +116,8 @@ pub enum GuestKind {
 }
 
 impl GuestKind {
-    /// Proxmox's own command for it.
-    pub fn program(self) -> &'static str {
+    /// The Proxmox command that manages this kind of guest.
+    pub fn cli_command(self) -> &'static str {
         match self {
             Self::Qemu => "qm",
             Self::Lxc => "pct",
@@ -128,58 +131,59 @@ pub struct Guest {
     pub name: String,
     pub kind: GuestKind,
     pub node: NodeName,
-    pub power: Power,
+    pub power: PowerState,
     pub template: bool,
-    /// Configured maximum, bytes.
+    /// The configured maximum memory in bytes.
     pub memory: u64,
-    /// Bytes in use, at most `memory`: what a live migration has to send at least.
+    /// Bytes in use, at most `memory`. A live migration has to send at least this much.
     pub memory_used: u64,
     pub cpus: u32,
     /// The configuration's lock (`backup`, `migrate`, …).
     pub lock: Option<String>,
-    /// Managed by Proxmox's HA, in whatever state.
+    /// The guest is an HA resource, in any state.
     pub ha: bool,
     pub uptime: u64,
-    /// Proxmox shows it only to a token with Pool.Audit.
+    /// The guest's resource pool, which Proxmox reveals only to a token with Pool.Audit.
     #[serde(skip)]
     pub pool: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Power {
+pub enum PowerState {
     Running,
     Stopped,
-    /// The list says neither. Counts as aboard.
+    /// The list reports neither state. The guest is treated as still running on its node.
     Unknown,
 }
 
-/// What our token may do, path → privileges. Missing rights make lists shorter in silence.
+/// The privileges of pitlane's token, by path. Proxmox silently omits list entries for which a privilege is missing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Privileges {
+pub struct TokenPrivileges {
     pub granted: BTreeMap<String, BTreeSet<String>>,
 }
 
-/// A node in full.
+/// The result of a detailed read of one node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeDetail {
-    /// Asked of the node itself (through another member), not of the cluster's list: what really runs there.
-    pub live: BTreeMap<GuestId, Power>,
-    /// Running tasks, and ended ones of the last hours, newest first.
-    pub tasks: Vec<Task>,
-    /// Service → runs.
+    /// The guests' power states, queried from the node itself (through another member) rather than from the cluster's
+    /// list.
+    pub live: BTreeMap<GuestId, PowerState>,
+    /// Running tasks and those that ended in the last hours, newest first.
+    pub tasks: Vec<PveTask>,
+    /// Whether each service is running, by name.
     pub services: BTreeMap<String, bool>,
-    /// The node's clock minus ours, seconds.
+    /// Seconds by which the node's clock is ahead of pitlane's.
     pub clock_ahead: i64,
-    /// `9.2.11`.
+    /// The Proxmox version, such as `9.2.11`.
     pub version: String,
-    pub maintained: Maintained,
+    pub maintained: ShutdownState,
 }
 
-/// Whether the node is being taken down or up at this moment.
+/// Whether the node is currently shutting down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Maintained {
+pub enum ShutdownState {
     #[default]
     No,
     ShuttingDown,
@@ -187,49 +191,51 @@ pub enum Maintained {
 
 /// A Proxmox task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Task {
+pub struct PveTask {
     pub upid: Upid,
-    /// Where it runs.
+    /// The node on which the task runs.
     pub node: NodeName,
     /// `qmigrate`, `vzmigrate`, `hamigrate`, `vzdump`, …
     pub kind: String,
     pub guest: Option<GuestId>,
     pub started: Time,
-    /// `None` while it runs.
+    /// `None` while the task is running.
     pub ended: Option<TaskEnd>,
 }
 
-impl Task {
-    pub fn runs(&self) -> bool {
+impl PveTask {
+    pub fn is_running(&self) -> bool {
         self.ended.is_none()
     }
 
-    /// A task that really moves a guest. `hamigrate` only queues a command: its end means nothing.
-    pub fn moves(&self, guest: GuestId) -> bool {
+    /// Whether this task migrates `guest`. `hamigrate` does not count: it only queues a command, so its end means
+    /// nothing.
+    pub fn is_migration_of(&self, guest: GuestId) -> bool {
         self.guest == Some(guest) && matches!(self.kind.as_str(), "qmigrate" | "vzmigrate")
     }
 }
 
-/// Was it not before `since`, as far as the date of a task tells? Proxmox dates tasks in whole seconds of the node's clock, which
-/// is known to a second: what fails at once may seem to have ended before it was asked for.
-pub fn dated_since(task: Time, since: Time) -> bool {
-    after(task, Duration::from_secs(2)) > since
+/// Whether a task's timestamp is at or after `since`, with a tolerance of two seconds. Proxmox dates tasks in whole
+/// seconds of the node's clock, whose offset is known only to a second, so a task that fails at once may seem to end
+/// before it was requested.
+pub fn is_dated_since(task: Time, since: Time) -> bool {
+    time_after(task, Duration::from_secs(2)) > since
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskEnd {
     pub at: Time,
-    /// Proxmox's word: `OK`, `WARNINGS: 1`, or the error's last line.
+    /// The exit status: `OK`, `WARNINGS: 1`, or the last line of the error.
     pub status: String,
 }
 
 impl TaskEnd {
-    pub fn good(&self) -> bool {
+    pub fn is_success(&self) -> bool {
         self.status == "OK" || self.status.starts_with("WARNINGS:")
     }
 }
 
-/// The text of a task's log. Its first and its last lines where it is too long to be read whole.
+/// A task's log. Of a very long log, only the first and last lines are kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskLog {
     pub lines: Vec<String>,
@@ -237,21 +243,21 @@ pub struct TaskLog {
     pub cut: bool,
 }
 
-/// `status/current`: the guest's own node answers.
+/// A guest's `status/current`, as answered by its own node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LiveState {
-    pub power: Power,
-    /// QEMU's own word (`running`, `paused`, `postmigrate`, `inmigrate`); `None` for containers.
+pub struct GuestLiveState {
+    pub power: PowerState,
+    /// QEMU's run state (`running`, `paused`, `postmigrate`, `inmigrate`); `None` for containers.
     pub qemu: Option<String>,
     pub lock: Option<String>,
-    /// The machine revision that it was started with; `None` where its node does not say.
+    /// The QEMU machine version with which the guest was started, if its node reports it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<String>,
 }
 
-impl Privileges {
-    /// Granted on the path itself, or where Proxmox lists no entry for it, on the nearest path above that it lists.
-    pub fn allows(&self, privilege: &str, path: &str) -> bool {
+impl TokenPrivileges {
+    /// Whether `privilege` is granted on `path` or, if Proxmox lists no entry for it, on the nearest listed parent.
+    pub fn has_privilege(&self, privilege: &str, path: &str) -> bool {
         let mut at = path;
         loop {
             if let Some(granted) = self.granted.get(at) {

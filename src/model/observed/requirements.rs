@@ -1,5 +1,5 @@
-//! What a guest's configuration asks of the node that runs it. The same value serves a migration, where it is freshly read, and a
-//! recovery, where it was saved while the node lived.
+//! What a guest's configuration requires of the node that runs it. A migration reads this afresh; a recovery uses the
+//! copy saved before the node failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,21 +9,21 @@ use crate::ids::NodeName;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Requirements {
+pub struct GuestRequirements {
     /// The processor model: `host`, `x86-64-v2-AES`. `None` for Proxmox's default, and for containers.
     pub cpu: Option<String>,
-    /// Features that are switched on in addition to the model's, as Linux names them.
+    /// CPU flags that are enabled in addition to the model's, with their Linux names.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub cpu_flags: BTreeSet<String>,
-    /// Sockets × cores of a virtual machine, also where fewer are plugged in.
+    /// Sockets × cores of a virtual machine, even if fewer vCPUs are plugged in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vcpus: Option<u32>,
-    /// The machine revision that it runs on, or that its configuration names: `pc-q35-11.0+pve1`.
+    /// The QEMU machine version that the guest runs on or is configured with: `pc-q35-11.0+pve1`.
     pub machine: Option<String>,
-    /// Volumes other than disks that a start reads.
+    /// Volumes other than disks that the guest needs in order to start.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, FileRole>,
-    /// By the key of the configuration: `hostpci0`, `usb0`, `virtiofs0`.
+    /// The resource mappings by configuration key: `hostpci0`, `usb0`, `virtiofs0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub mappings: BTreeMap<String, ResourceMapping>,
 }
@@ -32,7 +32,7 @@ pub struct Requirements {
 #[serde(rename_all = "kebab-case")]
 pub enum FileRole {
     CdImage,
-    /// Generated anew at each start.
+    /// A drive that Proxmox regenerates at each start.
     CloudInitDrive,
     /// Named by `cicustom`, and read whenever the cloud-init drive is generated.
     CloudInitSnippet,
@@ -45,6 +45,6 @@ pub struct ResourceMapping {
     pub name: String,
     /// Several guests can use it at once: a directory, or a mediated device.
     pub shareable: bool,
-    /// Nodes without an entry in the mapping. `None`: Proxmox did not say.
+    /// Nodes without an entry in the mapping; `None` if Proxmox did not report them.
     pub missing_on: Option<BTreeSet<NodeName>>,
 }

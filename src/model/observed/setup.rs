@@ -1,4 +1,4 @@
-//! What a guest's configuration and the backup jobs say about bringing it back.
+//! The parts of a guest's configuration and of the backup jobs that a recovery needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,51 +7,51 @@ use serde::{Deserialize, Serialize};
 use super::GuestIdentity;
 use crate::ids::{GuestId, NodeName};
 
-/// Proxmox tells it only while the guest's node lives.
+/// The configuration needed to recover a guest. Proxmox returns it only while the guest's node is up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestSetup {
     #[serde(default, skip_serializing_if = "GuestIdentity::is_empty")]
     pub identity: GuestIdentity,
-    pub disks: Vec<Disk>,
-    /// CD drive → its image.
+    pub disks: Vec<GuestDisk>,
+    /// The image in each CD drive.
     pub discs: BTreeMap<String, String>,
-    /// The key and the volume of its cloud-init drive. Proxmox generates the content at each start, under a fixed name.
+    /// The key and volume of the cloud-init drive. Proxmox regenerates its content at each start, under a fixed name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cloudinit: Option<(String, String)>,
-    /// Volumes that are listed as `unusedN`. No backup has them.
+    /// Volumes listed as `unusedN`. Backups never include them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub unused: BTreeSet<String>,
-    /// A disk's key → the options that attach it again, such as `mp=/srv,backup=1`.
+    /// The options needed to reattach each disk, such as `mp=/srv,backup=1`, by the disk's key.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub drive_options: BTreeMap<String, String>,
-    /// Proxmox refuses to remove its drives, and to change a container's mount points.
+    /// The protection flag: Proxmox refuses to remove the guest's drives or change a container's mount points.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub protected: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_snapshots: bool,
-    /// Devices and paths of its node: `hostpci0`, a bind mount.
+    /// Devices and paths of the node that the guest uses, such as `hostpci0` or a bind mount.
     pub devices: BTreeSet<String>,
     pub hookscript: Option<String>,
     #[serde(default)]
-    pub requirements: super::Requirements,
+    pub requirements: super::GuestRequirements,
     pub onboot: bool,
     pub start_order: Option<u32>,
-    /// `net0`, `ipconfig0` → as the configuration has it.
+    /// The network options (`net0`, `ipconfig0`) with their configured values.
     pub network: BTreeMap<String, String>,
     pub tags: BTreeSet<String>,
-    /// The customer whom its notes name.
+    /// The customer named in the guest's notes.
     pub customer: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Disk {
-    /// `scsi0`, `rootfs`
+pub struct GuestDisk {
+    /// The configuration key, such as `scsi0` or `rootfs`.
     pub key: String,
-    /// `tank:vm-101-disk-0`
+    /// The volume ID, such as `tank:vm-101-disk-0`.
     pub volume: String,
     pub bytes: u64,
     pub backed_up: bool,
-    /// Replication jobs do not leave it out.
+    /// The disk is not excluded from replication.
     pub replicated: bool,
 }
 
@@ -60,7 +60,7 @@ pub struct BackupJob {
     pub id: String,
     pub enabled: bool,
     pub storage: Option<String>,
-    /// It takes only the guests that are on this node.
+    /// If set, the job backs up only guests on this node.
     pub node: Option<NodeName>,
     pub guests: JobGuests,
 }
@@ -74,17 +74,17 @@ pub enum JobGuests {
 }
 
 impl GuestSetup {
-    /// What a restore writes: the whole disks, however small the archive is.
+    /// The bytes that a restore writes: the full size of the disks, regardless of the archive's size.
     pub fn backup_bytes(&self) -> u64 {
         self.disks.iter().filter(|disk| disk.backed_up).fold(0, |sum, disk| sum.saturating_add(disk.bytes))
     }
 
-    pub fn storages(&self) -> BTreeSet<String> {
-        self.disks.iter().map(|disk| disk.storage().to_owned()).collect()
+    pub fn disk_storages(&self) -> BTreeSet<String> {
+        self.disks.iter().map(|disk| disk.storage_name().to_owned()).collect()
     }
 
-    /// Of its network cards, as configured: `192.0.2.7/24`, `dhcp`.
-    pub fn addresses(&self) -> impl Iterator<Item = &str> {
+    /// The configured IP addresses of the network cards: `192.0.2.7/24`, `dhcp`.
+    pub fn ip_addresses(&self) -> impl Iterator<Item = &str> {
         self.network_values("ip").chain(self.network_values("ip6"))
     }
 
@@ -95,18 +95,19 @@ impl GuestSetup {
     }
 }
 
-impl Disk {
-    /// EFI variables or the state of a TPM: the guest can boot with a new, empty one.
+impl GuestDisk {
+    /// Whether the disk holds EFI variables or TPM state. The guest can boot with a new, empty one.
     pub fn is_firmware_state(&self) -> bool {
         self.key.starts_with("efidisk") || self.key.starts_with("tpmstate")
     }
 
-    pub fn storage(&self) -> &str {
+    pub fn storage_name(&self) -> &str {
         storage_of(&self.volume)
     }
 }
 
-/// `tank` of the volume `tank:vm-101-disk-0`, and `local` of `local@pve2`, which is that node's own.
+/// Extracts the storage's name: `tank` from the volume `tank:vm-101-disk-0`, or `local` from the node-local
+/// `local@pve2`.
 pub fn storage_of(name: &str) -> &str {
     name.split([':', '@']).next().unwrap_or(name)
 }

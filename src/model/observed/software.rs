@@ -6,45 +6,45 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::GuestId;
 
-/// Name → version.
-pub type Packages = BTreeMap<String, String>;
+/// Package versions by name.
+pub type PackageVersions = BTreeMap<String, String>;
 
-/// The packages whose versions are those of Proxmox and of Ceph.
-pub const PROXMOX: &str = "pve-manager";
-pub const CEPH: &str = "ceph-osd";
-/// A live migration is promised only to the same or newer versions of these.
-const HYPERVISOR: [&str; 2] = ["pve-qemu-kvm", "qemu-server"];
+/// The packages that determine the versions of Proxmox and Ceph.
+pub const PROXMOX_PACKAGE: &str = "pve-manager";
+pub const CEPH_PACKAGE: &str = "ceph-osd";
+/// Live migration is supported only to a node with the same or newer versions of these packages.
+const HYPERVISOR_PACKAGES: [&str; 2] = ["pve-qemu-kvm", "qemu-server"];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Software {
+pub struct NodeSoftware {
     pub node: Option<String>,
-    /// New with every boot.
+    /// An ID that changes with every boot.
     pub boot_id: String,
     pub kernel: String,
-    /// What boots next, with pins obeyed.
+    /// The kernel that will boot next, taking pins into account.
     pub next_kernel: Option<String>,
     pub pinned_kernel: Option<String>,
-    /// Installed since the boot.
+    /// New microcode was installed since the last boot.
     pub new_microcode: bool,
     pub suite: String,
     pub repositories: BTreeSet<String>,
     pub repository_problems: Vec<String>,
     /// Seconds since the lists of packages were fetched.
     pub lists_age: Option<u64>,
-    pub packages: Packages,
+    pub packages: PackageVersions,
     pub held: BTreeSet<String>,
-    /// Half installed.
+    /// Packages that are only partly installed.
     pub broken: BTreeSet<String>,
-    /// `None` while a job runs.
-    pub upgrade: Option<Upgrade>,
-    /// Those that run.
+    /// The pending upgrade; `None` while a job is running.
+    pub upgrade: Option<PendingUpgrade>,
+    /// The guests that are running.
     pub guests: Option<Vec<GuestId>>,
-    /// Those that are up and have an uplink.
+    /// The bridges that are up and have an uplink.
     pub bridges: BTreeSet<String>,
     pub dkms: BTreeSet<String>,
-    /// Names of network cards stay the same with a new kernel.
+    /// The names of the network cards are pinned, so a new kernel does not change them.
     pub names_pinned: bool,
-    /// Name → SHA-256.
+    /// The SHA-256 of each script, by name.
     pub scripts: BTreeMap<String, String>,
     /// The newest jobs, by id.
     #[serde(rename = "works")]
@@ -53,11 +53,11 @@ pub struct Software {
 
 /// What `apt-get dist-upgrade` would do.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Upgrade {
+pub struct PendingUpgrade {
     pub hash: String,
-    pub installs: Packages,
+    pub installs: PackageVersions,
     pub removals: BTreeSet<String>,
-    /// Why the node would refuse it.
+    /// Why the node would refuse this upgrade.
     pub refusal: Option<String>,
 }
 
@@ -65,73 +65,74 @@ pub struct Upgrade {
 pub struct JobReport {
     pub state: JobState,
     pub code: Option<i32>,
-    /// The end of its output.
+    /// The last lines of the job's output.
     pub lines: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum JobState {
-    Runs,
+    #[serde(rename = "runs")]
+    Running,
     Ended,
-    /// It began and left no result, as after a power cut.
+    /// The job started but left no result, as after a power failure.
     Lost,
 }
 
-impl Software {
-    /// The version that it has after the upgrade.
-    pub fn upgraded(&self, package: &str) -> Option<&String> {
+impl NodeSoftware {
+    /// The version that `package` will have after the upgrade.
+    pub fn version_after_upgrade(&self, package: &str) -> Option<&String> {
         let pending = self.upgrade.as_ref().and_then(|upgrade| upgrade.installs.get(package));
         pending.or_else(|| self.packages.get(package))
     }
 
-    /// `None` while packages are being installed, or are half installed.
-    pub fn hypervisor(&self) -> Option<Packages> {
-        let installed = HYPERVISOR
-            .iter()
-            .filter_map(|name| Some(((*name).to_owned(), self.packages.get(*name)?.clone())));
+    /// The versions of the hypervisor packages; `None` while packages are being installed or are partly installed.
+    pub fn hypervisor_versions(&self) -> Option<PackageVersions> {
+        let installed =
+            HYPERVISOR_PACKAGES.iter().filter_map(|name| Some(((*name).to_owned(), self.packages.get(*name)?.clone())));
         (self.upgrade.is_some() && self.broken.is_empty()).then(|| installed.collect())
     }
 
-    /// Why it needs a reboot, if it does.
-    pub fn reboot_due(&self) -> Option<String> {
+    /// Why the node needs a reboot, if it does.
+    pub fn reboot_reason(&self) -> Option<String> {
         match &self.next_kernel {
             Some(next) if *next != self.kernel => Some(format!("kernel {next}")),
             _ => self.new_microcode.then(|| "new microcode".to_owned()),
         }
     }
 
-    /// The same once these packages are installed.
-    pub fn reboot_due_with(&self, installs: &Packages) -> Option<String> {
-        let kernel = installs.keys().filter_map(|name| kernel_of(name)).next_back();
+    /// Why the node will need a reboot once `installs` are installed, if it will.
+    pub fn reboot_reason_after(&self, installs: &PackageVersions) -> Option<String> {
+        let kernel = installs.keys().filter_map(|name| kernel_release(name)).next_back();
         let kernel = kernel.filter(|_| self.pinned_kernel.is_none()).map(|kernel| format!("kernel {kernel}"));
         let microcode = installs.keys().any(|name| name.ends_with("-microcode"));
         kernel
-            .or_else(|| self.reboot_due())
+            .or_else(|| self.reboot_reason())
             .or_else(|| microcode.then(|| "new microcode".to_owned()))
-            .or_else(|| ceph_restart(installs))
+            .or_else(|| ceph_restart_reason(installs))
     }
 }
 
-impl Upgrade {
+impl PendingUpgrade {
     pub fn is_empty(&self) -> bool {
         self.installs.is_empty() && self.removals.is_empty()
     }
 }
 
-/// New packages leave Ceph's daemons running as they are.
-pub fn ceph_restart(installs: &Packages) -> Option<String> {
-    installs.get(CEPH).map(|version| format!("Ceph {}", upstream(version)))
+/// A new Ceph version is a reason to reboot, because installing it does not restart the daemons.
+pub fn ceph_restart_reason(installs: &PackageVersions) -> Option<String> {
+    installs.get(CEPH_PACKAGE).map(|version| format!("Ceph {}", upstream_version(version)))
 }
 
 /// `2:19.2.3-pve1` → `19.2.3`
-pub fn upstream(version: &str) -> &str {
+pub fn upstream_version(version: &str) -> &str {
     let version = version.split_once(':').map_or(version, |(_, rest)| rest);
     version.split(['-', '+', '~']).next().unwrap_or(version)
 }
 
-/// The release in the name of a kernel's package. Packages of a series, and `proxmox-kernel-helper`, have none.
-pub fn kernel_of(package: &str) -> Option<&str> {
+/// Extracts the release from a kernel package's name. Returns `None` for series metapackages and
+/// `proxmox-kernel-helper`.
+pub fn kernel_release(package: &str) -> Option<&str> {
     let release = package.strip_prefix("proxmox-kernel-").or_else(|| package.strip_prefix("pve-kernel-"))?;
     Some(release.trim_end_matches("-signed")).filter(|release| release.ends_with("-pve"))
 }
@@ -149,8 +150,8 @@ mod tests {
             ("proxmox-kernel-helper", None),
             ("proxmox-headers-7.0.14-2-pve", None),
         ] {
-            assert_eq!(kernel_of(package), kernel, "{package}");
+            assert_eq!(kernel_release(package), kernel, "{package}");
         }
-        assert_eq!(["2:19.2.3-pve1", "19.2.3~bpo12", "19.2.3"].map(upstream), ["19.2.3"; 3]);
+        assert_eq!(["2:19.2.3-pve1", "19.2.3~bpo12", "19.2.3"].map(upstream_version), ["19.2.3"; 3]);
     }
 }

@@ -6,24 +6,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeName;
 
-/// Corosync's votes: who has how many, and the external one.
+/// The corosync votes of the members and of the quorum device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Votes {
+pub struct CorosyncVotes {
     pub nodes: BTreeMap<NodeName, u32>,
-    /// A quorum device's votes; 0 without one. They are expected whether it gives them or not.
+    /// The quorum device's votes, or 0 without one. They count as expected even while the device is unavailable.
     pub qdevice: u32,
-    /// It does not give them now.
+    /// The quorum device is currently not voting.
     #[serde(default)]
     pub qdevice_away: bool,
 }
 
-impl Votes {
-    /// Of these, more than half make a majority.
-    pub fn expected(&self) -> u32 {
+impl CorosyncVotes {
+    /// The expected votes. A quorum needs more than half of them.
+    pub fn expected_votes(&self) -> u32 {
         self.nodes.values().sum::<u32>() + self.qdevice
     }
 
-    pub fn of_qdevice(&self) -> u32 {
+    pub fn current_qdevice_votes(&self) -> u32 {
         if self.qdevice_away { 0 } else { self.qdevice }
     }
 }

@@ -1,5 +1,5 @@
-//! A guest's recoverability card: if the node, or the storage under the guest, were lost now, what would be left, how
-//! old is it, and how long would it take to bring back. Only what was seen; the rest says "unknown".
+//! A guest's recoverability card: which copies would survive if its node or storage were lost now, how old they are,
+//! and how long a restore would take. Anything not observed is shown as unknown.
 
 use std::fmt;
 
@@ -8,41 +8,41 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{GuestId, NodeName};
 use crate::time::{Period, Time};
 
-/// One guest's card.
+/// The backup and replication status of one guest.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Card {
+pub struct RecoverabilityCard {
     pub guest: GuestId,
     pub name: String,
     pub backup: LastBackup,
-    /// Its replication jobs; empty: it has none.
-    pub replicas: Vec<ReplicaShown>,
-    /// Why replication is unknown, if it could not be seen.
+    /// The guest's replication jobs.
+    pub replicas: Vec<ReplicaSummary>,
+    /// Why the replication jobs could not be read.
     pub replicas_unseen: Option<String>,
     pub restore: RestoreTime,
 }
 
-/// The newest backup that counts, or else why none does.
+/// The newest usable backup, or the reason why there is none.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "backup")]
 pub enum LastBackup {
-    /// On something that would not be lost with the guest.
+    /// The backup is on storage that would survive the loss of the guest's node or storage.
     Good { found: FoundBackup },
-    /// Good, but older than is allowed.
+    /// The backup is usable but older than allowed.
     Old { found: FoundBackup },
-    /// It is on what would be lost, so it counts for nothing.
+    /// The backup would be lost together with the guest, so it does not count.
     AtRisk { found: FoundBackup, why: String },
-    /// The backup server found it broken.
+    /// The backup failed the backup server's verification.
     Broken { found: FoundBackup },
-    /// Its storage lacks the key that it was encrypted with.
+    /// The backup's storage lacks the key with which it was encrypted.
     ForeignKey { found: FoundBackup },
-    /// It may be another guest's, and none fits better.
+    /// The backup may belong to another guest, and there is no better match.
     Doubtful { found: FoundBackup, why: String },
-    /// Every storage for backups was seen, and none has a finished one of this guest.
+    /// Every backup storage was read, and none has a finished backup of this guest.
     Missing,
-    /// Not observable.
+    /// The backups could not be read.
     Unseen {
         why: String,
-        /// A storage did not answer; no privilege is missing.
+        /// The cause is a storage that did not answer, not a missing privilege.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         unanswered: bool,
     },
@@ -55,14 +55,14 @@ pub struct FoundBackup {
     pub at: Time,
     pub age: Period,
     pub bytes: u64,
-    /// `None`: it was not verified, or its storage cannot.
+    /// The verification result; `None` if the backup was not verified or its storage cannot verify.
     pub verified: Option<bool>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ReplicaShown {
+pub struct ReplicaSummary {
     pub target: Option<NodeName>,
-    /// How far it is behind; `None`: it never ran.
+    /// The age of the replica; `None` if the job never ran.
     pub behind: Option<Period>,
     pub state: ReplicaState,
 }
@@ -77,10 +77,10 @@ pub enum ReplicaState {
     Never,
 }
 
-/// How long bringing it back would take, with what that is based on.
+/// The estimated duration of a restore, and the basis of the estimate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RestoreTime {
-    /// `None`: unknown.
+    /// A lower bound, or `None` if unknown.
     pub at_least: Option<Period>,
     pub basis: String,
 }
@@ -113,7 +113,7 @@ impl fmt::Display for LastBackup {
     }
 }
 
-impl fmt::Display for ReplicaShown {
+impl fmt::Display for ReplicaSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.target {
             Some(target) => write!(f, "to {target}: ")?,
@@ -146,9 +146,9 @@ impl fmt::Display for RestoreTime {
     }
 }
 
-impl Card {
-    /// Its replication in one line.
-    pub fn replication(&self) -> String {
+impl RecoverabilityCard {
+    /// Describes the guest's replication in one line.
+    pub fn describe_replication(&self) -> String {
         match (&self.replicas_unseen, self.replicas.as_slice()) {
             (Some(why), _) => format!("not observable: {why}"),
             (None, []) => "none".to_owned(),

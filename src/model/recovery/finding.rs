@@ -1,4 +1,4 @@
-//! What is wrong with a guest's way back, before anything breaks.
+//! Weaknesses in a guest's restore plan, found before anything fails.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ use crate::record::Record;
 use crate::time::Time;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finding {
+pub struct RecoveryFinding {
     pub kind: FindingKind,
     pub text: String,
     pub remedy: String,
 }
 
-/// The most harmful first. Those before `BackupsUnseen` make a card red.
+/// The kinds of finding, most harmful first. Those before `BackupsUnseen` make a card red.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FindingKind {
@@ -32,7 +32,7 @@ pub enum FindingKind {
     TooSlow,
     BackupsUnseen,
     BackupDoubtful,
-    /// It depends on one node or guest, for its storage or for quorum.
+    /// The guest depends on a single other node or guest for its storage or for quorum.
     NeedsAnotherMachine,
     CopiesUnknown,
     MayNotStart,
@@ -44,17 +44,17 @@ pub enum FindingKind {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Colour {
+pub enum CardColour {
     Red,
     Yellow,
     Green,
 }
 
-/// For metrics and the overview. Written with the wills.
+/// The number of cards of each colour, for metrics and the overview. It is stored together with the recovery info.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CardCounts {
     pub read_at: Option<Time>,
-    pub cards: BTreeMap<Colour, usize>,
+    pub cards: BTreeMap<CardColour, usize>,
 }
 
 impl FindingKind {
@@ -62,7 +62,7 @@ impl FindingKind {
         self < Self::BackupsUnseen
     }
 
-    /// It may appear only because another node is out.
+    /// Whether this finding may be caused only by another node being out.
     pub fn depends_on_other_nodes(self) -> bool {
         matches!(
             self,
@@ -77,7 +77,7 @@ impl FindingKind {
     }
 }
 
-impl Colour {
+impl CardColour {
     pub const ALL: [Self; 3] = [Self::Red, Self::Yellow, Self::Green];
 
     pub fn name(self) -> &'static str {
@@ -90,7 +90,7 @@ impl Colour {
 }
 
 impl CardCounts {
-    pub fn of(&self, colour: Colour) -> usize {
+    pub fn count_of(&self, colour: CardColour) -> usize {
         self.cards.get(&colour).copied().unwrap_or(0)
     }
 }

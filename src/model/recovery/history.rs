@@ -1,35 +1,37 @@
-//! What pitlane has seen of a guest over time. A list of backups names only IDs, so this decides which of them are the guest's.
+//! What pitlane has observed of a guest over time. Backup lists contain only guest IDs, so this history decides which
+//! backups belong to the guest.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::Will;
+use super::GuestRecoveryInfo;
 use crate::observed::{GuestIdentity, GuestKind};
 use crate::time::Time;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GuestHistory {
-    /// Newest first.
+    /// The guest's earlier names, newest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
-    /// Of a guest without a UUID, newest first: its older backups have them.
+    /// The earlier MAC addresses of a guest without a UUID, newest first. They identify its older backups.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_macs: Vec<String>,
-    /// When a container was first seen with none of its MAC addresses. It may have been made anew under its old name.
+    /// When a container was first seen with none of its previous MAC addresses. It may have been recreated under its
+    /// old name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub macs_changed_at: Option<Time>,
-    /// The last reading at which its ID was free or another guest's.
+    /// The last reading at which the ID was unused or belonged to another guest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub absent_at: Option<Time>,
-    /// The name of the different guest that had its ID before.
+    /// The name of the guest that previously had this ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub predecessor: Option<String>,
-    /// Disk key → the last reading at which backups did not take that disk.
+    /// For each disk key, the last reading at which that disk was not included in backups.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub added_disks: BTreeMap<String, Time>,
-    /// When its configuration was last read apart from the hourly reading of all.
+    /// When the configuration was last read outside the hourly reading of all guests.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub setup_read_at: Option<Time>,
 }
@@ -42,7 +44,7 @@ pub struct KnownGuest {
     pub identity: GuestIdentity,
     pub created_at: Option<Time>,
     pub history: GuestHistory,
-    /// `None` while it exists.
+    /// When the guest disappeared; `None` while it exists.
     pub gone_at: Option<Time>,
 }
 
@@ -52,14 +54,14 @@ impl GuestHistory {
     }
 }
 
-impl From<&Will> for KnownGuest {
-    fn from(will: &Will) -> Self {
+impl From<&GuestRecoveryInfo> for KnownGuest {
+    fn from(recovery_info: &GuestRecoveryInfo) -> Self {
         Self {
-            name: will.name.clone(),
-            kind: will.kind,
-            identity: will.setup.identity.clone(),
-            created_at: will.created_at,
-            history: will.history.clone(),
+            name: recovery_info.name.clone(),
+            kind: recovery_info.kind,
+            identity: recovery_info.setup.identity.clone(),
+            created_at: recovery_info.created_at,
+            history: recovery_info.history.clone(),
             gone_at: None,
         }
     }

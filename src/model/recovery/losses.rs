@@ -1,25 +1,25 @@
-//! What a way back loses besides the newest data: whole disks, and changes to the guest's settings.
+//! What a recovery loses in addition to the newest data: whole disks, and changes to the guest's settings.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, LineEnd, PlanLine, Will};
-use crate::observed::Disk;
-use crate::words::{list, size};
+use super::{DataState, GuestRecoveryInfo, GuestRestore, RestoreResult};
+use crate::observed::GuestDisk;
+use crate::words::{format_list, format_size};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RecoveryLosses {
-    /// The guest comes back without these.
+    /// The disks that are not recovered.
     pub disks: Vec<LostDisk>,
-    /// It comes back with the settings that it had at its backup.
+    /// The guest's settings are reverted to those in the backup.
     pub settings_reverted: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LostDisk {
-    /// `scsi1`
+    /// The disk's configuration key, such as `scsi1`.
     pub key: String,
     pub bytes: u64,
 }
@@ -30,40 +30,42 @@ impl RecoveryLosses {
     }
 }
 
-impl PlanLine {
-    /// Empty where the guest did not come back by the planned way.
-    pub fn losses(&self) -> RecoveryLosses {
-        if self.by_hand() || matches!(self.end, Some((LineEnd::AtHome | LineEnd::Skipped, _))) {
+impl GuestRestore {
+    /// What the recovery loses. Empty if the guest was not recovered by the planned method.
+    pub fn recovery_losses(&self) -> RecoveryLosses {
+        if self.was_recovered_manually()
+            || matches!(self.end, Some((RestoreResult::AtHome | RestoreResult::Skipped, _)))
+        {
             return RecoveryLosses::default();
         }
-        let lost = self.will.setup.disks.iter().filter(|disk| self.way.without.contains(&disk.key));
+        let lost = self.recovery_info.setup.disks.iter().filter(|disk| self.restore_plan.without.contains(&disk.key));
         RecoveryLosses {
             disks: lost.map(|disk| LostDisk { key: disk.key.clone(), bytes: disk.bytes }).collect(),
-            settings_reverted: self.is_restore(),
+            settings_reverted: self.is_from_backup(),
         }
     }
 }
 
-impl Will {
-    /// Whether the backup with this data has the disk: backups take it, and did so at that time.
-    pub fn is_in_backup(&self, disk: &Disk, data: DataState) -> bool {
+impl GuestRecoveryInfo {
+    /// Whether the backup with state `data` contains `disk`: the disk is included in backups, and already was at that
+    /// time.
+    pub fn is_in_backup(&self, disk: &GuestDisk, data: DataState) -> bool {
         let lacked_at = self.history.added_disks.get(&disk.key);
-        disk.backed_up
-            && !matches!(data, DataState::AsOf(at) if lacked_at.is_some_and(|lacked| at <= *lacked))
+        disk.backed_up && !matches!(data, DataState::AsOf(at) if lacked_at.is_some_and(|lacked| at <= *lacked))
     }
 }
 
 impl fmt::Display for LostDisk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({})", self.key, size(self.bytes))
+        write!(f, "{} ({})", self.key, format_size(self.bytes))
     }
 }
 
-/// Continues "lost: up to 9h".
+/// The output is appended to a text such as "lost: up to 9h".
 impl fmt::Display for RecoveryLosses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.disks.is_empty() {
-            write!(f, "; came back without {}", list(&self.disks))?;
+            write!(f, "; came back without {}", format_list(&self.disks))?;
         }
         if self.settings_reverted {
             f.write_str("; settings as in the backup")?;

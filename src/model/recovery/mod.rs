@@ -1,28 +1,30 @@
-//! Plan B: how each guest comes back when its node or its storage does not. pitlane plans and follows; people run the commands.
+//! Recovery: how each guest is restored when its node or storage has failed. pitlane plans and tracks the recovery;
+//! operators run the commands.
 
-mod ask;
 mod card;
 mod finding;
 mod history;
 mod losses;
 mod outage;
+mod recovery_info;
+mod request;
+mod restore_plan;
 mod rules;
 mod text;
 mod vendor;
 mod view;
-mod way;
-mod will;
 
-pub use ask::RecoveryAsk;
-pub use card::{Card, FoundBackup, LastBackup, ReplicaShown, ReplicaState, RestoreTime};
-pub use finding::{CardCounts, Colour, Finding, FindingKind};
+pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
+pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
-pub use outage::{GuestOutcome, LineEnd, Outage, PlanLine};
+pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};
+pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
+pub use request::RecoveryRequest;
+pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use rules::{DeclaredRate, RecoveryRules};
 pub use vendor::{VendorCase, VendorEntry};
 pub use view::{
-    Advice, GuestCard, LineState, LineView, RecoveryPlan, RecoveryQuery, RecoveryView, TrialPlan, Witness,
+    GuestCard, GuestRestoreState, GuestRestoreView, NodeOffEvidence, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
+    RecoveryView, RestoreTestPlan,
 };
-pub use way::{DataState, Doubt, Way, WayBack};
-pub use will::{BackupCopy, ClusterSetup, Trial, Will, Wills};

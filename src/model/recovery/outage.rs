@@ -1,93 +1,96 @@
-//! An outage: guests stand still because their node is gone, or the storage under them. It holds their plan.
+//! An outage: guests are down because their node or their storage has failed. It holds their recovery plan.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, RecoveryLosses, Way, WayBack, Will};
+use super::{DataState, GuestRecoveryInfo, RecoveryLosses, RestoreMethod, RestorePlan};
 use crate::ids::{CaseId, GuestId, NodeName, Person};
-use crate::maintenance::Eta;
+use crate::maintenance::EtaStatus;
 use crate::record::Record;
-use crate::time::{Period, Time, age, to_the_second};
-use crate::words::{count, list};
+use crate::time::{Period, Time, age_at, format_timestamp};
+use crate::words::{format_count, format_list};
 
-/// Written by `decide`, from the first sight until the way home is done. The journal keeps what became of the guests.
+/// An outage of one node or its storage. `decide` keeps it from the first observation until the failback is done; the
+/// journal keeps the guests' outcomes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outage {
     pub node: NodeName,
     pub since: Time,
     /// `None` while the node is online.
     pub offline_since: Option<Time>,
-    /// Storages under its guests that the node cannot use.
+    /// The storages of the node's guests that the node cannot use.
     pub storages: BTreeSet<String>,
-    /// Those of them that a person calls lost, whatever Proxmox lists.
+    /// The storages that an operator declared lost, whatever Proxmox lists.
     pub declared: BTreeSet<String>,
-    /// When a fault was first seen that is not paged yet.
+    /// When a failure was first seen for which nobody has been paged yet.
     pub unpaged_since: Option<Time>,
-    /// When it was last looked at, to some minutes.
+    /// When the outage was last observed, accurate to a few minutes.
     pub seen_at: Time,
-    /// It lasted long enough to tell people.
+    /// The outage has lasted long enough for operators to be notified.
     pub announced: bool,
     pub case: Option<CaseId>,
-    /// The person who took it on. Customers are told only after that.
+    /// The operator who confirmed the outage. Customers are informed only after that.
     pub begun_by: Option<Person>,
-    /// The person who saw that the machine is off.
+    /// The operator who verified that the machine is off.
     pub seen_off_by: Option<Person>,
-    /// What the journal last said. The proof itself is judged anew in each turn.
+    /// Whether the journal last recorded proof that the guests do not run. The proof itself is evaluated in each turn.
     pub proved: bool,
-    pub lines: Vec<PlanLine>,
-    /// The lines that depend on backups wait for a reading that is not older than this.
+    pub lines: Vec<GuestRestore>,
+    /// Restores that depend on backups wait for a backup list that is not older than this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backups_requested_at: Option<Time>,
-    /// What the status page said about the end, oldest first.
-    pub posted: Vec<(Eta, Time)>,
-    /// Since then no guest that ran is waited for.
+    /// The end estimates published on the status page, oldest first.
+    pub posted: Vec<(EtaStatus, Time)>,
+    /// Since when none of the guests that were running is still down.
     pub over_at: Option<Time>,
-    /// Since then node and storage work again.
+    /// Since when the node and its storage have been working again.
     pub returned_at: Option<Time>,
-    /// By a person. It is kept while its cause lasts, so that the same cause opens no new one.
+    /// An operator closed the outage. It is kept while its cause lasts, so that the same cause does not open a new one.
     pub closed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct PlanLine {
-    /// As it was before the fault.
-    pub will: Will,
-    pub way: WayBack,
-    /// HA managed it at the fault. `will.ha` ends when HA gives it up.
+pub struct GuestRestore {
+    /// The guest's recovery info from before the failure.
+    #[serde(rename = "will")]
+    pub recovery_info: GuestRecoveryInfo,
+    #[serde(rename = "way")]
+    pub restore_plan: RestorePlan,
+    /// HA managed the guest at the time of the failure. `recovery_info.ha` is cleared when HA gives the guest up.
     pub was_ha: bool,
-    /// The node in whose folder its file lay when the way was chosen.
+    /// The node whose directory held the guest's configuration file when the restore was planned.
     pub folder: NodeName,
-    /// The copies that people tried in vain.
+    /// The backups and replicas that operators tried without success.
     pub failed: Vec<String>,
-    /// How long it would be down by the plan, when its commands were first released.
+    /// The planned downtime, as estimated when the commands were first released.
     pub forecast: Option<Period>,
-    /// When its file left that folder.
+    /// When the guest's configuration file left the directory of `folder`.
     pub started_at: Option<Time>,
-    /// Since when it is listed as running.
+    /// Since when the guest has been listed as running.
     pub running_since: Option<Time>,
-    pub end: Option<(LineEnd, Time)>,
+    pub end: Option<(RestoreResult, Time)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum LineEnd {
+pub enum RestoreResult {
     Elsewhere,
-    /// On its own node and disks.
+    /// The guest is back on its own node and disks.
     AtHome,
-    /// A person says that it is back.
+    /// An operator marked the guest as recovered.
     Marked,
     Skipped,
 }
 
-/// For the journal and the report.
+/// How one guest fared in an outage, for the journal and the report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestOutcome {
     pub guest: GuestId,
     pub name: String,
     pub way: String,
-    /// `None`: it did not come back.
+    /// The downtime; `None` if the guest was not recovered.
     pub down: Option<Period>,
     pub forecast: Option<Period>,
     pub promised: Option<Period>,
@@ -121,20 +124,20 @@ impl Outage {
         }
     }
 
-    pub fn offline(&self) -> bool {
+    pub fn is_node_offline(&self) -> bool {
         self.offline_since.is_some()
     }
 
-    pub fn cause_lasts(&self) -> bool {
-        self.offline() || !self.storages.is_empty()
+    pub fn is_cause_present(&self) -> bool {
+        self.is_node_offline() || !self.storages.is_empty()
     }
 
-    /// This guest cannot run on the node now.
-    pub fn hits(&self, will: &Will) -> bool {
-        self.offline() || will.lies_on(&self.storages)
+    /// Whether the outage prevents this guest from running on the node.
+    pub fn affects_guest(&self, recovery_info: &GuestRecoveryInfo) -> bool {
+        self.is_node_offline() || recovery_info.has_disk_on(&self.storages)
     }
 
-    /// Only the way home is left. Another fault of the node is another outage.
+    /// Whether only the failback remains. A further failure of the node is then a new outage.
     pub fn is_past(&self) -> bool {
         self.over_at.is_some() && self.returned_at.is_some()
     }
@@ -143,38 +146,38 @@ impl Outage {
         self.announced && !self.closed
     }
 
-    /// The guests that ran and are not back.
-    pub fn down(&self) -> impl Iterator<Item = &PlanLine> {
-        self.lines.iter().filter(|line| line.will.runs && line.end.is_none())
+    /// The guests that were running and are not yet recovered.
+    pub fn guests_still_down(&self) -> impl Iterator<Item = &GuestRestore> {
+        self.lines.iter().filter(|restore| restore.recovery_info.runs && restore.end.is_none())
     }
 
-    pub fn line(&self, guest: GuestId) -> Option<&PlanLine> {
-        self.lines.iter().find(|line| line.will.guest == guest)
+    pub fn find_restore(&self, guest: GuestId) -> Option<&GuestRestore> {
+        self.lines.iter().find(|restore| restore.recovery_info.guest == guest)
     }
 
-    pub fn cause(&self) -> String {
-        match (self.offline(), self.storages.is_empty()) {
+    pub fn describe_cause(&self) -> String {
+        match (self.is_node_offline(), self.storages.is_empty()) {
             (true, _) => format!("{} is offline", self.node),
-            (false, false) => format!("{} has lost storage {}", self.node, list(&self.storages)),
+            (false, false) => format!("{} has lost storage {}", self.node, format_list(&self.storages)),
             (false, true) => format!("{} is back", self.node),
         }
     }
 
     pub fn headline(&self) -> String {
-        match self.down().count() {
-            0 => format!("{}: the way home is left", self.cause()),
-            down => format!("{}: {} down", self.cause(), count(down, "guest")),
+        match self.guests_still_down().count() {
+            0 => format!("{}: the way home is left", self.describe_cause()),
+            down => format!("{}: {} down", self.describe_cause(), format_count(down, "guest")),
         }
     }
 }
 
-impl PlanLine {
-    pub fn new(will: Will) -> Self {
+impl GuestRestore {
+    pub fn new(recovery_info: GuestRecoveryInfo) -> Self {
         Self {
-            folder: will.node.clone(),
-            was_ha: will.ha,
-            will,
-            way: WayBack::none("it is not planned yet".to_owned()),
+            folder: recovery_info.node.clone(),
+            was_ha: recovery_info.ha,
+            recovery_info,
+            restore_plan: RestorePlan::unrecoverable("it is not planned yet".to_owned()),
             failed: Vec::new(),
             forecast: None,
             started_at: None,
@@ -183,67 +186,68 @@ impl PlanLine {
         }
     }
 
-    /// The plan brings the guest back from a backup.
-    pub fn is_restore(&self) -> bool {
-        matches!(self.way.way, Way::Restore { .. })
+    /// Whether the plan restores the guest from a backup.
+    pub fn is_from_backup(&self) -> bool {
+        matches!(self.restore_plan.way, RestoreMethod::Restore { .. })
     }
 
-    pub fn has_way(&self) -> bool {
-        !matches!(self.way.way, Way::None { .. })
+    pub fn has_restore_method(&self) -> bool {
+        !matches!(self.restore_plan.way, RestoreMethod::None { .. })
     }
 
-    /// The next turn chooses its way again.
-    pub fn forget_way(&mut self) {
-        self.way = WayBack::none("it is planned anew".to_owned());
+    /// Discards the restore plan, so that the next turn chooses a new one.
+    pub fn reset_restore_plan(&mut self) {
+        self.restore_plan = RestorePlan::unrecoverable("it is planned anew".to_owned());
     }
 
-    pub fn back_at(&self) -> Option<Time> {
-        self.end.filter(|(end, _)| *end != LineEnd::Skipped).map(|(_, at)| at)
+    pub fn recovered_at(&self) -> Option<Time> {
+        self.end.filter(|(end, _)| *end != RestoreResult::Skipped).map(|(_, at)| at)
     }
 
-    /// It came back, and not by the planned way.
-    pub(super) fn by_hand(&self) -> bool {
+    /// Whether the guest was recovered other than by the planned method.
+    pub(super) fn was_recovered_manually(&self) -> bool {
         self.end.is_some_and(|(end, _)| {
-            !self.has_way() || (end == LineEnd::Marked && self.started_at.or(self.running_since).is_none())
+            !self.has_restore_method()
+                || (end == RestoreResult::Marked && self.started_at.or(self.running_since).is_none())
         })
     }
 
-    pub fn data(&self) -> DataState {
+    pub fn recovered_data(&self) -> DataState {
         match self.end {
-            Some((LineEnd::AtHome, _)) => DataState::Whole,
-            Some((LineEnd::Skipped, _)) => DataState::Unknown,
-            _ if self.by_hand() => DataState::Unknown,
-            _ => self.way.data,
+            Some((RestoreResult::AtHome, _)) => DataState::Whole,
+            Some((RestoreResult::Skipped, _)) => DataState::Unknown,
+            _ if self.was_recovered_manually() => DataState::Unknown,
+            _ => self.restore_plan.data,
         }
     }
 
-    /// The keys of the disks that the guest is without, or will be.
-    pub fn disks_lost(&self) -> Vec<String> {
-        self.losses().disks.into_iter().map(|disk| disk.key).collect()
+    /// The keys of the disks that the guest has lost or will lose.
+    pub fn lost_disk_keys(&self) -> Vec<String> {
+        self.recovery_losses().disks.into_iter().map(|disk| disk.key).collect()
     }
 
-    pub fn way_taken(&self) -> String {
+    pub fn describe_method_used(&self) -> String {
         match self.end {
-            Some((LineEnd::AtHome, _)) => format!("back on {}", self.will.node),
-            Some((LineEnd::Skipped, _)) => "left out".to_owned(),
-            _ if self.by_hand() => "brought back by hand".to_owned(),
-            _ => self.way.to_string(),
+            Some((RestoreResult::AtHome, _)) => format!("back on {}", self.recovery_info.node),
+            Some((RestoreResult::Skipped, _)) => "left out".to_owned(),
+            _ if self.was_recovered_manually() => "brought back by hand".to_owned(),
+            _ => self.restore_plan.to_string(),
         }
     }
 
-    pub fn outcome(&self, since: Time, promised: Option<Period>) -> GuestOutcome {
-        // `losses` names the disks, too. "Only memory" beside them would not be true.
-        let named = if self.data() == DataState::Whole { self.disks_lost() } else { Vec::new() };
+    pub fn to_outcome(&self, since: Time, promised: Option<Period>) -> GuestOutcome {
+        // `losses` also lists these disks, but "only memory" would be untrue next to them.
+        let named = if self.recovered_data() == DataState::Whole { self.lost_disk_keys() } else { Vec::new() };
         GuestOutcome {
-            guest: self.will.guest,
-            name: self.will.name.clone(),
-            way: self.way_taken(),
-            down: self.back_at().map(|at| Period::whole_minutes(age(at, since))),
+            guest: self.recovery_info.guest,
+            name: self.recovery_info.name.clone(),
+            way: self.describe_method_used(),
+            down: self.recovered_at().map(|at| Period::rounded_up_to_minutes(age_at(at, since))),
             forecast: self.forecast,
             promised,
-            lost: self.data().lost(since, &named),
-            losses: self.losses(),
-            red_since: self.will.red_since,
+            lost: self.recovered_data().describe_loss(since, &named),
+            losses: self.recovery_losses(),
+            red_since: self.recovery_info.red_since,
         }
     }
 }
@@ -252,18 +256,17 @@ impl fmt::Display for GuestOutcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({}): {}", self.guest, self.name, self.way)?;
         if let Some(down) = self.down {
-            let forecast =
-                self.forecast.map(|forecast| format!(" (forecast {forecast})")).unwrap_or_default();
+            let forecast = self.forecast.map(|forecast| format!(" (forecast {forecast})")).unwrap_or_default();
             write!(f, "; down for {down}{forecast}; lost: {}{}", self.lost, self.losses)?;
         }
-        self.red_since.map_or(Ok(()), |since| write!(f, "; red card since {}", to_the_second(since)))
+        self.red_since.map_or(Ok(()), |since| write!(f, "; red card since {}", format_timestamp(since)))
     }
 }
 
 impl Record for Outage {
     const KIND: &'static str = "outage";
 
-    /// So that they are read oldest first.
+    /// The key begins with the time, so that outages are read oldest first.
     fn key(&self) -> String {
         format!("{}/{}", self.since, self.node)
     }

@@ -1,14 +1,14 @@
-//! `recovery` in the configuration.
+//! The `recovery` section of the configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Will;
+use super::GuestRecoveryInfo;
 use crate::ids::{GuestId, NodeName};
-use crate::jobs::Machine;
-use crate::rules::Size;
+use crate::jobs::MachineDetails;
+use crate::rules::SizeText;
 use crate::time::Period;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -42,7 +42,7 @@ pub struct RecoveryRules {
     pub trial_every: Period,
     /// From `jobs.machines`.
     #[schemars(skip)]
-    pub machines: BTreeMap<NodeName, Machine>,
+    pub machines: BTreeMap<NodeName, MachineDetails>,
     /// The first of `public.services`.
     #[schemars(skip)]
     pub service: Option<String>,
@@ -56,13 +56,13 @@ pub struct DeclaredRate {
     /// The storage that gets the disks; any if not given.
     pub to: Option<String>,
     /// Of whole disks, each second.
-    #[schemars(with = "Size")]
+    #[schemars(with = "SizeText")]
     pub rate: u64,
 }
 
 impl RecoveryRules {
-    pub fn promise(&self, will: &Will) -> Option<Period> {
-        let own = will
+    pub fn promised_recovery_time(&self, recovery_info: &GuestRecoveryInfo) -> Option<Period> {
+        let own = recovery_info
             .owner
             .as_ref()
             .and_then(|owner| self.promised.iter().find(|(id, _)| id.eq_ignore_ascii_case(owner.as_str())));

@@ -1,17 +1,17 @@
-//! Plans as plain text: for the terminal, for notices, and for paper.
+//! Formats recovery plans as plain text for the terminal, for notices and for printing.
 
 use std::fmt;
 
-use super::{Advice, LineView, RecoveryPlan, Trial, TrialPlan};
-use crate::plain::one_line;
-use crate::time::to_the_second;
-use crate::words::{size, upper};
+use super::{GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTest, RestoreTestPlan};
+use crate::sanitize::one_line;
+use crate::time::format_timestamp;
+use crate::words::{capitalize_first, format_size};
 
 impl fmt::Display for RecoveryPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let since = self.since.map(|since| format!(" Since {}.", to_the_second(since))).unwrap_or_default();
+        let since = self.since.map(|since| format!(" Since {}.", format_timestamp(since))).unwrap_or_default();
         let case = self.case.map(|case| format!(" Case {case}.")).unwrap_or_default();
-        writeln!(f, "{}.{since}{case} As of {}.", self.headline, to_the_second(self.at))?;
+        writeln!(f, "{}.{since}{case} As of {}.", self.headline, format_timestamp(self.at))?;
         if !self.witnesses.is_empty() {
             writeln!(f, "\nProof that the guests do not run on {}", self.node)?;
         }
@@ -24,31 +24,30 @@ impl fmt::Display for RecoveryPlan {
                 one_line(&one.says)
             )?;
         }
-        section(f, "First", &self.first)?;
+        write_section(f, "First", &self.first)?;
         (1..).zip(&self.lines).try_for_each(|(number, line)| write!(f, "\n{number}. {line}"))?;
-        section(f, "The way home", &self.home)
+        write_section(f, "The way home", &self.home)
     }
 }
 
-fn section(f: &mut fmt::Formatter<'_>, heading: &str, all: &[Advice]) -> fmt::Result {
+fn write_section(f: &mut fmt::Formatter<'_>, heading: &str, all: &[RecoveryInstruction]) -> fmt::Result {
     if !all.is_empty() {
         writeln!(f, "\n{heading}")?;
     }
     all.iter().try_for_each(|advice| write!(f, "{advice}"))
 }
 
-impl LineView {
-    /// `Takes 12m. Back by 2026-08-14T10:00:00Z. Lost: up to 9h.`
-    pub fn times(&self) -> String {
+impl GuestRestoreView {
+    /// For example: `Takes 12m. Back by 2026-08-14T10:00:00Z. Lost: up to 9h.`
+    pub fn describe_times(&self) -> String {
         let open = self.state.is_open();
         let takes = self.takes.filter(|_| open).map(|takes| format!("Takes {takes}. "));
-        let back =
-            self.back_at.map(|at| format!("Back {} {}. ", if open { "by" } else { "at" }, to_the_second(at)));
+        let back = self.back_at.map(|at| format!("Back {} {}. ", if open { "by" } else { "at" }, format_timestamp(at)));
         format!("{}{}Lost: {}.", takes.unwrap_or_default(), back.unwrap_or_default(), self.lost)
     }
 }
 
-impl fmt::Display for LineView {
+impl fmt::Display for GuestRestoreView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let owner = self.owner.as_ref().map(|owner| format!(" of {owner}")).unwrap_or_default();
         writeln!(
@@ -58,32 +57,32 @@ impl fmt::Display for LineView {
             self.guest,
             self.name,
             one_line(&self.way),
-            self.times()
+            self.describe_times()
         )?;
-        self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", upper(&one_line(note))))?;
+        self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", capitalize_first(&one_line(note))))?;
         self.todo.iter().try_for_each(|todo| write!(f, "{todo}"))
     }
 }
 
-impl fmt::Display for Advice {
+impl fmt::Display for RecoveryInstruction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "   {}", one_line(&self.text))?;
         self.commands.iter().try_for_each(|line| writeln!(f, "      {line}"))
     }
 }
 
-impl fmt::Display for TrialPlan {
+impl fmt::Display for RestoreTestPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "Try a restore of {} ({}).", self.guest, self.name)?;
         self.steps.iter().try_for_each(|step| write!(f, "{step}"))
     }
 }
 
-impl fmt::Display for Trial {
+impl fmt::Display for RestoreTest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} tried a restore of {} from {} to {}: ", self.by, self.guest, self.from, self.to)?;
         match self.took {
-            Some(took) => write!(f, "{} in {took}", size(self.bytes)),
+            Some(took) => write!(f, "{} in {took}", format_size(self.bytes)),
             None => f.write_str("it failed"),
         }
     }

@@ -1,58 +1,58 @@
-//! The vendor's clock: what the maker of a broken part has promised, and who is asked next.
+//! Tracks a support case with a hardware vendor: what was promised, and whom to contact next.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use crate::ids::CaseId;
-use crate::plain::plain;
 use crate::record::Record;
-use crate::time::{Time, to_the_second};
+use crate::sanitize::sanitize_name;
+use crate::time::{Time, format_timestamp};
 
-/// Written by `decide`.
+/// The vendor's support case for one of pitlane's cases. Only `decide` writes it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VendorCase {
     pub case: CaseId,
     pub entry: VendorEntry,
 }
 
-/// In a request: what is not given stays as it is.
+/// The details of a vendor's support case. In a request, omitted fields keep their values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VendorEntry {
-    /// The vendor's own number of the case.
+    /// The vendor's own case number.
     pub number: Option<String>,
     pub opened_at: Option<Time>,
     pub promised: Option<String>,
     pub promised_by: Option<Time>,
-    /// Who is asked next.
+    /// Whom to contact next.
     pub next: Option<String>,
     pub next_at: Option<Time>,
-    /// The clock stands still. A new time starts it again.
+    /// The vendor has delivered, so no deadline is tracked. Setting a new deadline clears this.
     pub delivered: bool,
 }
 
 impl VendorEntry {
     #[must_use]
-    pub fn updated(&self, news: &Self, now: Time) -> Self {
+    pub fn with_update(&self, update: &Self, now: Time) -> Self {
         let text = |new: &Option<String>, old: &Option<String>| {
-            new.as_deref().map(plain).filter(|text| !text.is_empty()).or(old.clone())
+            new.as_deref().map(sanitize_name).filter(|text| !text.is_empty()).or(old.clone())
         };
         Self {
-            number: text(&news.number, &self.number),
-            opened_at: news.opened_at.or(self.opened_at).or(Some(now)),
-            promised: text(&news.promised, &self.promised),
-            promised_by: news.promised_by.or(self.promised_by),
-            next: text(&news.next, &self.next),
-            next_at: news.next_at.or(self.next_at),
-            delivered: news.delivered || (self.delivered && news.promised_by.or(news.next_at).is_none()),
+            number: text(&update.number, &self.number),
+            opened_at: update.opened_at.or(self.opened_at).or(Some(now)),
+            promised: text(&update.promised, &self.promised),
+            promised_by: update.promised_by.or(self.promised_by),
+            next: text(&update.next, &self.next),
+            next_at: update.next_at.or(self.next_at),
+            delivered: update.delivered || (self.delivered && update.promised_by.or(update.next_at).is_none()),
         }
     }
 
-    /// Heading and text of all that is known.
-    pub fn facts(&self) -> Vec<(&'static str, String)> {
+    /// The known details, as pairs of heading and text.
+    pub fn labelled_facts(&self) -> Vec<(&'static str, String)> {
         let both = |text: &Option<String>, word: &str, at: Option<Time>| {
-            let parts = text.iter().cloned().chain(at.map(|at| format!("{word} {}", to_the_second(at))));
+            let parts = text.iter().cloned().chain(at.map(|at| format!("{word} {}", format_timestamp(at))));
             parts.collect::<Vec<_>>().join(", ")
         };
         let last = if self.delivered {
@@ -71,7 +71,7 @@ impl VendorEntry {
 
 impl fmt::Display for VendorEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let facts: Vec<_> = self.facts().iter().map(|(what, text)| format!("{what}: {text}")).collect();
+        let facts: Vec<_> = self.labelled_facts().iter().map(|(what, text)| format!("{what}: {text}")).collect();
         f.write_str(&facts.join("; "))
     }
 }
@@ -83,7 +83,7 @@ impl Record for VendorCase {
         self.case.to_string()
     }
 
-    fn case(&self) -> Option<CaseId> {
+    fn owning_case(&self) -> Option<CaseId> {
         Some(self.case)
     }
 }

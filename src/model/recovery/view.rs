@@ -1,53 +1,53 @@
-//! Cards and plans, as the command line, the API and the pages show them.
+//! Recovery cards and plans as the command line, the API and the pages show them.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Colour, Finding, LastBackup, Trial, WayBack};
+use super::{CardColour, LastBackup, RecoveryFinding, RestorePlan, RestoreTest};
 use crate::customers::CustomerId;
 use crate::ids::{CaseId, GuestId, NodeName};
-use crate::observed::Disk;
+use crate::observed::GuestDisk;
 use crate::time::{Period, Time};
 
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct RecoveryQuery {
-    /// Only this node's cards, and its plan.
+    /// Limits the cards to this node, and adds its plan.
     pub node: Option<NodeName>,
-    /// The trial of this guest, in place of the next one.
+    /// Plans the restore test for this guest instead of the one that is next due.
     pub trial: Option<GuestId>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RecoveryView {
-    /// When backups and replication were read; `None`: never.
+    /// When backups and replication were last read, if ever.
     pub read_at: Option<Time>,
-    /// Node → how its outage stands.
+    /// The headline of each node's outage.
     pub outages: BTreeMap<NodeName, String>,
-    /// The most harmful first.
+    /// The guests' cards, most harmful first.
     pub cards: Vec<GuestCard>,
     pub plan: Option<RecoveryPlan>,
-    pub trial: Option<TrialPlan>,
-    /// Newest first.
-    pub trials: Vec<Trial>,
+    pub trial: Option<RestoreTestPlan>,
+    /// The recorded restore tests, newest first.
+    pub trials: Vec<RestoreTest>,
 }
 
-/// If this guest's node died now.
+/// How a guest would be recovered if its node failed now.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct GuestCard {
     pub guest: GuestId,
     pub name: String,
     pub node: NodeName,
     pub owner: Option<CustomerId>,
-    pub colour: Colour,
-    pub way_back: WayBack,
-    /// From the first command on, with the wait for the guests before it.
+    pub colour: CardColour,
+    pub way_back: RestorePlan,
+    /// The time to recover, from the first command, including the wait for the guests ahead of this one.
     pub back_in: Option<Period>,
     pub lost: String,
-    /// What is left if the storage under it is lost, too.
+    /// The backup that would remain if the guest's storage were lost too.
     pub backup: LastBackup,
-    pub findings: Vec<Finding>,
-    pub disks: Vec<Disk>,
+    pub findings: Vec<RecoveryFinding>,
+    pub disks: Vec<GuestDisk>,
     pub start_order: Option<u32>,
     pub network: BTreeMap<String, String>,
 }
@@ -57,45 +57,45 @@ pub struct RecoveryPlan {
     pub node: NodeName,
     pub at: Time,
     pub headline: String,
-    /// `None`: there is no outage, and this is the plan for one.
+    /// When the outage began; `None` if this plan is for a hypothetical outage.
     pub since: Option<Time>,
     pub offline: bool,
     pub case: Option<CaseId>,
     pub begun: bool,
-    /// What has to happen before the lines.
-    pub first: Vec<Advice>,
-    pub witnesses: Vec<Witness>,
-    pub lines: Vec<LineView>,
-    pub home: Vec<Advice>,
+    /// The steps that must precede the restores of the guests.
+    pub first: Vec<RecoveryInstruction>,
+    pub witnesses: Vec<NodeOffEvidence>,
+    pub lines: Vec<GuestRestoreView>,
+    pub home: Vec<RecoveryInstruction>,
 }
 
-/// Does it prove that the guests do not run on their node?
+/// One source of evidence, and whether it proves that the guests are not running on their node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Witness {
+pub struct NodeOffEvidence {
     pub witness: String,
     pub proves: bool,
     pub says: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct LineView {
+pub struct GuestRestoreView {
     pub guest: GuestId,
     pub name: String,
     pub owner: Option<CustomerId>,
-    pub state: LineState,
+    pub state: GuestRestoreState,
     pub way: String,
     pub takes: Option<Period>,
-    /// Expected, or seen.
+    /// The expected or observed time of recovery.
     pub back_at: Option<Time>,
     pub lost: String,
     pub notes: Vec<String>,
-    pub todo: Option<Advice>,
+    pub todo: Option<RecoveryInstruction>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum LineState {
-    /// Its commands are comments.
+pub enum GuestRestoreState {
+    /// The restore may not start yet, so its commands are shown commented out.
     Waits,
     Ready,
     LeftToHa,
@@ -105,39 +105,39 @@ pub enum LineState {
     Skipped,
 }
 
-/// A sentence, and the lines of shell that belong to it.
+/// An instruction with the shell commands that carry it out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Advice {
+pub struct RecoveryInstruction {
     pub text: String,
     pub commands: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TrialPlan {
+pub struct RestoreTestPlan {
     pub guest: GuestId,
     pub name: String,
     pub from: String,
     pub to: String,
-    pub steps: Vec<Advice>,
+    pub steps: Vec<RecoveryInstruction>,
 }
 
 impl RecoveryView {
-    /// For people who may not know the customers.
+    /// Removes the owners, for users who may not see customer data.
     pub fn hide_owners(&mut self) {
         self.cards.iter_mut().for_each(|card| card.owner = None);
         self.plan.iter_mut().flat_map(|plan| &mut plan.lines).for_each(|line| line.owner = None);
     }
 
-    pub fn count(&self, colour: Colour) -> usize {
+    pub fn count_cards(&self, colour: CardColour) -> usize {
         self.cards.iter().filter(|card| card.colour == colour).count()
     }
 
-    /// Each finding once, with its guests: those of red cards first, then by harm.
-    pub fn findings(&self) -> Vec<(Colour, &Finding, Vec<GuestId>)> {
+    /// Each distinct finding with its guests: those of red cards first, then by severity.
+    pub fn grouped_findings(&self) -> Vec<(CardColour, &RecoveryFinding, Vec<GuestId>)> {
         let mut all = BTreeMap::new();
         for card in &self.cards {
             for finding in &card.findings {
-                let colour = if finding.kind.is_red() { card.colour } else { Colour::Yellow };
+                let colour = if finding.kind.is_red() { card.colour } else { CardColour::Yellow };
                 let key = (colour, finding.kind, &finding.text, &finding.remedy);
                 all.entry(key).or_insert((colour, finding, Vec::new())).2.push(card.guest);
             }
@@ -147,13 +147,13 @@ impl RecoveryView {
     }
 }
 
-impl Advice {
+impl RecoveryInstruction {
     pub fn new(text: impl Into<String>, commands: impl IntoIterator<Item = String>) -> Self {
         Self { text: text.into(), commands: commands.into_iter().collect() }
     }
 }
 
-impl LineState {
+impl GuestRestoreState {
     pub fn name(self) -> &'static str {
         match self {
             Self::Waits => "waits",

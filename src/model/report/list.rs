@@ -1,42 +1,42 @@
-//! Many reports in one table: what was promised in a month, and how much of it was kept.
+//! Summarizes many case reports in one table: what was promised in a period, and how much of it was kept.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::Report;
+use super::CaseReport;
 use crate::ids::{CaseId, NodeName};
-use crate::plain::in_markdown;
-use crate::time::{Period, Time, age, to_the_second};
+use crate::sanitize::escape_markdown;
+use crate::time::{Period, Time, age_at, format_timestamp};
 
-/// The cases of a span of time, open ones first, then the newest.
+/// The cases of a period: open ones first, then the newest.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Reports {
+pub struct CaseReportList {
     pub since: Time,
     pub until: Time,
-    pub cases: Vec<Summary>,
-    /// There are more than fit into one answer: an earlier time has to be asked for by a shorter span.
+    pub cases: Vec<CaseSummary>,
+    /// The list was truncated. Request a shorter period to see earlier cases.
     pub cut: bool,
 }
 
-/// A report in one line.
+/// A case report reduced to one table row.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Summary {
+pub struct CaseSummary {
     pub case: CaseId,
     pub node: NodeName,
-    /// What failed, or what the person gave as the reason.
+    /// The failed parts, or the reason that the operator gave.
     #[serde(default)]
     pub why: String,
     pub opened_at: Option<Time>,
-    /// `None`: it is open still.
+    /// `None` while the case is open.
     pub closed_at: Option<Time>,
     pub ending: String,
-    /// From the first thing that was taken to the last that was given back; zero where nothing was taken.
+    /// The time from the first debt taken to the last one released; zero if there was none.
     pub held_for: Period,
-    /// Promises that came to their end, and how many of them were kept.
+    /// The number of promises with a known result. `kept` counts those that were kept.
     pub promised: usize,
     pub kept: usize,
-    /// Those that were not kept, in words.
+    /// Descriptions of the promises that were not kept.
     pub broken: Vec<String>,
     pub moved: usize,
     pub restarted: usize,
@@ -44,21 +44,21 @@ pub struct Summary {
     pub stay: usize,
 }
 
-impl Summary {
-    /// Stands wherever both times are shown.
-    pub const TWO_TIMES: &str = "“Took” is the whole case, with confirming the alarm and waiting for approval. \
+impl CaseSummary {
+    /// The explanation that is shown wherever both durations appear.
+    pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, with confirming the alarm and waiting for approval. \
         “Held for” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
 
-    /// From its opening to its end, or to `now`.
-    pub fn took(&self, now: Time) -> Period {
-        super::span(self.opened_at.unwrap_or(now), self.closed_at.unwrap_or(now))
+    /// The time from the opening of the case to its closing, or to `now`.
+    pub fn total_duration(&self, now: Time) -> Period {
+        super::period_between(self.opened_at.unwrap_or(now), self.closed_at.unwrap_or(now))
     }
 
-    /// `now`: the end, for what is still held.
-    pub fn of(report: &Report, now: Time) -> Self {
+    /// Anything that is still held is measured until `now`.
+    pub fn from_report(report: &CaseReport, now: Time) -> Self {
         let first = report.held.iter().map(|held| held.since).min();
         let last = report.held.iter().map(|held| held.until.unwrap_or(now)).max();
-        let held_secs = first.zip(last).map_or(0, |(first, last)| age(last, first).as_secs());
+        let held_secs = first.zip(last).map_or(0, |(first, last)| age_at(last, first).as_secs());
         let promises = |kept: bool| report.promises.iter().filter(move |promise| promise.kept == Some(kept));
         Self {
             case: report.case,
@@ -79,10 +79,10 @@ impl Summary {
     }
 }
 
-impl fmt::Display for Reports {
+impl fmt::Display for CaseReportList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let sum = |of: fn(&Summary) -> usize| self.cases.iter().map(of).sum::<usize>();
-        let (since, until) = (to_the_second(self.since), to_the_second(self.until));
+        let sum = |of: fn(&CaseSummary) -> usize| self.cases.iter().map(of).sum::<usize>();
+        let (since, until) = (format_timestamp(self.since), format_timestamp(self.until));
         writeln!(f, "# Maintenance from {since} to {until}\n")?;
         writeln!(
             f,
@@ -91,29 +91,19 @@ impl fmt::Display for Reports {
             sum(|c| usize::from(c.closed_at.is_none()))
         )?;
         writeln!(f, "- promises: {}, kept: {}", sum(|c| c.promised), sum(|c| c.kept))?;
-        writeln!(
-            f,
-            "- guests moved: {}, of these with a restart: {}",
-            sum(|c| c.moved),
-            sum(|c| c.restarted)
-        )?;
-        writeln!(
-            f,
-            "- guests shut down for the work: {}, not at home: {}\n",
-            sum(|c| c.shut_down),
-            sum(|c| c.stay)
-        )?;
+        writeln!(f, "- guests moved: {}, of these with a restart: {}", sum(|c| c.moved), sum(|c| c.restarted))?;
+        writeln!(f, "- guests shut down for the work: {}, not at home: {}\n", sum(|c| c.shut_down), sum(|c| c.stay))?;
         if self.cases.is_empty() {
             return Ok(());
         }
         writeln!(f, "| case | node | opened | ended | took | held for | kept | moved |")?;
         writeln!(f, "|---|---|---|---|---|---|---|---|")?;
         for one in &self.cases {
-            let opened = one.opened_at.map_or_else(|| "-".to_owned(), to_the_second);
+            let opened = one.opened_at.map_or_else(|| "-".to_owned(), format_timestamp);
             let ending = if one.closed_at.is_none() { "open still" } else { &one.ending };
-            // An ending may hold what a person wrote.
-            let ending = in_markdown(ending).replace('|', "\\|");
-            let took = one.took(self.until);
+            // Escape the ending, because it may contain text that a person wrote.
+            let ending = escape_markdown(ending).replace('|', "\\|");
+            let took = one.total_duration(self.until);
             let (case, node, held, kept, all) = (one.case, &one.node, one.held_for, one.kept, one.promised);
             writeln!(
                 f,
@@ -121,7 +111,7 @@ impl fmt::Display for Reports {
                 one.moved
             )?;
         }
-        writeln!(f, "\n{}", Summary::TWO_TIMES)?;
+        writeln!(f, "\n{}", CaseSummary::DURATIONS_LEGEND)?;
         let broken: Vec<_> = self.cases.iter().filter(|one| !one.broken.is_empty()).collect();
         if !broken.is_empty() {
             writeln!(f, "\n## Not kept\n")?;

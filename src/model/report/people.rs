@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use super::{LINES_MAX, Line};
-use crate::jobs::DONE;
+use super::{LINES_MAX, TimelineEntry};
+use crate::jobs::STEP_DONE_PREFIX;
 use crate::note::{Note, Noted};
-use crate::plain::one_line;
+use crate::sanitize::one_line;
 use crate::words;
 
-/// `fan FAN3 and fan FAN4`, or a person's reason.
-pub(super) fn why(notes: &[Note]) -> String {
+/// The failed parts (`fan FAN3 and fan FAN4`), or the reason that the operator gave.
+pub(super) fn describe_reason(entries: &[Note]) -> String {
     let mut faults = BTreeSet::new();
-    for note in notes {
-        match &note.what {
+    for entry in entries {
+        match &entry.what {
             Noted::PersonOpened { reason, .. } if !reason.trim().is_empty() => return one_line(reason),
             Noted::RecoveryBegun { cause, .. } => return one_line(cause),
             Noted::AlarmOpened { fault, .. } | Noted::FaultJoined { fault } => {
@@ -21,19 +21,23 @@ pub(super) fn why(notes: &[Note]) -> String {
             _ => {}
         }
     }
-    if faults.is_empty() { "maintenance".to_owned() } else { words::list(faults) }
+    if faults.is_empty() { "maintenance".to_owned() } else { words::format_list(faults) }
 }
 
-/// A tick on the technician's sheet is no text.
-pub(super) fn written(notes: &[Note]) -> Vec<Line> {
-    let text = |note: &Note| match &note.what {
-        Noted::ClaimedDone { note, .. } if !note.trim().is_empty() => Some(note.clone()),
+/// The notes that people wrote, without the automatic ones for job sheet steps and photos.
+pub(super) fn written_notes(entries: &[Note]) -> Vec<TimelineEntry> {
+    let text = |entry: &Note| match &entry.what {
+        Noted::ClaimedDone { note: entry, .. } if !entry.trim().is_empty() => Some(entry.clone()),
         Noted::Remark { text, .. } | Noted::Calls { text, .. }
-            if !text.starts_with(DONE) && !text.starts_with("Photos: ") =>
+            if !text.starts_with(STEP_DONE_PREFIX) && !text.starts_with("Photos: ") =>
         {
             Some(text.clone())
         }
         _ => None,
     };
-    notes.iter().filter_map(|note| Some(Line { at: note.at, text: text(note)? })).take(LINES_MAX).collect()
+    entries
+        .iter()
+        .filter_map(|entry| Some(TimelineEntry { at: entry.at, text: text(entry)? }))
+        .take(LINES_MAX)
+        .collect()
 }

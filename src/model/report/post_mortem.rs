@@ -1,13 +1,14 @@
-//! What to ask after a maintenance that went wrong, with everything that the journal can answer. People complete the rest.
+//! A post-mortem template for a maintenance that went wrong. It is filled in from the journal, and people complete the
+//! rest.
 
 use std::fmt;
 
-use super::Report;
-use crate::plain::in_markdown;
-use crate::time::to_the_second;
+use super::CaseReport;
+use crate::sanitize::escape_markdown;
+use crate::time::format_timestamp;
 
-/// In Markdown. Lines that begin with `TO ANSWER` are for people.
-pub struct PostMortem<'a>(pub &'a Report);
+/// Renders a post-mortem as Markdown. People complete the lines that begin with `TO ANSWER`.
+pub struct PostMortem<'a>(pub &'a CaseReport);
 
 impl fmt::Display for PostMortem<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -20,16 +21,16 @@ impl fmt::Display for PostMortem<'_> {
         let ask = |f: &mut fmt::Formatter<'_>, question: &str| writeln!(f, "TO ANSWER: {question}\n");
         writeln!(f, "## In short\n")?;
         if let Some(at) = report.opened_at {
-            write!(f, "It began {}", to_the_second(at))?;
+            write!(f, "It began {}", format_timestamp(at))?;
             match report.closed_at {
                 Some(at) => {
-                    writeln!(f, ", and ended {}: {}.\n", to_the_second(at), in_markdown(&report.ending))?
+                    writeln!(f, ", and ended {}: {}.\n", format_timestamp(at), escape_markdown(&report.ending))?
                 }
                 None => writeln!(f, ", and is not over.\n")?,
             }
         }
         ask(f, "What happened, in two sentences, for somebody who was not there?")?;
-        report.promised(f)?;
+        report.write_promises(f)?;
         ask(f, "What were customers told: when, by which way, and which time was named?")?;
         writeln!(f, "## When it was known to be late, and which way back there was\n")?;
         if report.late.is_empty() {
@@ -39,12 +40,12 @@ impl fmt::Display for PostMortem<'_> {
             writeln!(f)?;
         }
         ask(f, "Who decided to go on or to go back, and what did they know then?")?;
-        report.customers(f)?;
+        report.write_customer_impact(f)?;
         ask(f, "What did customers report that is not listed here?")?;
-        report.stood_in_the_way(f)?;
+        report.write_waits(f)?;
         writeln!(f, "## What changes\n")?;
         ask(f, "What went well, and shall stay?")?;
         ask(f, "What is done differently next time: what, who, until when?")?;
-        report.happened(f)
+        report.write_timeline(f)
     }
 }

@@ -1,26 +1,26 @@
-//! The report's part about an outage and the vendor: what was promised, and how long it took.
+//! The parts of a report that cover an outage and the vendor: the promised and the actual durations.
 
-use super::{Line, Promise, span};
+use super::{PromisedDuration, TimelineEntry, period_between};
 use crate::note::{Note, Noted};
 use crate::recovery::GuestOutcome;
 use crate::time::Time;
 
-pub(super) fn outcomes(notes: &[Note]) -> Vec<GuestOutcome> {
-    let all = notes.iter().filter_map(|note| match &note.what {
+pub(super) fn guest_outcomes(entries: &[Note]) -> Vec<GuestOutcome> {
+    let all = entries.iter().filter_map(|entry| match &entry.what {
         Noted::OutageOver { guests, .. } => Some(guests.clone()),
         _ => None,
     });
     all.flatten().collect()
 }
 
-pub(super) fn vendor(notes: &[Note]) -> Vec<Line> {
-    notes.iter().filter(|note| matches!(note.what, Noted::VendorNoted { .. })).map(Line::from).collect()
+pub(super) fn vendor_updates(entries: &[Note]) -> Vec<TimelineEntry> {
+    entries.iter().filter(|entry| matches!(entry.what, Noted::VendorNoted { .. })).map(TimelineEntry::from).collect()
 }
 
-pub(super) fn promises(notes: &[Note], end: Time) -> Vec<Promise> {
-    let of_guests = outcomes(notes).into_iter().filter_map(|guest| {
+pub(super) fn recovery_promises(entries: &[Note], end: Time) -> Vec<PromisedDuration> {
+    let of_guests = guest_outcomes(entries).into_iter().filter_map(|guest| {
         let (what, promised) = (format!("bringing guest {} back", guest.guest), guest.promised?);
-        Some(Promise {
+        Some(PromisedDuration {
             what,
             promised,
             by: None,
@@ -28,11 +28,11 @@ pub(super) fn promises(notes: &[Note], end: Time) -> Vec<Promise> {
             kept: Some(guest.down.is_some_and(|down| down <= promised)),
         })
     });
-    of_guests.chain(of_vendor(notes, end)).collect()
+    of_guests.chain(vendor_promise(entries, end)).collect()
 }
 
-/// The first promise counts: a vendor who names a later time has broken it.
-fn of_vendor(notes: &[Note], end: Time) -> Option<Promise> {
+/// The vendor's first promise counts: naming a later time breaks it.
+fn vendor_promise(notes: &[Note], end: Time) -> Option<PromisedDuration> {
     let entries = notes.iter().filter_map(|note| match &note.what {
         Noted::VendorNoted { entry, .. } => Some((note.at, entry)),
         _ => None,
@@ -40,11 +40,11 @@ fn of_vendor(notes: &[Note], end: Time) -> Option<Promise> {
     let opened = entries.clone().next_back()?.1.opened_at?;
     let by = entries.clone().find_map(|(_, entry)| entry.promised_by)?;
     let delivered = entries.rev().take_while(|(_, entry)| entry.delivered).last().map(|(at, _)| at);
-    Some(Promise {
+    Some(PromisedDuration {
         what: "the vendor's delivery".to_owned(),
-        promised: span(opened, by),
+        promised: period_between(opened, by),
         by: None,
-        took: delivered.map(|at| span(opened, at)),
+        took: delivered.map(|at| period_between(opened, at)),
         kept: delivered.map(|at| at <= by).or((end > by).then_some(false)),
     })
 }

@@ -1,44 +1,44 @@
-//! The report in Markdown: to be read as it stands, sent by mail, or put into a ticket.
+//! Renders a case report as Markdown that also reads well as plain text, in mail or in a ticket.
 
 use std::fmt;
 
-use super::{Line, Promise, Report};
-use crate::plain::in_markdown;
-use crate::time::to_the_second;
+use super::{CaseReport, PromisedDuration, TimelineEntry};
+use crate::sanitize::escape_markdown;
+use crate::time::format_timestamp;
 
-impl fmt::Display for Report {
+impl fmt::Display for CaseReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "# Case {}: maintenance of {}\n", self.case, self.node)?;
-        let at = |at: Option<crate::time::Time>| at.map_or_else(|| "-".to_owned(), to_the_second);
+        let at = |at: Option<crate::time::Time>| at.map_or_else(|| "-".to_owned(), format_timestamp);
         writeln!(f, "Opened {}, closed {}.", at(self.opened_at), at(self.closed_at))?;
         match self.ending.as_str() {
             "" => writeln!(f, "It is open still.\n")?,
-            ending => writeln!(f, "How it ended: {}.\n", in_markdown(ending))?,
+            ending => writeln!(f, "How it ended: {}.\n", escape_markdown(ending))?,
         }
-        self.customers(f)?;
-        self.promised(f)?;
+        self.write_customer_impact(f)?;
+        self.write_promises(f)?;
         if !self.vendor.is_empty() {
             writeln!(f, "## The vendor's clock\n")?;
             self.vendor.iter().try_for_each(|line| writeln!(f, "- {line}"))?;
             writeln!(f)?;
         }
-        self.stood_in_the_way(f)?;
-        self.taken(f)?;
+        self.write_waits(f)?;
+        self.write_held_items(f)?;
         writeln!(f, "## How long each phase took\n")?;
-        for spell in &self.phases {
-            writeln!(f, "- {}: {}, from {}", spell.phase, spell.took, to_the_second(spell.since))?;
+        for span in &self.phases {
+            writeln!(f, "- {}: {}, from {}", span.phase, span.took, format_timestamp(span.since))?;
         }
         writeln!(f)?;
-        self.happened(f)
+        self.write_timeline(f)
     }
 }
 
-impl fmt::Display for Promise {
-    /// `the time box: promised 4h (people were told 2026-01-01T16:00:00Z), took 5h: NOT kept`
+impl fmt::Display for PromisedDuration {
+    /// For example: `the time box: promised 4h (people were told 2026-01-01T16:00:00Z), took 5h: NOT kept`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: promised {}", self.what, self.promised)?;
         if let Some(by) = self.by {
-            write!(f, " (people were told {})", to_the_second(by))?;
+            write!(f, " (people were told {})", format_timestamp(by))?;
         }
         let took = self.took.map_or_else(|| "not finished".to_owned(), |took| format!("took {took}"));
         let kept = match self.kept {
@@ -50,14 +50,14 @@ impl fmt::Display for Promise {
     }
 }
 
-impl fmt::Display for Line {
+impl fmt::Display for TimelineEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", to_the_second(self.at), in_markdown(&self.text))
+        write!(f, "{} {}", format_timestamp(self.at), escape_markdown(&self.text))
     }
 }
 
-impl Report {
-    pub(super) fn happened(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl CaseReport {
+    pub(super) fn write_timeline(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "## What happened\n")?;
         for line in &self.timeline {
             writeln!(f, "- {line}")?;
@@ -68,14 +68,10 @@ impl Report {
         Ok(())
     }
 
-    pub(super) fn customers(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(super) fn write_customer_impact(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let guests = &self.guests;
         writeln!(f, "## What customers could notice\n")?;
-        writeln!(
-            f,
-            "- moved to other nodes: {}, of these with a restart: {}",
-            guests.moved, guests.restarted
-        )?;
+        writeln!(f, "- moved to other nodes: {}, of these with a restart: {}", guests.moved, guests.restarted)?;
         writeln!(f, "- shut down for the work: {}", guests.shut_down)?;
         writeln!(f, "- moves that failed and were tried again: {}", guests.moves_failed)?;
         if guests.aboard_when_it_died > 0 {
@@ -86,18 +82,18 @@ impl Report {
             writeln!(f, "\n### The outage\n")?;
         }
         for one in &self.recovered {
-            writeln!(f, "- {}", in_markdown(&one.to_string()))?;
+            writeln!(f, "- {}", escape_markdown(&one.to_string()))?;
         }
         if !self.touched.is_empty() {
             writeln!(f, "\n### Each guest, the longest break first\n")?;
         }
         for one in &self.touched {
-            writeln!(f, "- {}", in_markdown(&one.to_string()))?;
+            writeln!(f, "- {}", escape_markdown(&one.to_string()))?;
         }
         writeln!(f)
     }
 
-    pub(super) fn promised(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(super) fn write_promises(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "## Promised and kept\n")?;
         if self.promises.is_empty() {
             return writeln!(f, "Nothing was promised.\n");
@@ -108,7 +104,7 @@ impl Report {
         writeln!(f)
     }
 
-    pub(super) fn stood_in_the_way(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(super) fn write_waits(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "## What stood in the way, the longest first\n")?;
         if self.waits.is_empty() {
             return writeln!(f, "Nothing.\n");
@@ -118,29 +114,29 @@ impl Report {
             writeln!(
                 f,
                 "- {}: {} since {}{times}",
-                in_markdown(&waited.what),
+                escape_markdown(&waited.what),
                 waited.took,
-                to_the_second(waited.first)
+                format_timestamp(waited.first)
             )?;
             if let Some(would_have) = &waited.would_have {
-                writeln!(f, "  - without this check: {}", in_markdown(would_have))?;
+                writeln!(f, "  - without this check: {}", escape_markdown(would_have))?;
             }
         }
         writeln!(f)
     }
 
-    fn taken(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn write_held_items(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "## What was held and given back\n")?;
         if self.held.is_empty() {
             return writeln!(f, "Nothing was held.\n");
         }
         for item in &self.held {
-            let since = to_the_second(item.since);
+            let since = format_timestamp(item.since);
             match item.until {
                 Some(until) => {
-                    writeln!(f, "- {}: {since} to {}", in_markdown(&item.what), to_the_second(until))?
+                    writeln!(f, "- {}: {since} to {}", escape_markdown(&item.what), format_timestamp(until))?
                 }
-                None => writeln!(f, "- {}: since {since}, HELD STILL", in_markdown(&item.what))?,
+                None => writeln!(f, "- {}: since {since}, HELD STILL", escape_markdown(&item.what))?,
             }
         }
         writeln!(f)

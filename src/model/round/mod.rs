@@ -1,4 +1,5 @@
-//! A round is a list of cases, one for each node, in which the node's helper does the technician's work.
+//! A round (rolling update) is a series of cases, one per node, in which the node's helper does the work instead of a
+//! technician.
 
 mod file;
 mod forecast;
@@ -10,61 +11,62 @@ mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use file::{All, First, Nodes, Reboot, RoundFile, StopOn, Work, check_name};
-pub use plan::{Downtime, NodePlan, Outage, RoundPlan};
+pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, check_round_name};
+pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use report::RoundReport;
 use serde::{Deserialize, Serialize};
 pub use view::{NodeProgress, RoundView};
-pub use work::{Job, NodeWork, WorkResult, WorkStage};
+pub use work::{HelperJob, NodeWork, WorkResult, WorkStage};
 
 use super::calendar::Calendar;
-use super::case::{Approval, Cancelled, Case};
+use super::case::{Case, CaseCancellation, PlanApproval};
 use super::fault::FaultKey;
 use super::ids::{CalendarName, CaseId, NodeName, Person, PlanHash};
 use super::record::Record;
-use super::report::Line;
+use super::report::TimelineEntry;
 use super::time::Time;
 use super::wait::Wait;
 
-/// Written by the turns alone. A cluster has at most one that is not over.
+/// A rolling update. Only the turns write it, and a cluster has at most one that is unfinished.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Round {
     pub file: RoundFile,
     pub by: Person,
     pub started_at: Time,
-    /// The person who started it approves its first plan unread.
+    /// The person who started the round approves its first plan in advance.
     pub yes: bool,
-    /// In the order of the work, once it is planned.
+    /// The nodes, in the order of the work once the round is planned.
     pub nodes: Vec<RoundNode>,
-    /// The plan that waits for an approval: the first one, or one with other packages.
+    /// The plan that awaits approval: the first one, or a later one with different packages.
     pub offer: Option<RoundPlan>,
-    /// Who has approved the offer, where the policy wants a second person.
+    /// The first approver of `offer`, if the policy requires two.
     pub first_approver: Option<Person>,
-    pub approved: Option<ApprovedPlan>,
-    /// No further node leaves until a person says so.
-    pub halt: Option<Halt>,
-    /// It ends when the node that is out is back.
-    pub stop: Option<Cancelled>,
+    pub approved: Option<ApprovedRoundPlan>,
+    /// While set, no further node is drained until an operator resumes the round.
+    pub halt: Option<RoundHalt>,
+    /// A request to stop. The round ends once the current node is back in service.
+    pub stop: Option<CaseCancellation>,
     pub end: Option<RoundEnd>,
     pub wait: Option<Wait>,
-    /// Faults that were there when a person let it go on: they do not halt it.
+    /// Faults that existed when an operator resumed the round. They do not halt it.
     pub known_faults: BTreeSet<FaultKey>,
-    /// Its own lines of the journal. Those of its nodes belong to their cases.
-    pub story: Vec<Line>,
+    /// The round's own journal entries. Those about its nodes belong to their cases.
+    #[serde(rename = "story")]
+    pub journal: Vec<TimelineEntry>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ApprovedPlan {
+pub struct ApprovedRoundPlan {
     pub plan: RoundPlan,
-    pub approval: Approval,
+    pub approval: PlanApproval,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Halt {
+pub struct RoundHalt {
     pub why: String,
-    /// Only this node's failure halts it, so `skip` or `again` of that node lets it go on.
+    /// The node whose failure is the only cause of the halt. `skip` or `again` for that node resumes the round.
     pub node: Option<NodeName>,
-    /// The work itself may be the cause, so a node that is out gets no further job either.
+    /// The work itself may be the cause, so no further job is started even on a node that is already drained.
     pub holds_jobs: bool,
 }
 
@@ -79,19 +81,19 @@ pub struct RoundEnd {
 pub enum RoundEnding {
     Finished,
     Stopped,
-    /// Its plan has refusals; nothing was touched.
+    /// The round's plan was refused, and nothing was changed.
     Refused,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RoundNode {
     pub node: NodeName,
-    pub state: NodeStanding,
-    /// `None` until its guests were looked at.
-    pub plan: Option<NodePlan>,
-    /// Oldest first.
+    pub state: RoundNodeState,
+    /// `None` until the node's guests have been read.
+    pub plan: Option<RoundNodePlan>,
+    /// The node's cases in this round, oldest first.
     pub cases: Vec<CaseId>,
-    /// When its guests began to leave.
+    /// When the node's guests began to migrate.
     pub left_at: Option<Time>,
     /// Every member's uptime in seconds when this node was done.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -101,9 +103,9 @@ pub struct RoundNode {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "is")]
-pub enum NodeStanding {
+pub enum RoundNodeState {
     Waiting,
-    /// `watched`: if it goes down from now on, the round halts.
+    /// The work is finished. If `watched` is set and the node goes down, the round halts.
     Done {
         at: Time,
         watched: bool,
@@ -113,10 +115,10 @@ pub enum NodeStanding {
     },
 }
 
-/// What people ask about rounds. `round`: its name.
+/// Operators' requests about rounds. `round` is the round's name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "do")]
-pub enum RoundAsk {
+pub enum RoundRequest {
     Start {
         file: Box<RoundFile>,
         #[serde(default)]
@@ -151,7 +153,7 @@ pub enum RoundAsk {
     },
 }
 
-/// What the configuration says about rounds.
+/// The configuration that applies to rounds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RoundRules {
     /// The key for `pitlane-work` is configured.
@@ -161,13 +163,11 @@ pub struct RoundRules {
 
 impl RoundRules {
     /// # Errors
-    /// The file names a calendar that does not exist.
-    pub fn calendar(&self, file: &RoundFile) -> Result<Option<&Calendar>, String> {
+    /// Fails if the file names a calendar that does not exist.
+    pub fn calendar_for(&self, file: &RoundFile) -> Result<Option<&Calendar>, String> {
         let named = |name: &CalendarName| {
             let found = self.calendars.iter().find(|calendar| calendar.name == *name);
-            found.ok_or_else(|| {
-                format!("there is no calendar {name}; put {name}.calendar.yaml beside the policies")
-            })
+            found.ok_or_else(|| format!("there is no calendar {name}; put {name}.calendar.yaml beside the policies"))
         };
         file.when.as_ref().map(named).transpose()
     }
@@ -178,23 +178,23 @@ impl Round {
         &self.file.round
     }
 
-    /// By its name, or by its key, which tells rounds of one name apart.
-    pub fn is_called(&self, name: &str) -> bool {
+    /// Whether `name` is the round's name or its key, which distinguishes rounds with the same name.
+    pub fn has_name_or_key(&self, name: &str) -> bool {
         self.name() == name || self.key() == name
     }
 
-    /// The newest one.
-    pub fn plan(&self) -> Option<&RoundPlan> {
+    /// The plan that awaits approval, or else the approved one.
+    pub fn latest_plan(&self) -> Option<&RoundPlan> {
         self.offer.as_ref().or(self.approved.as_ref().map(|approved| &approved.plan))
     }
 
-    /// The nodes that are not done, with the one that is at work.
-    pub fn waiting(&self) -> impl Iterator<Item = &RoundNode> {
-        self.nodes.iter().filter(|node| node.state == NodeStanding::Waiting)
+    /// The nodes that are neither done nor skipped, including the one being worked on.
+    pub fn remaining_nodes(&self) -> impl Iterator<Item = &RoundNode> {
+        self.nodes.iter().filter(|node| node.state == RoundNodeState::Waiting)
     }
 
-    /// The case of the node that is at work, or next.
-    pub fn own_case<'c>(&self, open: &'c [Case]) -> Option<&'c Case> {
+    /// The open case of the node that is being worked on or is next.
+    pub fn current_case<'c>(&self, open: &'c [Case]) -> Option<&'c Case> {
         let is_listed = |case: &Case| self.nodes.iter().any(|entry| entry.cases.contains(&case.id));
         open.iter().find(|case| self.end.is_none() && case.work.is_some() && is_listed(case))
     }
@@ -204,7 +204,7 @@ impl Round {
     }
 
     /// When each node was done, earliest first.
-    pub fn done_at(&self) -> Vec<Time> {
+    pub fn completion_times(&self) -> Vec<Time> {
         let mut all: Vec<Time> = self.nodes.iter().filter_map(RoundNode::done_at).collect();
         all.sort();
         all
@@ -214,7 +214,7 @@ impl Round {
 impl RoundNode {
     pub fn done_at(&self) -> Option<Time> {
         match self.state {
-            NodeStanding::Done { at, .. } => Some(at),
+            RoundNodeState::Done { at, .. } => Some(at),
             _ => None,
         }
     }
@@ -227,7 +227,7 @@ impl Record for Round {
         format!("{}-{}", self.name(), self.started_at.strftime("%Y%m%d-%H%M%S"))
     }
 
-    fn pending(&self) -> bool {
+    fn is_pending(&self) -> bool {
         self.end.is_none()
     }
 }

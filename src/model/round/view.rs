@@ -1,31 +1,29 @@
-//! A round as people see it: one line for all, and one for each node.
+//! A round as operators see it: a summary line, and one line per node.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::waiting::{Waiting, is_stuck};
-use super::{
-    NodePlan, NodeStanding, Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundPlan, RoundRules,
-};
+use super::waiting::{RoundBlocker, is_case_stuck};
+use super::{Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundRules};
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, NodeName, PlanHash};
-use crate::plain::one_line;
 use crate::record::Record as _;
-use crate::report::Line;
-use crate::time::{Time, to_the_second};
+use crate::report::TimelineEntry;
+use crate::sanitize::one_line;
+use crate::time::{Time, format_timestamp};
 use crate::wait::Wait;
-use crate::words::{count, list, upper};
+use crate::words::{capitalize_first, format_count, format_list};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RoundView {
-    /// Tells rounds of one name apart.
+    /// Distinguishes rounds with the same name.
     pub id: String,
     pub file: RoundFile,
     pub started_at: Time,
-    /// `december: 3 of 6 done, next window …, over by about …`
+    /// The summary, such as `december: 3 of 6 done, next window …, over by about …`.
     pub line: String,
-    /// `None` where that depends on a person.
+    /// The expected end; `None` if it is unknown, for example because an operator has to act.
     pub over_by: Option<Time>,
     pub end: Option<RoundEnd>,
     pub halted: bool,
@@ -33,54 +31,55 @@ pub struct RoundView {
     pub waits_for: Option<String>,
     pub remedy: Option<String>,
     pub plan: Option<RoundPlan>,
-    /// The plan waits for an approval.
+    /// The hash of the plan that awaits approval.
     pub to_approve: Option<PlanHash>,
     pub nodes: Vec<NodeProgress>,
-    pub story: Vec<Line>,
+    pub story: Vec<TimelineEntry>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProgress {
     pub node: NodeName,
-    /// `waits`, `draining`, `working`, `soaking`, `returning`, `stuck`, `done`, `skipped`, or `left` by a round that ended early.
+    /// One of `waits`, `draining`, `working`, `soaking`, `returning`, `stuck`, `done`, `skipped`, or `left` if the
+    /// round ended before this node.
     pub state: String,
     pub text: String,
     pub case: Option<CaseId>,
-    /// The end of the output of a job that failed.
+    /// The last output lines of a failed job.
     pub lines: Vec<String>,
 }
 
 impl RoundView {
-    /// `cases`: the open ones.
-    pub fn of(round: &Round, cases: &[Case], rules: &RoundRules, now: Time) -> Self {
+    /// `cases` holds the open cases.
+    pub fn from_round(round: &Round, cases: &[Case], rules: &RoundRules, now: Time) -> Self {
         let runs = round.end.is_none();
-        let case = round.own_case(cases);
-        let Waiting { what, remedy, needs_a_person } = Waiting::of(round, case, cases);
-        // Planned work ends by itself, and a first plan is forecast as if it were approved now.
+        let case = round.current_case(cases);
+        let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, cases);
+        // Scheduled work ends by itself, and a first plan is forecast as if it were approved now.
         let has_an_end = match round.wait {
             Some(Wait::PlannedWorkFirst { .. }) => true,
             Some(Wait::RoundApproval { .. }) => round.approved.is_none(),
             _ => !needs_a_person,
         };
-        let known = round.plan().is_some() && round.stop.is_none() && has_an_end;
-        let calendar = rules.calendar(&round.file).ok().filter(|_| runs && known);
-        let over_by = calendar.and_then(|calendar| round.over_by(calendar, cases, now));
-        let progress = |node: &RoundNode| progress(node, case.filter(|case| case.node == node.node), runs);
+        let known = round.latest_plan().is_some() && round.stop.is_none() && has_an_end;
+        let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
+        let over_by = calendar.and_then(|calendar| round.expected_end(calendar, cases, now));
+        let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
         Self {
             id: round.key(),
             file: round.file.clone(),
             started_at: round.started_at,
-            line: line(round, needs_a_person, over_by),
+            line: summary_line(round, needs_a_person, over_by),
             over_by,
             end: round.end.clone(),
             halted: round.halt.is_some(),
             needs_a_person,
             waits_for: what,
             remedy,
-            plan: round.plan().cloned(),
-            to_approve: round.offer.as_ref().filter(|_| runs).map(|plan| plan.hash(&round.file)),
+            plan: round.latest_plan().cloned(),
+            to_approve: round.offer.as_ref().filter(|_| runs).map(|plan| plan.approval_hash(&round.file)),
             nodes: round.nodes.iter().map(progress).collect(),
-            story: round.story.clone(),
+            story: round.journal.clone(),
         }
     }
 
@@ -89,22 +88,22 @@ impl RoundView {
     }
 }
 
-fn line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
-    let (done, all) = (round.done_at().len(), round.nodes.len());
-    let skipped = all - done - round.waiting().count();
+fn summary_line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
+    let (done, all) = (round.completion_times().len(), round.nodes.len());
+    let skipped = all - done - round.remaining_nodes().count();
     let state = match (round.end.as_ref().map(|end| end.how), &round.wait) {
         (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was touched", round.name()),
         (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
         (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
         _ if round.stop.is_some() => Some("stops after this node".to_owned()),
         _ if round.halt.is_some() => Some("halted".to_owned()),
-        _ if round.plan().is_none() => Some("is being planned".to_owned()),
+        _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
         (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
         (_, Some(Wait::OutsideWindow { shut })) => {
-            shut.opens.as_ref().map(|opens| format!("next window {}", to_the_second(opens.at)))
+            shut.opens.as_ref().map(|opens| format!("next window {}", format_timestamp(opens.at)))
         }
         (_, Some(Wait::PlannedWorkFirst { node, begins, .. })) => {
-            Some(format!("needs a person or waits for the work on {node} at {}", to_the_second(*begins)))
+            Some(format!("needs a person or waits for the work on {node} at {}", format_timestamp(*begins)))
         }
         (_, Some(Wait::OtherCaseFirst { case, node })) if !needs_a_person => {
             Some(format!("waits for case {case} of {node}"))
@@ -115,25 +114,25 @@ fn line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
         Some(format!("{}: {done} of {all} done", round.name())),
         (skipped > 0).then(|| format!("{skipped} skipped")),
         state,
-        over_by.map(|at| format!("over by about {}", to_the_second(at))),
+        over_by.map(|at| format!("over by about {}", format_timestamp(at))),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-fn progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> NodeProgress {
+fn node_progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> NodeProgress {
     let result = case.and_then(|case| case.work.as_ref()).map_or(&node.result, |work| &work.result);
     let wait = case.and_then(|case| case.wait.as_ref()).map(Wait::to_string).unwrap_or_default();
     let (state, text) = match (case.map(|case| &case.phase), &node.state) {
         (Some(Phase::Confirming { .. } | Phase::Preparing { .. }), _) => ("waits", wait),
-        _ if case.is_some_and(is_stuck) => ("stuck", wait),
+        _ if case.is_some_and(is_case_stuck) => ("stuck", wait),
         (Some(Phase::Draining { .. }), _) => ("draining", wait),
-        (Some(Phase::Proving { .. }), _) => ("soaking", format!("{}; {wait}", result.in_words())),
+        (Some(Phase::Proving { .. }), _) => ("soaking", format!("{}; {wait}", result.describe_result())),
         (Some(Phase::GivingBack { .. }), _) => ("returning", wait),
         (Some(_), _) => ("working", wait),
-        (None, NodeStanding::Done { .. }) => ("done", result.in_words()),
-        (None, NodeStanding::Skipped { why }) => ("skipped", why.clone()),
-        (None, NodeStanding::Waiting) => {
-            let text = result.failure.clone().or_else(|| node.plan.as_ref().map(NodePlan::in_words));
+        (None, RoundNodeState::Done { .. }) => ("done", result.describe_result()),
+        (None, RoundNodeState::Skipped { why }) => ("skipped", why.clone()),
+        (None, RoundNodeState::Waiting) => {
+            let text = result.failure.clone().or_else(|| node.plan.as_ref().map(RoundNodePlan::describe_work));
             (if round_runs { "waits" } else { "left" }, text.unwrap_or_default())
         }
     };
@@ -141,7 +140,7 @@ fn progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> NodeProg
     NodeProgress { node: node.node.clone(), state, text, case, lines }
 }
 
-/// With the plan while that is to be read.
+/// Includes the plan while it awaits approval or if it was refused.
 impl fmt::Display for RoundView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}", self.line)?;
@@ -160,16 +159,16 @@ impl fmt::Display for RoundView {
 
 fn write_plan(f: &mut fmt::Formatter<'_>, plan: &RoundPlan) -> fmt::Result {
     if !plan.packages.is_empty() {
-        writeln!(f, "{}:", count(plan.packages.len(), "package"))?;
+        writeln!(f, "{}:", format_count(plan.packages.len(), "package"))?;
     }
     for (name, version) in &plan.packages {
         writeln!(f, "  {}", one_line(&format!("{name} {version}")))?;
     }
     if !plan.removals.is_empty() {
-        writeln!(f, "Removed: {}.", one_line(&list(&plan.removals)))?;
+        writeln!(f, "Removed: {}.", one_line(&format_list(&plan.removals)))?;
     }
     plan.script.iter().try_for_each(|hash| writeln!(f, "The script has the SHA-256 {}.", one_line(hash)))?;
-    writeln!(f, "{}.", upper(&plan.downtime.in_words()))?;
+    writeln!(f, "{}.", capitalize_first(&plan.downtime.describe_downtime()))?;
     plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", one_line(text)))?;
     plan.refusals.iter().try_for_each(|text| writeln!(f, "Refused: {}.", one_line(text)))
 }

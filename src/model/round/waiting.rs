@@ -1,26 +1,25 @@
-//! What a round waits for, and who has to act. It may be its own case that waits, or a case that goes first.
+//! What a round is waiting for, and who has to act. The cause may be its own case or another case that goes first.
 
 use super::Round;
 use crate::case::Case;
 use crate::ids::NodeName;
 use crate::wait::Wait;
-use crate::words::list;
+use crate::words::format_list;
 
 #[derive(Default)]
-pub(super) struct Waiting {
+pub(super) struct RoundBlocker {
     pub what: Option<String>,
-    /// `None`: it goes on by itself.
+    /// What to do; `None` if the round continues by itself.
     pub remedy: Option<String>,
-    /// The work of another case's technician does not count.
+    /// An operator has to act. A technician who works on another case does not count.
     pub needs_a_person: bool,
 }
 
-impl Waiting {
-    /// `own`: the round's case, which is one of `cases`.
-    pub fn of(round: &Round, own: Option<&Case>, cases: &[Case]) -> Self {
-        if let Some(case) = own.filter(|case| is_stuck(case)) {
-            let (what, remedy) =
-                case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for(case.id))).unzip();
+impl RoundBlocker {
+    /// `own` is the round's current case, which is also in `cases`.
+    pub fn for_round(round: &Round, own: Option<&Case>, cases: &[Case]) -> Self {
+        if let Some(case) = own.filter(|case| is_case_stuck(case)) {
+            let (what, remedy) = case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for(case.id))).unzip();
             return Self { what, remedy, needs_a_person: true };
         }
         let Some(wait) = &round.wait else {
@@ -32,11 +31,11 @@ impl Waiting {
         {
             return Self { what: behind.what.map(|what| format!("{wait}: {what}")), ..behind };
         }
-        let needs_a_person = wait.calls_for_a_person();
+        let needs_a_person = wait.needs_operator_action();
         Self { what: Some(wait.to_string()), remedy: needs_a_person.then(|| wait.remedy()), needs_a_person }
     }
 
-    /// `None`: the case closes by itself.
+    /// What blocks `case`; `None` if it will close by itself.
     fn for_case(case: &Case, cases: &[Case]) -> Option<Self> {
         let wait = case.wait.as_ref()?;
         let (what, id) = (Some(wait.to_string()), case.id);
@@ -45,9 +44,7 @@ impl Waiting {
                 let remedy = format!("{}; or pitlane abort {id} --reason WHY", wait.remedy());
                 Some(Self { what, remedy: Some(remedy), needs_a_person: true })
             }
-            _ if case.needs_a_person() => {
-                Some(Self { what, remedy: Some(wait.remedy_for(id)), needs_a_person: true })
-            }
+            _ if case.needs_a_person() => Some(Self { what, remedy: Some(wait.remedy_for(id)), needs_a_person: true }),
             Wait::Technician | Wait::DisksWithTechnician { .. } => {
                 Some(Self { what, remedy: Some(wait.remedy_for(id)), needs_a_person: false })
             }
@@ -55,37 +52,34 @@ impl Waiting {
         }
     }
 
-    /// The case waits for another node, whose own case may need somebody.
+    /// What blocks the cases of the other nodes for which `case` is waiting.
     fn for_nodes_that_are_out(case: &Case, cases: &[Case]) -> Option<Self> {
-        let out = nodes_out(case);
-        let mut holders =
-            cases.iter().filter(|other| out.contains(&&other.node) && nodes_out(other).is_empty());
+        let out = awaited_nodes(case);
+        let mut holders = cases.iter().filter(|other| out.contains(&&other.node) && awaited_nodes(other).is_empty());
         Self::for_lost_nodes(case, cases).or_else(|| {
-            let (holder, behind) =
-                holders.find_map(|holder| Some((holder, Self::for_case(holder, cases)?)))?;
+            let (holder, behind) = holders.find_map(|holder| Some((holder, Self::for_case(holder, cases)?)))?;
             Some(Self { what: behind.what.map(|what| format!("{} is out: {what}", holder.node)), ..behind })
         })
     }
 
-    /// The case waits for nodes that are out, and that no case will bring back.
+    /// The blocker if `case` waits for nodes that are out and that no case will bring back.
     fn for_lost_nodes(case: &Case, cases: &[Case]) -> Option<Self> {
-        let is_held =
-            |node: &NodeName| cases.iter().any(|other| &other.node == node && other.holds_the_node());
-        let lost: Vec<&NodeName> = nodes_out(case).into_iter().filter(|node| !is_held(node)).collect();
+        let is_held = |node: &NodeName| cases.iter().any(|other| &other.node == node && other.is_holding_node());
+        let lost: Vec<&NodeName> = awaited_nodes(case).into_iter().filter(|node| !is_held(node)).collect();
         (!lost.is_empty()).then(|| Self {
             what: case.wait.as_ref().map(Wait::to_string),
-            remedy: Some(format!("bring {} back into service; no case of pitlane does", list(lost))),
+            remedy: Some(format!("bring {} back into service; no case of pitlane does", format_list(lost))),
             needs_a_person: true,
         })
     }
 }
 
-/// Also where a failed proof has given the node to a technician.
-pub(super) fn is_stuck(case: &Case) -> bool {
+/// Whether the case needs a person, including a technician after a failed proof.
+pub(super) fn is_case_stuck(case: &Case) -> bool {
     case.needs_a_person() || case.wait == Some(Wait::Technician)
 }
 
-fn nodes_out(case: &Case) -> Vec<&NodeName> {
+fn awaited_nodes(case: &Case) -> Vec<&NodeName> {
     let reasons = match &case.wait {
         Some(Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) => reasons.as_slice(),
         other => other.as_slice(),

@@ -4,34 +4,34 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::file::{Reboot, Work};
+use super::file::{RebootMode, RoundWork};
 use crate::ids::NodeName;
-use crate::observed::software::Packages;
+use crate::observed::software::PackageVersions;
 use crate::time::{Period, Time};
-use crate::words::count;
+use crate::words::format_count;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeWork {
     /// The round's name.
     pub round: String,
-    pub work: Work,
+    pub work: RoundWork,
     pub script: Option<String>,
-    pub reboot: Reboot,
+    pub reboot: RebootMode,
     pub soak: Period,
     pub back_within: Period,
-    /// Part of each job's id. Only a person raises it, so nothing runs twice by itself.
+    /// Part of each job's ID. Only an operator increases it, so no job runs twice automatically.
     pub attempt: u32,
     pub stage: WorkStage,
     /// When the stage began.
     pub since: Time,
-    /// Before the work.
+    /// The kernel that was running before the work.
     pub old_kernel: String,
     pub bridges: BTreeSet<String>,
-    /// Nodes that have the round's QEMU.
+    /// The nodes that already have the round's QEMU version.
     pub newer: BTreeSet<NodeName>,
-    /// Since when the node does not answer.
+    /// Since when the node has not answered.
     pub silent_since: Option<Time>,
-    /// A person was called because the node is late.
+    /// An operator was paged because the node is overdue.
     pub reported: bool,
     pub result: WorkResult,
 }
@@ -40,73 +40,74 @@ pub struct NodeWork {
 #[serde(rename_all = "kebab-case", tag = "stage")]
 pub enum WorkStage {
     NotBegun,
-    /// An upgrade or a script was asked for.
+    /// An upgrade or a script was requested.
     Running {
-        job: Job,
-        installs: Packages,
+        job: HelperJob,
+        installs: PackageVersions,
     },
-    /// The next look tells whether a reboot is due.
+    /// The job has ended. The next observation shows whether a reboot is needed.
     Installed,
-    /// `kernel`: the one that it has to come back with.
+    /// The node is rebooting and must come back with `kernel`.
     Rebooting {
         boot_id: String,
         kernel: Option<String>,
     },
-    /// It is up. Its bridges have to be up, too.
+    /// The node is up again, and its bridges still have to come up.
     Back,
-    /// It stays empty until a person says `again` or `skip`.
+    /// The node stays empty until an operator runs `again` or `skip`.
     Failed {
         why: String,
         at_reboot: bool,
     },
-    /// The usual proof follows. If that fails, a technician gets a work order.
+    /// The work is finished and the usual proof follows. If that fails, a technician gets a work order.
     Over,
 }
 
-/// What the helper starts on a node. The node refuses it if the hash is not that of its upgrade or its script.
+/// A job that the helper starts on a node. The node refuses it if the hash does not match its pending upgrade or its
+/// script.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "job")]
-pub enum Job {
+pub enum HelperJob {
     Upgrade { hash: String },
     Script { name: String, hash: String },
     Reboot,
 }
 
-/// What was done on a node, over all its cases in the round.
+/// What was done on a node, across all its cases in the round.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkResult {
-    /// The upgrade or the script ended well.
+    /// The upgrade or the script succeeded.
     pub job_done: bool,
-    /// When the reboot after it was asked for, once that has happened.
+    /// When the reboot after the job was requested. It is set once the reboot has happened.
     pub rebooted_at: Option<Time>,
-    /// Its packages of QEMU, as last seen whole.
-    pub hypervisor: Packages,
-    pub installed: Packages,
-    /// The one that runs after the work.
+    /// The versions of the node's QEMU packages, as last seen fully installed.
+    pub hypervisor: PackageVersions,
+    pub installed: PackageVersions,
+    /// The kernel that runs after the work.
     pub kernel: Option<String>,
-    /// From the reboot until it was seen again.
+    /// The time from the reboot until the node was seen again.
     pub back_after: Option<Period>,
-    /// What went wrong last, and the end of that job's output.
+    /// The most recent failure. `lines` holds the end of that job's output.
     pub failure: Option<String>,
     pub lines: Vec<String>,
 }
 
 impl NodeWork {
-    /// A running guest would meet older packages there.
-    pub fn is_older(&self, to: &NodeName, from: &NodeName) -> bool {
+    /// Whether `to` has an older QEMU than `from`, so that a live migration would be a downgrade.
+    pub fn is_downgrade(&self, to: &NodeName, from: &NodeName) -> bool {
         self.newer.contains(from) && !self.newer.contains(to)
     }
 
-    /// It waits for a person, who may have to switch the machine off.
+    /// Whether the work waits for an operator, who may have to switch the machine off.
     pub fn is_stuck(&self) -> bool {
         matches!(self.stage, WorkStage::Failed { .. }) || self.reported
     }
 
-    /// After the node's name: `pve1 reboots`.
-    pub fn doing(&self) -> String {
+    /// The node's current activity as a phrase that follows its name: "pve1 reboots".
+    pub fn describe_activity(&self) -> String {
         match &self.stage {
-            WorkStage::Running { job: Job::Script { name, .. }, .. } => format!("runs the script {name}"),
-            WorkStage::Running { installs, .. } => format!("installs {}", count(installs.len(), "package")),
+            WorkStage::Running { job: HelperJob::Script { name, .. }, .. } => format!("runs the script {name}"),
+            WorkStage::Running { installs, .. } => format!("installs {}", format_count(installs.len(), "package")),
             WorkStage::Rebooting { .. } => "reboots".to_owned(),
             WorkStage::NotBegun => "is about to begin its work".to_owned(),
             WorkStage::Installed | WorkStage::Back | WorkStage::Over => "is checked".to_owned(),
@@ -115,7 +116,7 @@ impl NodeWork {
     }
 }
 
-impl Job {
+impl HelperJob {
     pub fn name(&self) -> &'static str {
         match self {
             Self::Upgrade { .. } => "upgrade",
@@ -126,10 +127,10 @@ impl Job {
 }
 
 impl WorkResult {
-    /// `12 packages, kernel 7.0.14-2-pve, back after 4m12s`
-    pub fn in_words(&self) -> String {
+    /// For example: `12 packages, kernel 7.0.14-2-pve, back after 4m12s`.
+    pub fn describe_result(&self) -> String {
         let parts = [
-            (!self.installed.is_empty()).then(|| count(self.installed.len(), "package")),
+            (!self.installed.is_empty()).then(|| format_count(self.installed.len(), "package")),
             self.kernel.as_ref().map(|kernel| format!("kernel {kernel}")),
             Some(self.back_after.map_or_else(|| "no reboot".to_owned(), |took| format!("back after {took}"))),
         ];

@@ -1,17 +1,18 @@
-//! A policy: which alerts it takes, when it believes them, what it does, and what proves that the work was good.
+//! A policy defines which alerts it handles, when they count as confirmed, what pitlane does, and what proves the
+//! repair.
 
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Mode;
+use super::AutomationMode;
 use crate::calendar::Calendar;
-use crate::customers::ByEffect;
+use crate::customers::EffectRules;
 use crate::ids::{CalendarName, PolicyName};
 use crate::labels::LabelName;
-use crate::matcher::{Labels, Matcher};
-use crate::notice::Recipients;
+use crate::matcher::{LabelMatcher, Labels};
+use crate::notice::NoticeRecipients;
 use crate::time::Period;
 
 /// One file in `policies/`: which alerts, how sure, what then, and what counts as repaired.
@@ -25,50 +26,51 @@ pub struct Policy {
     /// Matchers in Alertmanager's syntax, all must fit. An empty list: no alert ever fits.
     #[serde(alias = "match")]
     #[schemars(rename = "match")]
-    pub matchers: Vec<Matcher>,
+    pub matchers: Vec<LabelMatcher>,
     /// Further lists of matchers: an alert is taken if all of `match` fit, or all of one of these.
     #[serde(default, alias = "or_match")]
     #[schemars(rename = "or_match")]
-    pub or_matchers: Vec<Vec<Matcher>>,
+    pub or_matchers: Vec<Vec<LabelMatcher>>,
     /// The alarm class of the faults it makes; the policy's name if not given.
     #[schemars(with = "Option<PolicyName>")]
     pub class: String,
     /// Labels that may name the broken part; the first that is there wins.
-    #[serde(default = "component_labels")]
+    #[serde(default = "default_component_labels")]
     #[schemars(with = "Vec<LabelName>")]
     pub component_labels: Vec<String>,
-    pub confirm: Confirm,
-    pub respond: Respond,
+    pub confirm: ConfirmRule,
+    pub respond: ResponseRule,
     /// Needed where the answer is a drain or a service in place.
     #[schemars(with = "Option<WorkOrderText>")]
     pub work_order: WorkOrderText,
     /// Needed where the answer is a drain or a service in place.
-    #[schemars(with = "Option<Prove>")]
-    pub prove: Prove,
+    #[schemars(with = "Option<ProofRule>")]
+    pub prove: ProofRule,
     /// Where the truth about the part can be read, whatever the alerts say.
     pub sensor: Option<SensorQuery>,
     /// When a part that comes back is to be replaced instead of served.
     #[serde(default)]
-    pub memory: Memory,
+    pub memory: RecurrenceRule,
     /// Who is told, where that differs from the configuration's `notify`.
     #[serde(default)]
-    pub notify: Recipients,
+    pub notify: NoticeRecipients,
     /// So many nodes with this class at once are a room or a feed: one page, and none is drained for it.
     #[serde(default)]
-    pub correlate: Option<Correlate>,
+    pub correlate: Option<CorrelationRule>,
     /// When customers get letters and what their silence means, where that differs from the configuration's `customers.effects`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub customers: Option<ByEffect>,
+    pub customers: Option<EffectRules>,
 }
 
-fn component_labels() -> Vec<String> {
+fn default_component_labels() -> Vec<String> {
     ["component", "name", "sensor"].map(str::to_owned).to_vec()
 }
 
 /// A part that fails so many times within the window, and was served in between, is not served again but replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Memory {
+#[schemars(rename = "Memory")]
+pub struct RecurrenceRule {
     /// This time included.
     #[schemars(range(min = 2))]
     pub returns: u32,
@@ -77,8 +79,8 @@ pub struct Memory {
     pub within: Period,
 }
 
-impl Default for Memory {
-    /// Cleaned twice within a quarter, and failing again: the dust is not what is wrong with it.
+impl Default for RecurrenceRule {
+    /// A part that fails again after two repairs within a quarter has a real defect.
     fn default() -> Self {
         Self { returns: 3, within: Period::hours(90 * 24) }
     }
@@ -87,7 +89,8 @@ impl Default for Memory {
 /// So many nodes with this class within so short a time are a room or a feed, not so many broken parts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Correlate {
+#[schemars(rename = "Correlate")]
+pub struct CorrelationRule {
     /// So many nodes …
     #[schemars(range(min = 2))]
     pub nodes: u32,
@@ -95,13 +98,14 @@ pub struct Correlate {
     pub within: Period,
     /// `cluster`: one room. `domain`: one failure domain of `budgets.domains`, such as one feed.
     #[serde(default)]
-    pub scope: Scope,
+    pub scope: CorrelationScope,
 }
 
 /// Whose nodes are counted together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Scope {
+#[schemars(rename = "Scope")]
+pub enum CorrelationScope {
     /// All of the cluster: one room.
     #[default]
     Cluster,
@@ -110,25 +114,27 @@ pub enum Scope {
 }
 
 impl Policy {
-    /// Grafana's alert about a query that it could not run bears the labels of the rule, and says nothing about the part.
-    pub fn wants(&self, labels: &Labels) -> bool {
-        if no_reading(labels) {
+    /// Whether the policy handles an alert. Grafana's alerts about failed queries never match: they carry the rule's
+    /// labels but say nothing about the part.
+    pub fn matches_alert(&self, labels: &Labels) -> bool {
+        if is_datasource_error(labels) {
             return false;
         }
-        let fits = |all: &Vec<Matcher>| !all.is_empty() && all.iter().all(|m| m.matches(labels));
+        let fits = |all: &Vec<LabelMatcher>| !all.is_empty() && all.iter().all(|m| m.matches(labels));
         fits(&self.matchers) || self.or_matchers.iter().any(fits)
     }
 }
 
-/// It says that its rule could not be evaluated.
-pub fn no_reading(labels: &Labels) -> bool {
+/// Whether the alert only reports that Grafana could not evaluate its rule.
+pub fn is_datasource_error(labels: &Labels) -> bool {
     matches!(labels.get("alertname"), Some("DatasourceError" | "DatasourceNoData"))
 }
 
 /// When an alert is believed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Confirm {
+#[schemars(rename = "Confirm")]
+pub struct ConfirmRule {
     /// Firing without a break for so long …
     pub steady_for: Period,
     /// … or that many episodes …
@@ -143,17 +149,18 @@ pub struct Confirm {
 /// What a confirmed fault leads to, and how.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Respond {
-    pub action: Response,
+#[schemars(rename = "Respond")]
+pub struct ResponseRule {
+    pub action: FaultResponse,
     #[serde(default)]
-    pub mode: Mode,
+    pub mode: AutomationMode,
     /// The calendar in whose windows work may begin; at any hour if not given. What has begun goes on outside of them, and
     /// nothing that gives back waits for them.
     #[serde(default)]
     #[schemars(with = "Option<CalendarName>")]
     pub when: Option<Calendar>,
     /// How long the node may be out before people are told.
-    #[serde(default = "time_box")]
+    #[serde(default = "default_time_box")]
     pub time_box: Period,
     /// What happens at the latest moment from which everything is home within the time box: `tell` (people are told), or
     /// `back_out` (before the hand-over the drain is called off; after it a person is called and chooses).
@@ -185,14 +192,15 @@ pub struct Respond {
     pub hookscripts_everywhere: bool,
 }
 
-fn time_box() -> Period {
+fn default_time_box() -> Period {
     Period::hours(4)
 }
 
 /// What a confirmed fault leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Response {
+#[schemars(rename = "Response")]
+pub enum FaultResponse {
     /// Take the node off the track.
     Drain,
     /// Serve the part while the node works on: its guests stay, Ceph is told to wait.
@@ -203,14 +211,14 @@ pub enum Response {
     Record,
 }
 
-impl Response {
-    /// A confirmed fault opens a case of the node, or joins the open one.
-    pub fn opens_a_case(self) -> bool {
+impl FaultResponse {
+    /// Whether a confirmed fault opens a case for its node, or joins the open one.
+    pub fn needs_case(self) -> bool {
         matches!(self, Self::Drain | Self::InPlace)
     }
 }
 
-impl fmt::Display for Response {
+impl fmt::Display for FaultResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Drain => "drain",
@@ -270,7 +278,8 @@ pub struct WorkOrderText {
 /// What must be good, and for how long, before the node is believed to be repaired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
-pub struct Prove {
+#[schemars(rename = "Prove")]
+pub struct ProofRule {
     /// Not shorter than `confirm.within`: what flaps must have had time to flap.
     pub soak: Period,
     #[schemars(length(min = 1))]
@@ -317,32 +326,34 @@ pub struct SensorQuery {
     /// Prometheus expressions, one or a list; each sample 1 (good) or 0 (bad), and none where this witness does not see the
     /// part. `{{ node }}` and `{{ component }}` are filled in. Not given: the usual ones of the policy's class.
     #[serde(deserialize_with = "one_or_many")]
-    #[schemars(with = "Option<Queries>")]
+    #[schemars(with = "Option<OneOrManyQueries>")]
     pub promql: Vec<String>,
     /// Ask the machine's own controller, too, where one is configured for the node.
     #[serde(default)]
-    #[schemars(default = "yes")]
+    #[schemars(default = "default_true")]
     pub bmc: bool,
 }
 
-/// Where a policy says nothing. Reports of older versions did not ask the controller.
-fn yes() -> bool {
+/// The schema's default for `bmc`, which applies if a policy omits it. Bug reports of older versions deserialize to
+/// `false`.
+fn default_true() -> bool {
     true
 }
 
 /// One expression, or several.
 #[derive(Deserialize, JsonSchema)]
 #[serde(untagged)]
-enum Queries {
+#[schemars(rename = "Queries")]
+enum OneOrManyQueries {
     One(String),
     Several(Vec<String>),
 }
 
-/// Reports of older versions have one expression.
+/// Also accepts a single expression, as found in bug reports of older versions.
 fn one_or_many<'de, D: serde::Deserializer<'de>>(d: D) -> Result<Vec<String>, D::Error> {
-    Ok(match Queries::deserialize(d)? {
-        Queries::One(one) => vec![one],
-        Queries::Several(many) => many,
+    Ok(match OneOrManyQueries::deserialize(d)? {
+        OneOrManyQueries::One(one) => vec![one],
+        OneOrManyQueries::Several(many) => many,
     })
 }
 

@@ -17,12 +17,12 @@ macro_rules! alarms {
         says("quiet, but nobody has seen that it is good: {why}")
         help("look at the part; pitlane abort CASE --reason WHY if it is well");
     ManyAlarm { nodes: BTreeSet<NodeName>, max: u32 }
-        says("{} alarm at once (more than {max}): looks like a room, a feed or a rule", words::list(nodes))
+        says("{} alarm at once (more than {max}): looks like a room, a feed or a rule", words::format_list(nodes))
         help("look at the room, the feed and the alert rule");
     /// One class on many nodes at once: a room or a feed.
     Correlated { class: String, nodes: BTreeSet<NodeName> }
         about("{class}")
-        says("{class} on {} at once: looks like a room or a feed, so none is drained", words::list(nodes))
+        says("{class} on {} at once: looks like a room or a feed, so none is drained", words::format_list(nodes))
         help("look at the room, the feed and the alert rule; a person may still drain");
     SecondFailure { what: String, of: Option<Second> }
         about("{what}")

@@ -32,13 +32,13 @@ macro_rules! approval {
         help("put policies/{policy}.yaml back");
     Approval { hash: PlanHash }
         about("{hash}")
-        says("a person has to approve plan {}", hash.short())
-        help("pitlane approve CASE --plan {}", hash.short());
+        says("a person has to approve plan {}", hash.short_form())
+        help("pitlane approve CASE --plan {}", hash.short_form());
     /// `besides`: those who may not be the second.
     SecondPerson { hash: PlanHash, besides: BTreeSet<Person> }
         about("{hash}")
-        says("a second person, other than {}, has to approve plan {}", words::list(besides), hash.short())
-        help("somebody other than {}: pitlane approve CASE --plan {}", words::list(besides), hash.short());
+        says("a second person, other than {}, has to approve plan {}", words::format_list(besides), hash.short_form())
+        help("somebody other than {}: pitlane approve CASE --plan {}", words::format_list(besides), hash.short_form());
     OutsideApproval { guest: GuestId }
         about("{guest}")
         says("moving guest {guest} is not part of what was approved")

@@ -12,9 +12,9 @@ macro_rules! ceph {
     CephHealth { code: String, summary: String }
         about("{code}")
         says("Ceph reports {code}: {summary}")
-        help("{}", ceph_codes::advice(code));
+        help("{}", ceph_codes::health_code_advice(code));
     CephMixedVersions { versions: BTreeSet<String> }
-        says("Ceph's OSDs run {}: an upgrade is under way", words::list(versions))
+        says("Ceph's OSDs run {}: an upgrade is under way", words::format_list(versions))
         help("finish the upgrade first: ceph versions");
     PgsUnclean { states: String }
         says("placement groups are not clean: {states}")
@@ -29,23 +29,23 @@ macro_rules! ceph {
         says("Ceph's active manager {mgr} is still on the node");
     NoStandbyMds { filesystems: BTreeSet<String> }
         about("{filesystems:?}")
-        says("no metadata server stands by on another node for {}", words::list(filesystems))
+        says("no metadata server stands by on another node for {}", words::format_list(filesystems))
         help("add a metadata server on another node (pveceph mds create)");
 
     HostUnknown { node: NodeName }
         says("no CRUSH host can be matched to {node}")
         help("check ceph osd tree and the OSDs' hostname");
     HostSplit { node: NodeName, hosts: Vec<HostName> }
-        says("the OSDs of {node} stand in several CRUSH hosts ({})", words::list(hosts))
+        says("the OSDs of {node} stand in several CRUSH hosts ({})", words::format_list(hosts))
         help("put them into one host bucket: ceph osd crush move osd.ID host={node}; device classes tell disks apart");
     OsdsDown { osds: Vec<OsdId> }
         about("{osds:?}")
-        says("{} down or out", words::osds_are(osds))
+        says("{} down or out", words::format_osds_with_verb(osds))
         help("bring them back first");
     /// Down and out, and every placement group is clean without them.
     OsdsDead { osds: Vec<OsdId> }
         about("{osds:?}")
-        says("{} dead and out, and Ceph has healed without {}", words::osds_are(osds), words::them(osds))
+        says("{} dead and out, and Ceph has healed without {}", words::format_osds_with_verb(osds), words::it_or_them(osds))
         help("nothing for this drain; replace the disks, or take the OSDs out of the cluster");
     NotOkToStop { host: HostName, bad_pgs: u64 }
         says("stopping all OSDs of {host} together would stop {bad_pgs} placement groups")
@@ -100,11 +100,11 @@ macro_rules! ceph {
         help("correct the alert's node label, or the OSD's host in CRUSH");
     DisksNeeded { osds: Vec<OsdId>, bad_pgs: u64 }
         about("{osds:?}")
-        says("taking out {} would stop {bad_pgs} placement groups", words::osds(osds))
+        says("taking out {} would stop {bad_pgs} placement groups", words::format_osd_ids(osds))
         help("wait for recovery, or give the pool more copies");
     OsdMissing { osds: Vec<OsdId> }
         about("{osds:?}")
-        says("{} not up and in, and no new one has come in its place", words::osds_are(osds))
+        says("{} not up and in, and no new one has come in its place", words::format_osds_with_verb(osds))
         help("bring it up, or make a new OSD on the new disk; ceph osd tree");
     ServedInPlace { node: NodeName }
         says("only disks are being served; {node} works on with its guests aboard and must not be switched off")

@@ -35,9 +35,9 @@ macro_rules! guests {
         about("{guest}")
         says(
             "guest {guest} is locked ({lock}), and no task runs that would unlock it{}",
-            since.map_or_else(String::new, |since| format!(" (the last one ended {})", to_the_second(since)))
+            since.map_or_else(String::new, |since| format!(" (the last one ended {})", format_timestamp(since)))
         )
-        help("when nobody works on it: {} unlock {guest}, as root on {node}; then pitlane goes on", kind.program());
+        help("when nobody works on it: {} unlock {guest}, as root on {node}; then pitlane goes on", kind.cli_command());
     /// Its migration broke off at the last moment: it runs nowhere, and Proxmox keeps it locked.
     GuestFrozen { guest: GuestId, node: NodeName }
         about("{guest}")
@@ -47,7 +47,7 @@ macro_rules! guests {
     GuestDown { guest: GuestId, kind: GuestKind, node: NodeName, why: String }
         about("{guest}")
         says("guest {guest} ran before and is off on {node}: {why}")
-        help("mend the cause, then {} start {guest}, as root on {node}; or pitlane retry CASE {guest}", kind.program());
+        help("mend the cause, then {} start {guest}, as root on {node}; or pitlane retry CASE {guest}", kind.cli_command());
     BackupRunning { node: NodeName }
         about("{node}")
         says("a backup runs on {node}")
@@ -58,7 +58,7 @@ macro_rules! guests {
         help("wait until it is done");
     /// Guests elsewhere, not moved by pitlane.
     ForeignMoves { guests: Vec<GuestId> }
-        says("somebody else moves {} on other nodes", words::guests(guests))
+        says("somebody else moves {} on other nodes", words::format_guest_ids(guests))
         help("wait until they are done; if no task runs, a lock was left behind: qm unlock ID as root");
     MovedHere { guest: GuestId, node: NodeName }
         about("{guest}")
@@ -75,7 +75,7 @@ macro_rules! guests {
     /// On storage that the nodes do not share, and our rights do not show whether others have it.
     HookscriptNeeded { script: String, guests: Vec<GuestId> }
         about("{script}/{guests:?}")
-        says("the hook script {script} must be on every node: where it is missing, {} cannot start", words::guests(guests))
+        says("the hook script {script} must be on every node: where it is missing, {} cannot start", words::format_guest_ids(guests))
         help("see that each node has it, or put it on shared storage; hookscripts_everywhere: true in the policy says that they have it");
     UnlikeProcessor { guest: GuestId, node: NodeName, why: String }
         about("{guest}/{node}")
@@ -85,20 +85,20 @@ macro_rules! guests {
         about("{guests:?}")
         says(
             "{} with cpu: host will run on another model of processor, which has all features of this one",
-            words::guests(guests)
+            words::format_guest_ids(guests)
         )
         help("know the risk, or give them a named processor model (qm set ID --cpu)");
     /// `node`: their home.
     HomeIsOlder { node: NodeName, guests: Vec<GuestId> }
         about("{guests:?}")
-        says("{} will run on a newer Proxmox, and cannot come back to {node} while running", words::guests(guests))
+        says("{} will run on a newer Proxmox, and cannot come back to {node} while running", words::format_guest_ids(guests))
         help("upgrade {node} during the work, or know that they stay where they are");
     /// Where they go has processor features that their home lacks.
     NoWayHome { guests: Vec<GuestId> }
         about("{guests:?}")
         says(
             "{} with cpu: host may not come home while running: a processor elsewhere has more features than this one",
-            words::guests(guests)
+            words::format_guest_ids(guests)
         )
         help("know that they stay there until they are shut down, or give them a named processor model");
 
@@ -116,7 +116,7 @@ pub(super) fn unlock(guest: GuestId, lock: &str, kind: Option<GuestKind>, node: 
         return "wait until it is done".to_owned();
     }
     let place = node.map_or_else(|| "its node".to_owned(), NodeName::to_string);
-    let program = kind.unwrap_or(GuestKind::Qemu).program();
+    let program = kind.unwrap_or(GuestKind::Qemu).cli_command();
     format!(
         "only when neither {place} nor another member runs a migration of guest {guest} (task lists): {program} unlock {guest}, as root on {place}; then pitlane goes on"
     )

@@ -27,14 +27,14 @@ macro_rules! ha {
     /// Failback is off: HA leaves them where maintenance puts them.
     HaKeepsAway { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("HA leaves {} where maintenance puts {}: failback is off", words::guests(guests), words::them(guests))
+        says("HA leaves {} where maintenance puts {}: failback is off", words::format_guest_ids(guests), words::it_or_them(guests))
         help("nothing, if that is meant; else ha-manager set vm:ID --failback 1, or migrate them home afterwards");
     /// On disks that only their node has: HA starts them elsewhere, and there they cannot start.
     HaLocalDisks { guests: Vec<GuestId> }
         about("{guests:?}")
         says(
             "HA cannot start {} elsewhere if the node dies: only this node has {} disks",
-            words::guests(guests),
+            words::format_guest_ids(guests),
             if guests.len() == 1 { "its" } else { "their" }
         )
         help("move the disks to shared storage, or replicate them and know that HA starts the last copy");
@@ -44,7 +44,7 @@ macro_rules! ha {
         help("change the HA rule, or make room on an allowed node");
     HiddenGuests { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("HA manages {}, and the list that our token gets does not show it: there may be more", words::guests(guests))
+        says("HA manages {}, and the list that our token gets does not show it: there may be more", words::format_guest_ids(guests))
         help("give the token a role with VM.Audit on /vms, also on deeper paths; or take what is gone out of HA");
     ForeignMaintenance { node: NodeName }
         says("{node} is in HA maintenance already, not by us; it stays when we are done")
@@ -59,7 +59,7 @@ macro_rules! ha {
     /// `why`: the last error of HA's own migration.
     HaStuck { guest: GuestId, why: Option<String> }
         about("{guest}")
-        says("HA does not move guest {guest}{}", words::because(why.as_deref().unwrap_or_default()))
+        says("HA does not move guest {guest}{}", words::reason_suffix(why.as_deref().unwrap_or_default()))
         help("mend the cause, and HA goes on by itself; the task log of guest {guest} says more");
     /// HA would bring it, live, as soon as maintenance ends.
     HaBringsHome { guest: GuestId, node: NodeName, why: String }
@@ -73,7 +73,7 @@ macro_rules! ha {
         help("install pitlane-hand on the members and configure hand:");
     /// The helper refuses one more, whatever the budget says.
     HelperLimit { out: Vec<NodeName>, max: u32 }
-        says("the root helper keeps at most {} in maintenance, and has {}", words::count(*max as usize, "node"), words::list(out))
+        says("the root helper keeps at most {} in maintenance, and has {}", words::format_count(*max as usize, "node"), words::format_list(out))
         help(
             "wait until it is back, or allow one more, as root on a member: echo {} >/etc/pve/priv/pitlane-nodes-max",
             out.len() + 1

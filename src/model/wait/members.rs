@@ -5,10 +5,10 @@ use crate::ids::NodeName;
 macro_rules! members {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*
 
-    CannotSee { source: Source, why: Blind }
+    CannotSee { source: Source, why: UnseenReason }
         about("{}", source.stored())
         says("cannot see {source}: {why}")
-        help("{}", if why.passes() { "wait; a slow controller takes minutes" } else { source.remedy() });
+        help("{}", if why.is_first_read_pending() { "wait; a slow controller takes minutes" } else { source.remedy() });
     NoQuorum { member: NodeName }
         about("{member}")
         says("{member} has no quorum; what it shows may be old")

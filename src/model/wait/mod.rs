@@ -9,18 +9,17 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::calendar::Shut;
+use super::calendar::CalendarClosure;
 use super::ceph_codes;
 use super::fault::FaultKey;
 use super::ids::{
-    BudgetName, CaseId, ClusterName, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName,
-    TicketRef,
+    BudgetName, CaseId, ClusterName, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef,
 };
 use super::notice::ChannelName;
 use super::observed::GuestKind;
 use super::rules::ProofCheck;
-use super::seen::{Blind, Trouble};
-use super::time::{Period, Time, in_days, to_the_second};
+use super::seen::{PortError, UnseenReason};
+use super::time::{Period, Time, format_in_days, format_timestamp};
 use super::words;
 
 #[macro_use]
@@ -186,7 +185,7 @@ impl Wait {
                 | Unconfirmed { .. }
                 | ObserveOnly
                 | HandsOff
-                | CannotSee { why: Blind::Unknown(Trouble::NotYet(_)), .. }
+                | CannotSee { why: UnseenReason::Unknown(PortError::NotYet(_)), .. }
         )
     }
 
@@ -203,13 +202,13 @@ impl Wait {
 
     /// A reading was too old when it was needed.
     pub fn is_stale(&self) -> bool {
-        matches!(self, Self::CannotSee { why: Blind::Stale { .. }, .. })
+        matches!(self, Self::CannotSee { why: UnseenReason::Stale { .. }, .. })
     }
 
     /// Only because it was not read yet: the next look reads it, so it should come at once.
     pub fn wants_a_deeper_look(&self) -> bool {
         match self {
-            Self::CannotSee { why, .. } => *why == Blind::NotAsked,
+            Self::CannotSee { why, .. } => *why == UnseenReason::NotAsked,
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
                 reasons.iter().any(Self::wants_a_deeper_look)
             }

@@ -5,7 +5,7 @@ macro_rules! moves {
 
     NoSpareFor { lost: NodeName, guests: Vec<GuestId> }
         about("{lost}")
-        says("afterwards a loss of {lost} would leave {} without a place", words::guests(guests))
+        says("afterwards a loss of {lost} would leave {} without a place", words::format_guest_ids(guests))
         help("know the risk, or add capacity or a member first");
     /// The planner's own check refused what the planner found: a mistake of ours, never carried out.
     NoPlan { why: String }
@@ -17,30 +17,30 @@ macro_rules! moves {
         help("know this before you approve a drain, or set canary: false in the policy");
     GuestsAboard { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("still aboard: {}", words::guests(guests));
+        says("still aboard: {}", words::format_guest_ids(guests));
     /// The canary, or those that make room: nothing else begins before they are away.
     FirstMoves { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("before anything else goes: {}", words::guests(guests));
+        says("before anything else goes: {}", words::format_guest_ids(guests));
     /// `next`: when it is tried again by itself.
     MoveFails { guest: GuestId, tries: u32, error: String, next: Option<Time> }
         about("{guest}")
         says(
             "guest {guest} did not move in {}: {error}{}",
             if *tries == 1 { "one try".to_owned() } else { format!("{tries} tries") },
-            next.map_or_else(String::new, |next| format!("; the next one is at {}", to_the_second(next)))
+            next.map_or_else(String::new, |next| format!("; the next one is at {}", format_timestamp(next)))
         )
         help("mend the cause; pitlane retry CASE {guest} tries at once");
     SecondLook { since: Time }
-        says("seen empty at {}; a second look follows", to_the_second(*since));
+        says("seen empty at {}; a second look follows", format_timestamp(*since));
     /// Moved to a node that was handed over, or started with it.
     CameAboard { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("{} began to run on the node after the hand-over; the machine must not be switched off", words::guests(guests))
+        says("{} began to run on the node after the hand-over; the machine must not be switched off", words::format_guest_ids(guests))
         help("move them away or shut them down; pitlane moves only what was planned");
     StrandedGuests { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("the node died with {} aboard", words::guests(guests))
+        says("the node died with {} aboard", words::format_guest_ids(guests))
         help("let HA recover its guests; pitlane recovery has the plan for the others");
     StorageLost { node: NodeName }
         says("guests of {node} are down, because their storage is lost")
@@ -55,7 +55,7 @@ macro_rules! moves {
         help("if that is not done yet, as root on {node}: pvesm free {volume}");
     GuestsNotHome { guests: Vec<GuestId> }
         about("{guests:?}")
-        says("not yet home: {}", words::guests(guests));
+        says("not yet home: {}", words::format_guest_ids(guests));
     /// It left its node between two readings of one look; the next look finds it.
     GuestMoving { guest: GuestId }
         about("{guest}")

@@ -35,14 +35,14 @@ macro_rules! recovery {
         help("{}", BackupLack::unseen_remedy(*unanswered));
     NoGoodBackup { guests: Vec<GuestId>, lack: BackupLack }
         about("{lack:?}/{guests:?}")
-        says("{} {lack}", words::guests(guests))
+        says("{} {lack}", words::format_guest_ids(guests))
         help("{}", lack.remedy());
     ReplicationUnseen { why: String }
         says("replication is not observable: {why}")
         help("look with pvesr status on the node");
     ReplicationIll { guests: Vec<GuestId>, ill: ReplicationIllness }
         about("{ill:?}/{guests:?}")
-        says("replication of {} {ill}", words::guests(guests))
+        says("replication of {} {ill}", words::format_guest_ids(guests))
         help("see pvesr status on the node; pvesr schedule-now JOB runs it at once");
 
     } };

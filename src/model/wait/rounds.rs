@@ -5,28 +5,28 @@ macro_rules! rounds {
 
     /// `news`: how it differs from the approved plan; empty for the first one.
     RoundApproval { round: String, hash: PlanHash, news: String, second: bool }
-        about("{}/{second}", hash.short())
+        about("{}/{second}", hash.short_form())
         says(
             "plan {} of the round needs {}{}",
-            hash.short(),
+            hash.short_form(),
             if *second { "a second person's approval" } else { "an approval" },
-            words::because(news)
+            words::reason_suffix(news)
         )
-        help("read it with pitlane round show {round}, then pitlane round approve {round} --plan {}", hash.short());
+        help("read it with pitlane round show {round}, then pitlane round approve {round} --plan {}", hash.short_form());
     RoundHalted { round: String, why: String }
         about("{why}")
         says("the round is halted: {why}")
         help("pitlane round resume {round}, or pitlane round stop {round} --reason WHY");
     FirstSoak { until: Time }
         about("{until}")
-        says("the first nodes are watched with their guests until {}", to_the_second(*until));
+        says("the first nodes are watched with their guests until {}", format_timestamp(*until));
     OtherCaseFirst { case: CaseId, node: NodeName }
         about("{case}")
         says("case {case} of {node} goes first");
     /// The round's next node has planned work, which may be months away.
     PlannedWorkFirst { round: String, case: CaseId, node: NodeName, begins: Time }
         about("{case}/{begins}")
-        says("{node} is next, and its case {case} is planned for {}", to_the_second(*begins))
+        says("{node} is next, and its case {case} is planned for {}", format_timestamp(*begins))
         help("pitlane round skip {round} {node} lets the other nodes go on; or move the date: pitlane drain {node} --at TIME");
     /// Also Proxmox's guided restart of Ceph.
     ServicesRestart { node: NodeName }
@@ -47,16 +47,16 @@ macro_rules! rounds {
     /// `kernel`: the one that it was to start. `seen`: what its BMC or its sshd show, in words.
     NodeStaysAway { node: NodeName, since: Time, kernel: String, old_kernel: String, seen: String }
         about("{seen}")
-        says("{node} is away since {}; it should run kernel {kernel}; {seen}", to_the_second(*since))
+        says("{node} is away since {}; it should run kernel {kernel}; {seen}", format_timestamp(*since))
         help(
             "look at its console; to start the old kernel, choose {old_kernel} in the boot menu (in GRUB under Advanced options), then proxmox-boot-tool kernel pin {old_kernel}; if it stays down, pitlane heal CASE lets Ceph heal"
         );
     RebootIgnored { round: String, node: NodeName, since: Time }
-        says("{node} has not rebooted, although that was asked for at {}", to_the_second(*since))
+        says("{node} has not rebooted, although that was asked for at {}", format_timestamp(*since))
         help("see what holds it up (systemctl list-jobs), then reboot it by hand, or pitlane round again {round} {node}");
     BridgesMissing { round: String, node: NodeName, bridges: Vec<String> }
-        about("{}", words::list(bridges))
-        says("{node} is back without a working {}", words::list(bridges))
+        about("{}", words::format_list(bridges))
+        says("{node} is back without a working {}", words::format_list(bridges))
         help("a network card may have a new name: compare ip link with /etc/network/interfaces; if no guest needs it, pitlane round skip {round} {node}");
     HaBringsToOlder { guest: GuestId, node: NodeName }
         says("without maintenance HA would move guest {guest} live from newer packages to the older ones of {node}")

@@ -43,9 +43,7 @@ impl Source {
         match self {
             Self::Ceph | Self::OkToStop => "check Ceph's monitors and pitlane's key",
             Self::Helper => "check the SSH key and that pitlane-hand is installed on the members",
-            Self::Alarms => {
-                "check that every Alertmanager answers; pitlane drain NODE --when-clear goes without it"
-            }
+            Self::Alarms => "check that every Alertmanager answers; pitlane drain NODE --when-clear goes without it",
             Self::Sensor => "check the sensor's source and the policy's sensor query",
             Self::Bmc => {
                 "check the BMC and its account; pitlane accept CASE bmc (or led) --reason … goes on without it"

@@ -1,7 +1,7 @@
 //! Storage that the members themselves provide.
 
 use crate::ids::GuestId;
-use crate::words::{guests, list};
+use crate::words::{format_guest_ids, format_list};
 
 macro_rules! storage {
     ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*
@@ -48,12 +48,12 @@ macro_rules! storage {
 }
 
 pub(super) fn users(disks: &[GuestId], cd_images: &[GuestId]) -> String {
-    list(disks.iter().chain(cd_images))
+    format_list(disks.iter().chain(cd_images))
 }
 
 pub(super) fn contents(disks: &[GuestId], cd_images: &[GuestId]) -> String {
     let parts = [("disks", disks), ("CD images", cd_images)].into_iter().filter(|(_, ids)| !ids.is_empty());
-    let parts: Vec<_> = parts.map(|(what, ids)| format!("{what} of running {}", guests(ids))).collect();
+    let parts: Vec<_> = parts.map(|(what, ids)| format!("{what} of running {}", format_guest_ids(ids))).collect();
     parts.join(", and ")
 }
 
@@ -61,8 +61,6 @@ pub(super) fn release(disks: &[GuestId], cd_images: &[GuestId]) -> &'static str 
     match (disks.is_empty(), cd_images.is_empty()) {
         (true, _) => "eject the CD images",
         (false, true) => "move the disks to another storage, or shut those guests down",
-        (false, false) => {
-            "move the disks to another storage and eject the CD images, or shut those guests down"
-        }
+        (false, false) => "move the disks to another storage and eject the CD images, or shut those guests down",
     }
 }

@@ -11,7 +11,7 @@ macro_rules! technician {
         help("pitlane done CASE when the work is done");
     DisksWithTechnician { osds: Vec<OsdId> }
         about("{osds:?}")
-        says("the technician has {}; the node works on", words::osds(osds))
+        says("the technician has {}; the node works on", words::format_osd_ids(osds))
         help("pitlane done CASE when the disk is served");
     HandsOff
         says("called off; the technician has to leave the machine first")
@@ -28,11 +28,11 @@ macro_rules! technician {
         help("{}", technician::prove(*check));
     Soaking { until: Time }
         about("{until}")
-        says("all checks good; watched until {}", to_the_second(*until));
+        says("all checks good; watched until {}", format_timestamp(*until));
     LocateStillOn { node: NodeName }
         says("the locate LED of {node} is not yet dark");
     SilenceStillSet { node: NodeName, until: Time }
-        says("the silence for {node} in Alertmanager is not yet over; it ends by itself at {}", to_the_second(*until));
+        says("the silence for {node} in Alertmanager is not yet over; it ends by itself at {}", format_timestamp(*until));
     EffectFails { effect: String, error: String }
         about("{effect}")
         says("{effect} failed: {error}")

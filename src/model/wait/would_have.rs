@@ -14,11 +14,7 @@ impl Wait {
             QuorumAfter { .. } | TwoNodesOnly => {
                 "the others would have lost their majority: HA would have fenced them, and every guest would have stopped"
             }
-            HaDisarmed
-            | HaDead { .. }
-            | HaNoCandidate { .. }
-            | HaGuestInError { .. }
-            | HaRuleBroken { .. } => {
+            HaDisarmed | HaDead { .. } | HaNoCandidate { .. } | HaGuestInError { .. } | HaRuleBroken { .. } => {
                 "HA would not have moved its guests, and they would have been switched off with the node"
             }
             HaOverfills { .. } | NoTarget { .. } => {
@@ -39,9 +35,7 @@ impl Wait {
             NotOkToStop { .. } | TooFewCopies { .. } | DisksNeeded { .. } | NoSpareCopy { .. } => {
                 "data would have had too few copies, and the guests that use it would have stood still"
             }
-            NodeServesStorage { .. } | GuestServesStorage { .. } => {
-                "running guests would have lost their storage"
-            }
+            NodeServesStorage { .. } | GuestServesStorage { .. } => "running guests would have lost their storage",
             NodesOut { .. }
             | HelperLimit { .. }
             | DomainOut { .. }
@@ -60,9 +54,7 @@ impl Wait {
                 "guests would have been moved at an hour at which nobody is there to look after them"
             }
             ChannelOnNode { .. } => "nobody could have been told of anything while the node was out",
-            MissingPrivilege { .. } => {
-                "guests that our token may not see would have been switched off with the node"
-            }
+            MissingPrivilege { .. } => "guests that our token may not see would have been switched off with the node",
             ForeignMaintenance { .. } | ForeignNoout { .. } | ForeignFlag { .. } => {
                 "two people's work would have met on one node, and the first to end would have undone the other's"
             }

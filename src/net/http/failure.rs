@@ -1,88 +1,89 @@
-//! Why there was no whole answer, in words for people: the innermost cause ("Connection refused"), or why TLS was not spoken;
-//! without addresses, which may hold what is secret.
+//! Errors of the HTTP client. Messages give the innermost cause ("Connection refused") or the reason why TLS failed.
+//! They omit URLs, which may contain secrets.
 
 use std::error::Error;
 use std::io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, UnexpectedEof};
 use std::time::Duration;
 
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-use crate::tls::{BadTrust, Fingerprint, NotPinned, reason};
+use crate::tls::{CertificateFingerprint, NotPinned, TlsSetupError, describe_tls_error};
 
-/// The client cannot be made: a matter of configuration.
+/// The client cannot be built from its configuration.
 #[derive(Debug, thiserror::Error)]
-pub enum Setup {
+pub enum HttpSetupError {
     #[error(transparent)]
-    Trust(#[from] BadTrust),
+    Trust(#[from] TlsSetupError),
     #[error("the token is not fit for a header")]
     Token,
     #[error("no HTTP client can be made: {0}")]
     Client(reqwest::Error),
 }
 
-/// Why no whole answer came.
+/// Why a call produced no complete response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Failure {
+pub enum HttpCallError {
     #[error("no connection: {0}")]
     NoConnection(String),
     #[error("TLS fails: {0}")]
     NoTls(String),
     #[error("{}", NotPinned { observed: *.0 })]
-    NotPinned(Fingerprint),
-    /// It said so with `Retry-After`; nothing is sent until then.
+    NotPinned(CertificateFingerprint),
+    /// The server sent `Retry-After`; nothing is sent to it for the remaining time given here.
     #[error("it asked us to come back in {} s", .0.as_secs().max(1))]
-    Later(Duration),
+    RetryAfter(Duration),
     #[error("no answer within {0:?}")]
     TooSlow(Duration),
-    /// Idle connections are closed silently by some servers, so this happens to healthy ones.
+    /// This also happens with healthy servers, because some close idle connections silently.
     #[error("it closed the connection before it had answered: {0}")]
     Closed(String),
     #[error("its answer has more than {0} bytes")]
     TooLarge(usize),
-    /// Anything else: bytes that are not HTTP, for example.
+    /// Any other error, such as a response that is not HTTP.
     #[error("{0}")]
     Broken(String),
 }
 
-impl Failure {
-    /// The other side cannot have seen the request, so it may be put to another one, even if it is an order.
-    pub fn certainly_not_sent(&self) -> bool {
-        matches!(self, Self::NoConnection(_) | Self::NoTls(_) | Self::NotPinned(_) | Self::Later(_))
+impl HttpCallError {
+    /// Whether the server cannot have received the request. If so, even a write may be sent to another host.
+    pub fn was_certainly_not_sent(&self) -> bool {
+        matches!(self, Self::NoConnection(_) | Self::NoTls(_) | Self::NotPinned(_) | Self::RetryAfter(_))
     }
 
-    /// What it means for a question.
-    pub fn trouble(&self, text: String) -> Trouble {
+    /// Converts the failure of a read-only call to a port error with the message `text`.
+    pub fn to_read_error(&self, text: String) -> PortError {
         match self {
-            Self::TooSlow(_) => Trouble::TooSlow(text),
-            Self::TooLarge(_) => Trouble::Nonsense(text),
-            _ => Trouble::Unreachable(text),
+            Self::TooSlow(_) => PortError::TooSlow(text),
+            Self::TooLarge(_) => PortError::BadResponse(text),
+            _ => PortError::Unreachable(text),
         }
     }
 
-    /// What it means for an order: unless it was certainly not sent, it may have happened.
-    pub fn trouble_of_order(&self, text: String) -> Trouble {
+    /// Converts the failure of a write to a port error. Unless the request was certainly not sent, it counts as a
+    /// timeout, because it may have taken effect.
+    pub fn to_write_error(&self, text: String) -> PortError {
         match self {
-            Self::TooLarge(_) => Trouble::Nonsense(text),
-            _ if self.certainly_not_sent() => Trouble::Unreachable(text),
-            _ => Trouble::TooSlow(text),
+            Self::TooLarge(_) => PortError::BadResponse(text),
+            _ if self.was_certainly_not_sent() => PortError::Unreachable(text),
+            _ => PortError::TooSlow(text),
         }
     }
 }
 
-impl From<reqwest::Error> for Failure {
+impl From<reqwest::Error> for HttpCallError {
     fn from(error: reqwest::Error) -> Self {
         let error = error.without_url();
-        if let Some(observed) = causes(&error).find_map(not_pinned) {
+        if let Some(observed) = error_chain(&error).find_map(unpinned_fingerprint) {
             return Self::NotPinned(observed);
         }
-        let tls = causes(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()).map(reason);
-        let why = causes(&error).last().map(ToString::to_string).unwrap_or_default();
+        let tls = error_chain(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()).map(describe_tls_error);
+        let why = error_chain(&error).last().map(ToString::to_string).unwrap_or_default();
         if let Some(why) = tls {
-            // With TLS 1.3 a server may refuse our certificate after it got the request.
+            // With TLS 1.3 a server may reject the client certificate after it has received the request.
             if error.is_connect() { Self::NoTls(why) } else { Self::Broken(format!("TLS fails: {why}")) }
         } else if error.is_connect() {
             Self::NoConnection(why)
-        } else if causes(&error).any(closed) {
+        } else if error_chain(&error).any(is_connection_closed) {
             Self::Closed(why)
         } else {
             Self::Broken(why)
@@ -90,31 +91,30 @@ impl From<reqwest::Error> for Failure {
     }
 }
 
-/// An error and all its causes.
-fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
-    std::iter::successors(Some(error), |cause| below(*cause))
+/// Iterates over the error and all of its causes.
+fn error_chain<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |cause| next_cause(*cause))
 }
 
-/// An `io::Error` hides the error that it wraps from `source()`, so it is opened here.
-fn below<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a (dyn Error + 'static)> {
+/// Like `source()`, but also yields the error that an `io::Error` wraps, which `source()` skips.
+fn next_cause<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a (dyn Error + 'static)> {
     match error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref) {
         Some(wrapped) => Some(wrapped),
         None => error.source(),
     }
 }
 
-fn not_pinned(cause: &(dyn Error + 'static)) -> Option<Fingerprint> {
-    let rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other)) = cause.downcast_ref()?
-    else {
+fn unpinned_fingerprint(cause: &(dyn Error + 'static)) -> Option<CertificateFingerprint> {
+    let rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other)) = cause.downcast_ref()? else {
         return None;
     };
     other.0.downcast_ref::<NotPinned>().map(|it| it.observed)
 }
 
-fn closed(cause: &(dyn Error + 'static)) -> bool {
-    let by_hyper = cause.downcast_ref::<hyper::Error>().is_some_and(|e| {
-        e.is_incomplete_message() || e.is_canceled() || e.is_closed() || e.is_body_write_aborted()
-    });
+fn is_connection_closed(cause: &(dyn Error + 'static)) -> bool {
+    let by_hyper = cause
+        .downcast_ref::<hyper::Error>()
+        .is_some_and(|e| e.is_incomplete_message() || e.is_canceled() || e.is_closed() || e.is_body_write_aborted());
     let by_kernel = cause.downcast_ref::<std::io::Error>().is_some_and(|e| {
         matches!(e.kind(), BrokenPipe | ConnectionAborted | ConnectionReset | NotConnected | UnexpectedEof)
     });

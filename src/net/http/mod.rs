@@ -1,26 +1,26 @@
-//! How pitlane speaks HTTP to every system around it: one deadline for the whole call, a limit on the answer, no redirect (a
-//! token does not go where an answer points to), no proxy (the controller stands beside the cluster), and a failure that says
-//! whether the other side may have seen the request.
+//! The HTTP client for all external systems. It has one deadline for the whole call and a limit on the response size.
+//! It follows no redirects, so a token is never sent elsewhere, and uses no proxy, since the controller runs next to
+//! the cluster. Its errors tell whether the server may have received the request.
 //!
-//! It never repeats a call. After a broken connection the caller has to find out whether the call had an effect.
+//! It never retries. After a broken connection the caller must find out whether the call took effect.
 
 mod failure;
-mod later;
+mod retry_after;
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-pub use failure::{Failure, Setup};
-use later::Later;
+pub use failure::{HttpCallError, HttpSetupError};
 use reqwest::header::HeaderValue;
 use reqwest::{Method, RequestBuilder, Response};
+use retry_after::HostBackoff;
 
-use super::tls::{OwnCertificate, Trust};
+use super::tls::{ClientCertificate, TlsTrust};
 
-/// How the other side knows us.
+/// The credentials that are sent with every request.
 #[derive(Clone, Default)]
-pub enum Login {
+pub enum HttpAuth {
     #[default]
     None,
     Bearer(String),
@@ -30,62 +30,63 @@ pub enum Login {
     },
 }
 
-impl Login {
-    pub fn of(token: Option<String>) -> Self {
+impl HttpAuth {
+    pub fn from_token(token: Option<String>) -> Self {
         token.map_or(Self::None, Self::Bearer)
     }
 }
 
-/// What differs between the systems.
+/// The client settings that differ between external systems.
 #[derive(Clone)]
-pub struct Settings {
-    pub trust: Trust,
-    pub login: Login,
-    /// Shown to a server that asks for one, beside the login.
-    pub certificate: Option<OwnCertificate>,
-    /// From the first packet to the last byte.
+pub struct HttpClientSettings {
+    pub trust: TlsTrust,
+    pub login: HttpAuth,
+    /// The client certificate, for a server that requires one in addition to the login.
+    pub certificate: Option<ClientCertificate>,
+    /// The timeout of a whole call, from connecting to the last byte.
     pub deadline: Duration,
-    /// For the connection alone. After this the caller can try another machine.
-    pub connect: Duration,
+    /// The timeout for connecting alone, after which the caller can try another host.
+    pub connect_timeout: Duration,
     pub body_max: usize,
-    /// An unused connection is closed after this; zero: at once.
-    pub idle: Duration,
-    /// A name that is not looked up, and where it listens.
-    pub at: Option<(String, SocketAddr)>,
+    /// How long an unused connection is kept open; zero disables reuse.
+    pub idle_timeout: Duration,
+    /// A host name and the address to use for it instead of a DNS lookup.
+    pub dns_override: Option<(String, SocketAddr)>,
 }
 
-impl Default for Settings {
+impl Default for HttpClientSettings {
     fn default() -> Self {
         Self {
-            trust: Trust::System,
-            login: Login::None,
+            trust: TlsTrust::System,
+            login: HttpAuth::None,
             certificate: None,
             deadline: Duration::from_secs(10),
-            connect: Duration::from_secs(4),
+            connect_timeout: Duration::from_secs(4),
             body_max: 1 << 20,
-            idle: Duration::from_secs(30),
-            at: None,
+            idle_timeout: Duration::from_secs(30),
+            dns_override: None,
         }
     }
 }
 
-/// Speaks to one system, which may have several machines.
-pub struct Client {
+/// An HTTP client for one external system, which may have several hosts.
+pub struct HttpClient {
     client: reqwest::Client,
-    login: Login,
+    login: HttpAuth,
     pub deadline: Duration,
     body_max: usize,
-    later: Later,
+    backoff: HostBackoff,
 }
 
-impl Client {
+impl HttpClient {
     /// # Errors
-    /// A matter of configuration: the certificates, or a token that no header can hold.
-    pub fn new(settings: Settings) -> Result<Self, Setup> {
-        // reqwest wants a process-wide default even when every client brings its own; a second call changes nothing.
+    /// The certificates are invalid, or the token is not a valid header value.
+    pub fn new(settings: HttpClientSettings) -> Result<Self, HttpSetupError> {
+        // reqwest needs a process-wide default provider even if every client has its own. Installing it again has no
+        // effect.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        if matches!(&settings.login, Login::Bearer(token) if HeaderValue::from_str(token).is_err()) {
-            return Err(Setup::Token);
+        if matches!(&settings.login, HttpAuth::Bearer(token) if HeaderValue::from_str(token).is_err()) {
+            return Err(HttpSetupError::Token);
         }
         let mut client = reqwest::Client::builder()
             .tls_backend_preconfigured(settings.trust.client_config(settings.certificate.as_ref())?)
@@ -94,79 +95,80 @@ impl Client {
             .redirect(reqwest::redirect::Policy::none())
             .retry(reqwest::retry::never())
             .referer(false)
-            .connect_timeout(settings.connect)
-            .pool_idle_timeout(settings.idle)
-            .pool_max_idle_per_host(if settings.idle.is_zero() { 0 } else { 2 })
+            .connect_timeout(settings.connect_timeout)
+            .pool_idle_timeout(settings.idle_timeout)
+            .pool_max_idle_per_host(if settings.idle_timeout.is_zero() { 0 } else { 2 })
             .tcp_nodelay(true)
             .user_agent(concat!("pitlane/", env!("CARGO_PKG_VERSION")));
-        if let Some((name, address)) = &settings.at {
+        if let Some((name, address)) = &settings.dns_override {
             client = client.resolve(name, *address);
         }
         Ok(Self {
-            client: client.build().map_err(Setup::Client)?,
+            client: client.build().map_err(HttpSetupError::Client)?,
             login: settings.login,
             deadline: settings.deadline,
             body_max: settings.body_max,
-            later: Later::default(),
+            backoff: HostBackoff::default(),
         })
     }
 
-    /// A request that bears our login.
-    pub fn request(&self, method: Method, url: impl reqwest::IntoUrl) -> RequestBuilder {
+    /// Starts building a request with the configured credentials.
+    pub fn build_request(&self, method: Method, url: impl reqwest::IntoUrl) -> RequestBuilder {
         let request = self.client.request(method, url);
         match &self.login {
-            Login::None => request,
-            Login::Bearer(token) => request.bearer_auth(token),
-            Login::Basic { user, password } => request.basic_auth(user, Some(password)),
+            HttpAuth::None => request,
+            HttpAuth::Bearer(token) => request.bearer_auth(token),
+            HttpAuth::Basic { user, password } => request.basic_auth(user, Some(password)),
         }
     }
 
-    /// The answer, whatever its status, and all of its body.
+    /// Sends the request and returns the complete response, whatever its status.
     ///
     /// # Errors
-    /// No whole answer came within the deadline.
-    pub async fn send(&self, request: RequestBuilder) -> Result<http::Response<Bytes>, Failure> {
+    /// No complete response arrived within the deadline, or its body is too large.
+    pub async fn send(&self, request: RequestBuilder) -> Result<http::Response<Bytes>, HttpCallError> {
         let whole = async {
-            let mut response = self.open(request).await?;
+            let mut response = self.send_without_deadline(request).await?;
             let mut body = BytesMut::new();
-            while let Some(chunk) = response.chunk().await.map_err(Failure::from)? {
+            while let Some(chunk) = response.chunk().await.map_err(HttpCallError::from)? {
                 if body.len() + chunk.len() > self.body_max {
-                    return Err(Failure::TooLarge(self.body_max));
+                    return Err(HttpCallError::TooLarge(self.body_max));
                 }
                 body.extend_from_slice(&chunk);
             }
-            // `Into` keeps status, headers and extensions, among them the reason phrase; the body was read above.
+            // The conversion keeps the status, headers and extensions, which include the reason phrase. The body was
+            // read above.
             let (head, _) = http::Response::<reqwest::Body>::from(response).into_parts();
             Ok(http::Response::from_parts(head, body.freeze()))
         };
-        tokio::time::timeout(self.deadline, whole).await.unwrap_or(Err(Failure::TooSlow(self.deadline)))
+        tokio::time::timeout(self.deadline, whole).await.unwrap_or(Err(HttpCallError::TooSlow(self.deadline)))
     }
 
-    /// The head of an answer within the deadline, whatever its status.
+    /// Sends the request and returns the response as soon as its headers arrive, whatever its status.
     ///
     /// # Errors
-    /// None came in time.
-    pub async fn head(&self, request: RequestBuilder) -> Result<Response, Failure> {
-        let head = tokio::time::timeout(self.deadline, self.open(request));
-        head.await.unwrap_or(Err(Failure::TooSlow(self.deadline)))
+    /// The headers did not arrive within the deadline.
+    pub async fn send_streaming(&self, request: RequestBuilder) -> Result<Response, HttpCallError> {
+        let head = tokio::time::timeout(self.deadline, self.send_without_deadline(request));
+        head.await.unwrap_or(Err(HttpCallError::TooSlow(self.deadline)))
     }
 
-    /// As [`Self::head`], where the deadline is the caller's.
+    /// Like [`Self::send_streaming`], but the caller must enforce a deadline.
     ///
     /// # Errors
-    /// No answer came.
-    pub async fn open(&self, request: RequestBuilder) -> Result<Response, Failure> {
+    /// No response arrived.
+    pub async fn send_without_deadline(&self, request: RequestBuilder) -> Result<Response, HttpCallError> {
         let request = request.build()?;
-        self.later.over(request.url())?;
+        self.backoff.check_wait_is_over(request.url())?;
         let url = request.url().clone();
         let response = self.client.execute(request).await?;
-        self.later.note(&url, response.status(), response.headers());
+        self.backoff.record_response(&url, response.status(), response.headers());
         Ok(response)
     }
 }
 
-/// Percent-encodes everything but unreserved characters; right for a path's segment, a query and a form alike.
-pub fn encoded(text: &str) -> String {
+/// Percent-encodes everything but unreserved characters, which suits path segments, queries and forms.
+pub fn percent_encode(text: &str) -> String {
     let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.' | b'~');
     text.bytes().map(|b| if plain(b) { char::from(b).to_string() } else { format!("%{b:02X}") }).collect()
 }

@@ -12,18 +12,19 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use super::{NotPinned, Trust};
+use super::{NotPinned, TlsTrust};
 
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 
-/// Tags of DER.
+/// DER tags: the certificate's explicit version field, and `UTCTime`.
 const EXPLICIT_VERSION: u8 = 0xA0;
 const UTC_TIME: u8 = 0x17;
 
-/// `at`: where the server listens, if the URL's name is not to be looked up. `None`: nothing is pinned, or it does not answer.
-pub async fn pin_state(url: &str, at: Option<SocketAddr>, trust: &Trust) -> Option<PinState> {
+/// Connects and reports whether the server's certificate still matches its pin, and when it expires. `at` overrides the
+/// DNS lookup. Returns `None` if nothing is pinned or the server does not answer.
+pub async fn fetch_pin_state(url: &str, at: Option<SocketAddr>, trust: &TlsTrust) -> Option<PinState> {
     let url: http::Uri = url.parse().ok()?;
-    if !matches!(trust, Trust::Pinned(_)) || url.scheme_str() != Some("https") {
+    if !matches!(trust, TlsTrust::Pinned(_)) || url.scheme_str() != Some("https") {
         return None;
     }
     let host = url.host()?.trim_matches(['[', ']']);
@@ -35,38 +36,37 @@ pub async fn pin_state(url: &str, at: Option<SocketAddr>, trust: &Trust) -> Opti
             None => TcpStream::connect((host, url.port_u16().unwrap_or(443))).await?,
         };
         let mut stream = connector.connect(name, stream).await?;
-        let state = stream.get_ref().1.peer_certificates().and_then(|chain| state_of(chain.first()?));
+        let state = stream.get_ref().1.peer_certificates().and_then(|chain| parse_pinned_certificate(chain.first()?));
         let _ = stream.shutdown().await;
         Ok::<_, std::io::Error>(state)
     };
-    tokio::time::timeout(HANDSHAKE_MAX, handshake).await.ok()?.unwrap_or_else(|error| replaced(&error))
+    tokio::time::timeout(HANDSHAKE_MAX, handshake).await.ok()?.unwrap_or_else(|error| pin_mismatch_from_error(&error))
 }
 
-fn replaced(error: &std::io::Error) -> Option<PinState> {
-    let rustls::Error::InvalidCertificate(CertificateError::Other(other)) =
-        error.get_ref()?.downcast_ref()?
-    else {
+fn pin_mismatch_from_error(error: &std::io::Error) -> Option<PinState> {
+    let rustls::Error::InvalidCertificate(CertificateError::Other(other)) = error.get_ref()?.downcast_ref()? else {
         return None;
     };
     Some(PinState::Replaced { sha256: other.0.downcast_ref::<NotPinned>()?.observed.to_string() })
 }
 
-/// The fields are those of `TBSCertificate` in RFC 5280, section 4.1.
-fn state_of(mut certificate: &[u8]) -> Option<PinState> {
-    let (_, mut signed) = next_element(&mut certificate)?;
-    let (_, mut fields) = next_element(&mut signed)?;
+/// Reads the expiry and issuer from a DER certificate. The fields are those of `TBSCertificate` in RFC 5280, section
+/// 4.1.
+fn parse_pinned_certificate(mut certificate: &[u8]) -> Option<PinState> {
+    let (_, mut signed) = next_der_element(&mut certificate)?;
+    let (_, mut fields) = next_der_element(&mut signed)?;
     if fields.first() == Some(&EXPLICIT_VERSION) {
-        next_element(&mut fields)?;
+        next_der_element(&mut fields)?;
     }
-    let [_serial, _algorithm, issuer, validity, subject] = std::array::from_fn(|_| next_element(&mut fields));
+    let [_serial, _algorithm, issuer, validity, subject] = std::array::from_fn(|_| next_der_element(&mut fields));
     let (_, mut validity) = validity?;
-    let _not_before = next_element(&mut validity)?;
-    let (tag, not_after) = next_element(&mut validity)?;
-    Some(PinState::Matches { expires_at: date(tag, not_after)?, self_signed: issuer? == subject? })
+    let _not_before = next_der_element(&mut validity)?;
+    let (tag, not_after) = next_der_element(&mut validity)?;
+    Some(PinState::Matches { expires_at: parse_der_date(tag, not_after)?, self_signed: issuer? == subject? })
 }
 
-/// Takes one element off the front: its tag and contents.
-fn next_element<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+/// Consumes one DER element from the front, and returns its tag and contents.
+fn next_der_element<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     let (&[tag, first], rest) = der.split_first_chunk()?;
     let (length, rest) = match first {
         0..=0x7F => (usize::from(first), rest),
@@ -81,8 +81,8 @@ fn next_element<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     Some((tag, contents))
 }
 
-/// `YYMMDDhhmmssZ` until 2049, `YYYYMMDDhhmmssZ` afterwards. The day is exact enough.
-fn date(tag: u8, text: &[u8]) -> Option<Time> {
+/// Parses `YYMMDDhhmmssZ` (until 2049) or `YYYYMMDDhhmmssZ`, ignoring the time of day.
+fn parse_der_date(tag: u8, text: &[u8]) -> Option<Time> {
     let century = match (tag, text.first()?) {
         (UTC_TIME, b'5'..=b'9') => "19",
         (UTC_TIME, _) => "20",

@@ -1,11 +1,11 @@
-//! Whom we believe at the other end of a connection: authorities, or one certificate by its fingerprint.
+//! Which server certificates are trusted: those signed by certain authorities, or those pinned by fingerprint.
 //!
 //! There is deliberately no way to switch verification off.
 
-mod believed;
 mod expiry;
 mod pins;
 mod reason;
+mod trusted;
 mod verifier;
 
 use std::fmt;
@@ -13,114 +13,123 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use believed::{Believed, Names};
-pub use expiry::pin_state;
-pub use pins::{BadFingerprint, Fingerprint, NotPinned};
-use pitlane_model::encoding::unmarked;
-pub use reason::reason;
+pub use expiry::fetch_pin_state;
+pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
+use pitlane_model::encoding::strip_byte_order_mark;
+pub use reason::describe_tls_error;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
-use verifier::{Judge, Verifier};
+use trusted::{HostNameCheck, TrustedCertificates};
+use verifier::{CertificateVerifier, VerificationRule};
 
-/// What is wrong with them is told under this name.
-const AUTHORITIES: &str = "the certificate authorities";
+/// How error messages refer to authorities that were not given as a file path.
+const AUTHORITIES_LABEL: &str = "the certificate authorities";
 
-/// The machine's authorities are read again after this.
-const FRESH: Duration = Duration::from_secs(10);
+/// How long the system's authorities are cached.
+const SYSTEM_ROOTS_TTL: Duration = Duration::from_secs(10);
 
-/// What the other side's certificate is checked against.
+/// What a server's certificate is verified against.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Trust {
+pub enum TlsTrust {
     /// The authorities that the machine trusts.
     #[default]
     System,
-    /// Only these authorities (PEM), or these very certificates.
+    /// Only these certificates (PEM), as authorities or as the server's own certificate.
     Authorities(Vec<u8>),
-    /// The same, whatever name a certificate has.
+    /// Like `Authorities`, but the host name is not checked.
     AuthoritiesForAnyName(Vec<u8>),
     /// Only the authorities of this file (PEM), for example a copy of the cluster's `pve-root-ca.pem`.
     File(PathBuf),
     /// The machine's authorities, and those of this file (PEM).
     SystemAndFile(PathBuf),
-    /// Only these certificates; their names and dates do not matter. Certificates are renewed, so there may be several.
-    Pinned(Vec<Fingerprint>),
+    /// Only these certificates, whatever their names and dates. There may be several, to allow for renewal.
+    Pinned(Vec<CertificateFingerprint>),
 }
 
-/// The certificate by which the other side knows us, with its chain, and its key (PEM).
+/// A client certificate with its chain and its private key, in PEM.
 #[derive(Clone, PartialEq, Eq)]
-pub struct OwnCertificate {
+pub struct ClientCertificate {
     pub chain: Vec<u8>,
     pub key: Vec<u8>,
 }
 
-impl fmt::Debug for OwnCertificate {
+impl fmt::Debug for ClientCertificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("(certificate and key)")
     }
 }
 
-/// The trust cannot be set up; its words name the file, if there is one.
+/// TLS cannot be set up as configured. The message names the file, if there is one.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct BadTrust(String);
+pub struct TlsSetupError(String);
 
-impl Trust {
-    /// These authorities (PEM), or the machine's.
-    pub fn of(pem: Option<Vec<u8>>) -> Self {
+impl TlsTrust {
+    /// Trusts the given authorities (PEM), or the system's if there are none.
+    pub fn from_pem(pem: Option<Vec<u8>>) -> Self {
         pem.map_or(Self::System, Self::Authorities)
     }
 
-    /// What a section of the configuration says: these certificates alone where there are fingerprints, else as [`Self::of`].
+    /// Trusts only the pinned fingerprints if there are any, and otherwise behaves like [`Self::from_pem`].
     ///
     /// # Errors
-    /// One of them is no fingerprint.
-    pub fn chosen(pem: Option<Vec<u8>>, fingerprints: &[String]) -> Result<Self, BadFingerprint> {
+    /// A fingerprint is malformed.
+    pub fn from_config(pem: Option<Vec<u8>>, fingerprints: &[String]) -> Result<Self, BadFingerprint> {
         match fingerprints {
-            [] => Ok(Self::of(pem)),
+            [] => Ok(Self::from_pem(pem)),
             pins => pins.iter().map(|pin| pin.parse()).collect::<Result<_, _>>().map(Self::Pinned),
         }
     }
 
-    /// Shows `own` to a server that asks for a certificate.
+    /// Builds the rustls configuration. `own` is presented to servers that ask for a client certificate.
     ///
     /// # Errors
-    /// A file cannot be read or holds no certificate, there is nothing to trust, or `own` has another key.
-    pub fn client_config(&self, own: Option<&OwnCertificate>) -> Result<ClientConfig, BadTrust> {
+    /// A file is unreadable or holds no certificate, there is nothing to trust, or the key in `own` does not match its
+    /// certificate.
+    pub fn client_config(&self, own: Option<&ClientCertificate>) -> Result<ClientConfig, TlsSetupError> {
         let provider = Arc::new(ring::default_provider());
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
-            .map_err(|e| BadTrust(format!("TLS cannot be set up: {e}")))?;
+            .map_err(|e| TlsSetupError(format!("TLS cannot be set up: {e}")))?;
         let none = RootCertStore::empty;
         let listed = |roots, pem: &[u8], what: &str, names| {
-            let (authorities, listed) = listed(roots, pem, what)?;
-            Believed::new(&provider, authorities, listed, names).map(Judge::Believed)
+            let (authorities, listed) = add_pem_roots(roots, pem, what)?;
+            TrustedCertificates::new(&provider, authorities, listed, names).map(VerificationRule::Trusted)
         };
-        let judge = match self {
-            Self::System => {
-                Judge::Believed(Believed::new(&provider, of_the_machine(), Vec::new(), Names::Asked)?)
+        let rule = match self {
+            Self::System => VerificationRule::Trusted(TrustedCertificates::new(
+                &provider,
+                system_roots(),
+                Vec::new(),
+                HostNameCheck::MustMatch,
+            )?),
+            // An empty list trusts no certificate, but plain HTTP still works.
+            Self::Authorities(pem) if pem.is_empty() => VerificationRule::Trusted(TrustedCertificates::new(
+                &provider,
+                Arc::new(none()),
+                Vec::new(),
+                HostNameCheck::MustMatch,
+            )?),
+            Self::Authorities(pem) => listed(none(), pem, AUTHORITIES_LABEL, HostNameCheck::MustMatch)?,
+            Self::AuthoritiesForAnyName(pem) => listed(none(), pem, AUTHORITIES_LABEL, HostNameCheck::Any)?,
+            Self::File(path) => {
+                listed(none(), &read_pem_file(path)?, &path.display().to_string(), HostNameCheck::MustMatch)?
             }
-            // Nobody is believed, and plain HTTP works all the same.
-            Self::Authorities(pem) if pem.is_empty() => {
-                Judge::Believed(Believed::new(&provider, Arc::new(none()), Vec::new(), Names::Asked)?)
-            }
-            Self::Authorities(pem) => listed(none(), pem, AUTHORITIES, Names::Asked)?,
-            Self::AuthoritiesForAnyName(pem) => listed(none(), pem, AUTHORITIES, Names::Any)?,
-            Self::File(path) => listed(none(), &read(path)?, &path.display().to_string(), Names::Asked)?,
             Self::SystemAndFile(path) => {
-                let machine = of_the_machine().as_ref().clone();
-                listed(machine, &read(path)?, &path.display().to_string(), Names::Asked)?
+                let machine = system_roots().as_ref().clone();
+                listed(machine, &read_pem_file(path)?, &path.display().to_string(), HostNameCheck::MustMatch)?
             }
             Self::Pinned(pins) if pins.is_empty() => {
-                return Err(BadTrust("the list of fingerprints is empty".to_owned()));
+                return Err(TlsSetupError("the list of fingerprints is empty".to_owned()));
             }
-            Self::Pinned(pins) => Judge::Pins(pins.clone()),
+            Self::Pinned(pins) => VerificationRule::Pins(pins.clone()),
         };
-        let verifier = Arc::new(Verifier { provider, judge });
+        let verifier = Arc::new(CertificateVerifier { provider, rule });
         let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
         let Some(own) = own else { return Ok(builder.with_no_client_auth()) };
-        let wrong = |why: String| BadTrust(format!("our own certificate cannot be used: {why}"));
+        let wrong = |why: String| TlsSetupError(format!("our own certificate cannot be used: {why}"));
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&own.chain).collect();
         let chain = chain.map_err(|why| wrong(why.to_string()))?;
         let key = PrivateKeyDer::from_pem_slice(&own.key).map_err(|why| wrong(format!("its key: {why}")))?;
@@ -128,32 +137,36 @@ impl Trust {
     }
 }
 
-/// One copy for all clients that are made together; a later reload reads them anew.
-fn of_the_machine() -> Arc<RootCertStore> {
-    static READ: Mutex<Option<(Instant, Arc<RootCertStore>)>> = Mutex::new(None);
-    let mut read = READ.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some((_, roots)) = read.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
+/// The system's authorities. They are cached briefly, so that clients built together share one copy while a later
+/// reload reads them again.
+fn system_roots() -> Arc<RootCertStore> {
+    static CACHE: Mutex<Option<(Instant, Arc<RootCertStore>)>> = Mutex::new(None);
+    let mut read = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some((_, roots)) = read.as_ref().filter(|(at, _)| at.elapsed() < SYSTEM_ROOTS_TTL) {
         return Arc::clone(roots);
     }
     let mut roots = RootCertStore::empty();
-    // A machine may hold one certificate that cannot be parsed among a hundred good ones.
+    // Skip unparsable certificates: one bad entry must not disable a hundred good ones.
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     let roots = Arc::new(roots);
     *read = Some((Instant::now(), Arc::clone(&roots)));
     roots
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, BadTrust> {
-    std::fs::read(path).map(unmarked).map_err(|e| BadTrust(format!("{} cannot be read: {e}", path.display())))
+fn read_pem_file(path: &Path) -> Result<Vec<u8>, TlsSetupError> {
+    std::fs::read(path)
+        .map(strip_byte_order_mark)
+        .map_err(|e| TlsSetupError(format!("{} cannot be read: {e}", path.display())))
 }
 
-/// These authorities, and those of `pem`, which servers may also show as their own certificates.
-fn listed(
+/// Adds the certificates in `pem` to `roots`. Also returns them as a list, since a server may present one of them as
+/// its own.
+fn add_pem_roots(
     mut roots: RootCertStore,
     pem: &[u8],
     what: &str,
-) -> Result<(Arc<RootCertStore>, Vec<CertificateDer<'static>>), BadTrust> {
-    let wrong = |why: String| BadTrust(format!("{what} cannot be used: {why}"));
+) -> Result<(Arc<RootCertStore>, Vec<CertificateDer<'static>>), TlsSetupError> {
+    let wrong = |why: String| TlsSetupError(format!("{what} cannot be used: {why}"));
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let all = all.map_err(|e| wrong(e.to_string()))?;
     if all.is_empty() {
@@ -169,15 +182,15 @@ fn listed(
 mod tests {
     use super::*;
 
-    fn refused(trust: &Trust) -> String {
+    fn setup_error_message(trust: &TlsTrust) -> String {
         trust.client_config(None).expect_err("nothing to trust").to_string()
     }
 
     #[test]
     fn unusable_trust_is_refused_with_its_reason() {
-        assert!(refused(&Trust::Pinned(vec![])).contains("fingerprints is empty"));
-        assert!(refused(&Trust::Authorities(b"hello".to_vec())).contains("no certificate in PEM"));
-        let missing = refused(&Trust::File("/does/not/exist.pem".into()));
+        assert!(setup_error_message(&TlsTrust::Pinned(vec![])).contains("fingerprints is empty"));
+        assert!(setup_error_message(&TlsTrust::Authorities(b"hello".to_vec())).contains("no certificate in PEM"));
+        let missing = setup_error_message(&TlsTrust::File("/does/not/exist.pem".into()));
         assert!(missing.contains("/does/not/exist.pem cannot be read"), "{missing}");
     }
 }

@@ -1,6 +1,6 @@
-//! A certificate known by its fingerprint: what signed itself can be trusted no other way.
+//! Trusts a certificate by its fingerprint, typically a self-signed one.
 //!
-//! The server must show exactly this certificate and prove that it has the key; names and dates are not checked.
+//! The server must present exactly this certificate and prove that it has the key; names and dates are not checked.
 
 use std::{fmt, str::FromStr, sync::Arc};
 
@@ -9,15 +9,15 @@ use sha2::{Digest, Sha256};
 
 /// The SHA-256 of a certificate in DER, written as `AB:CD:…`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Fingerprint([u8; 32]);
+pub struct CertificateFingerprint([u8; 32]);
 
-impl Fingerprint {
-    pub fn of(certificate: &CertificateDer<'_>) -> Fingerprint {
-        Fingerprint(Sha256::digest(certificate.as_ref()).into())
+impl CertificateFingerprint {
+    pub fn from_certificate(certificate: &CertificateDer<'_>) -> CertificateFingerprint {
+        CertificateFingerprint(Sha256::digest(certificate.as_ref()).into())
     }
 }
 
-impl fmt::Display for Fingerprint {
+impl fmt::Display for CertificateFingerprint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (i, byte) in self.0.iter().enumerate() {
             let colon = if i == 0 { "" } else { ":" };
@@ -36,18 +36,13 @@ pub struct BadFingerprint {
     given: String,
 }
 
-impl FromStr for Fingerprint {
+impl FromStr for CertificateFingerprint {
     type Err = BadFingerprint;
 
-    fn from_str(text: &str) -> Result<Fingerprint, BadFingerprint> {
+    fn from_str(text: &str) -> Result<CertificateFingerprint, BadFingerprint> {
         let bad = || BadFingerprint { given: text.to_owned() };
-        let digits: Vec<u32> = text
-            .trim()
-            .chars()
-            .filter(|c| *c != ':')
-            .map(|c| c.to_digit(16))
-            .collect::<Option<_>>()
-            .ok_or_else(bad)?;
+        let digits: Vec<u32> =
+            text.trim().chars().filter(|c| *c != ':').map(|c| c.to_digit(16)).collect::<Option<_>>().ok_or_else(bad)?;
         if digits.len() != 64 {
             return Err(bad());
         }
@@ -55,24 +50,28 @@ impl FromStr for Fingerprint {
         for (byte, pair) in bytes.iter_mut().zip(digits.chunks(2)) {
             *byte = (pair[0] * 16 + pair[1]) as u8;
         }
-        Ok(Fingerprint(bytes))
+        Ok(CertificateFingerprint(bytes))
     }
 }
 
-/// Believes these certificates and no other.
-pub(super) fn judge(pins: &[Fingerprint], leaf: &CertificateDer<'_>) -> Result<(), CertificateError> {
-    let observed = Fingerprint::of(leaf);
+/// Accepts the certificate only if its fingerprint is one of `pins`.
+pub(super) fn verify_pinned(
+    pins: &[CertificateFingerprint],
+    leaf: &CertificateDer<'_>,
+) -> Result<(), CertificateError> {
+    let observed = CertificateFingerprint::from_certificate(leaf);
     if pins.contains(&observed) {
         return Ok(());
     }
     Err(CertificateError::Other(OtherError(Arc::new(NotPinned { observed }))))
 }
 
-/// The certificate shown is none of the pinned. Travels inside rustls' error to who tells it.
+/// The server's certificate matches no pin. It is passed inside rustls's error, so that the caller can report the
+/// fingerprint.
 #[derive(Debug, thiserror::Error)]
 #[error("its certificate is not pinned, SHA-256 {observed}; if it was renewed, pin this fingerprint")]
 pub struct NotPinned {
-    pub observed: Fingerprint,
+    pub observed: CertificateFingerprint,
 }
 
 #[cfg(test)]
@@ -81,9 +80,8 @@ mod tests {
 
     #[test]
     fn a_fingerprint_is_read_with_and_without_colons_and_written_with_them() {
-        let written =
-            "76:AB:86:25:EE:EB:9B:91:C9:38:D7:3F:1B:3B:D2:E1:D9:7E:81:75:1E:98:C3:39:F4:AC:8F:36:FC:85:C0:1C";
-        let read: Fingerprint = written.parse().expect("as the node list prints it");
+        let written = "76:AB:86:25:EE:EB:9B:91:C9:38:D7:3F:1B:3B:D2:E1:D9:7E:81:75:1E:98:C3:39:F4:AC:8F:36:FC:85:C0:1C";
+        let read: CertificateFingerprint = written.parse().expect("as the node list prints it");
         assert_eq!(read.to_string(), written);
         assert_eq!(written.replace(':', "").to_lowercase().parse(), Ok(read));
     }
@@ -91,7 +89,7 @@ mod tests {
     #[test]
     fn what_is_no_fingerprint_is_refused_with_what_to_write() {
         for wrong in ["", "AB:CD", "zz", "é", &"A".repeat(63), &"A".repeat(66)] {
-            let error = wrong.parse::<Fingerprint>().expect_err(wrong);
+            let error = wrong.parse::<CertificateFingerprint>().expect_err(wrong);
             assert!(error.to_string().contains("64 hexadecimal digits"));
         }
     }

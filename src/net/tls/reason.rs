@@ -1,9 +1,9 @@
-//! Why TLS was not spoken, in words for people, with what to do where that is known.
+//! Messages for TLS failures, with a remedy where one is known.
 
 use rustls::{AlertDescription, CertificateError, Error};
 
-/// The library's own words where there are no better ones.
-pub fn reason(error: &Error) -> String {
+/// Describes a TLS error for the operator, falling back to rustls's own message.
+pub fn describe_tls_error(error: &Error) -> String {
     match error {
         Error::InvalidCertificate(CertificateError::Other(other)) => other.to_string(),
         Error::InvalidMessage(_) => format!("it does not speak TLS on this port ({error})"),

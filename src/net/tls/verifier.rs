@@ -1,4 +1,4 @@
-//! Checks a server's certificate by what is believed, and that the server owns the certificate's key.
+//! Checks that a server's certificate is trusted, and that the server has the certificate's key.
 
 use std::sync::Arc;
 
@@ -7,22 +7,22 @@ use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signat
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 
-use super::believed::Believed;
-use super::pins::{self, Fingerprint};
+use super::pins::{self, CertificateFingerprint};
+use super::trusted::TrustedCertificates;
 
 #[derive(Debug)]
-pub(super) enum Judge {
-    Believed(Believed),
-    Pins(Vec<Fingerprint>),
+pub(super) enum VerificationRule {
+    Trusted(TrustedCertificates),
+    Pins(Vec<CertificateFingerprint>),
 }
 
 #[derive(Debug)]
-pub(super) struct Verifier {
+pub(super) struct CertificateVerifier {
     pub provider: Arc<CryptoProvider>,
-    pub judge: Judge,
+    pub rule: VerificationRule,
 }
 
-impl ServerCertVerifier for Verifier {
+impl ServerCertVerifier for CertificateVerifier {
     fn verify_server_cert(
         &self,
         leaf: &CertificateDer<'_>,
@@ -31,9 +31,9 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        match &self.judge {
-            Judge::Believed(believed) => believed.judge(leaf, intermediates, name, ocsp, now)?,
-            Judge::Pins(pins) => pins::judge(pins, leaf)?,
+        match &self.rule {
+            VerificationRule::Trusted(trusted) => trusted.verify_certificate(leaf, intermediates, name, ocsp, now)?,
+            VerificationRule::Pins(pins) => pins::verify_pinned(pins, leaf)?,
         }
         Ok(ServerCertVerified::assertion())
     }

@@ -1,58 +1,60 @@
-//! The planner's own judge: carries a plan out in a plain model of the cluster and says every rule that it breaks.
+//! Verifies a plan: carries it out in a simple model of the cluster and lists every rule that it breaks.
 //!
-//! Shares nothing with what finds plans but the nouns, so that one mistake has to be made twice to go unseen. What it
-//! refuses is never shown, approved or carried out.
+//! It shares only data types with the search, so that a bug has to be made twice to go unnoticed. A plan that it
+//! rejects is never shown, approved or carried out.
 
-mod world;
+mod cluster_model;
 
 use std::fmt;
 
-use world::World;
+use cluster_model::CheckCluster;
 
-use super::instance::{GuestAt, Instance, Kind, NodeAt, RuleKind, THROTTLED_GAIN, Work};
-use super::outcome::{Planned, PlannedMove, Reason};
+use super::instance::{
+    GuestIndex, MoveCost, NodeIndex, PlanKind, PlannerAffinityKind, PlannerInstance, THROTTLED_GAIN,
+};
+use super::outcome::{PlannedMove, PlannerResult, UnplacedReason};
 
-/// How a move is treated whose turn has come, when the plan is carried out.
+/// How the check treats a move that is due to start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Admission {
-    /// It starts only when the target has room.
+pub enum MoveAdmission {
+    /// The move starts only when its target has room.
     Guarded,
-    /// It starts.
-    Blind,
+    /// The move starts regardless; a lack of room is a violation.
+    Unguarded,
 }
 
 /// A rule that the plan breaks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Violation {
-    /// The target cannot take it at that moment.
+pub enum PlanViolation {
+    /// The target cannot accept the guest when its move starts.
     Refused {
-        guest: GuestAt,
-        to: NodeAt,
-        why: Reason,
+        guest: GuestIndex,
+        to: NodeIndex,
+        why: UnplacedReason,
     },
-    /// Its turn never comes.
+    /// The guest's move never gets to start.
     Stuck {
-        guest: GuestAt,
+        guest: GuestIndex,
     },
-    /// Guests that were together and have to be are not.
+    /// The plan separates guests that were together and must stay together.
     Split {
         rule: usize,
     },
-    /// Shut down although that is not allowed.
+    /// The plan shuts down a guest that may not be shut down.
     MayNotStop {
-        guest: GuestAt,
+        guest: GuestIndex,
     },
-    /// Left behind, and the plan does not say so; or it says so, and a node would take it.
+    /// The guest is left on its node, and the plan does not say so.
     Undeclared {
-        guest: GuestAt,
+        guest: GuestIndex,
     },
-    CouldGo {
-        guest: GuestAt,
-        to: NodeAt,
+    HasTarget {
+        guest: GuestIndex,
+        to: NodeIndex,
     },
 }
 
-impl fmt::Display for Violation {
+impl fmt::Display for PlanViolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Refused { guest, to, why } => {
@@ -62,113 +64,114 @@ impl fmt::Display for Violation {
             Self::Split { rule } => write!(f, "rule #{rule} keeps guests together, the plan does not"),
             Self::MayNotStop { guest } => write!(f, "guest #{guest} may not be shut down"),
             Self::Undeclared { guest } => write!(f, "guest #{guest} is left behind without a word"),
-            Self::CouldGo { guest, to } => {
+            Self::HasTarget { guest, to } => {
                 write!(f, "guest #{guest} is said to be stuck, but could go to node #{to}")
             }
         }
     }
 }
 
-/// What carrying the plan out came to.
+/// The result of carrying a plan out in the model.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Checked {
-    pub violations: Vec<Violation>,
-    /// Seconds.
+pub struct PlanCheckResult {
+    pub violations: Vec<PlanViolation>,
+    /// The plan's total duration in seconds.
     pub makespan: f64,
     pub throttled: f64,
 }
 
-/// Carries the plan out, from the first start to the last end, with the plan's own word on `guard_dirty`.
-pub fn check(inst: &Instance, plan: &Planned, admission: Admission) -> Checked {
-    let mut run = Run::new(inst, plan, admission);
-    run.all();
-    run.judge_the_end();
+/// Carries the plan out from the first start to the last end, respecting the plan's `guard_dirty`.
+pub fn check_plan(inst: &PlannerInstance, plan: &PlannerResult, admission: MoveAdmission) -> PlanCheckResult {
+    let mut run = PlanExecution::new(inst, plan, admission);
+    run.run_to_completion();
+    run.check_final_state();
     run.checked
 }
 
-struct Run<'a> {
-    inst: &'a Instance,
-    plan: &'a Planned,
-    admission: Admission,
-    world: World<'a>,
+struct PlanExecution<'a> {
+    inst: &'a PlannerInstance,
+    plan: &'a PlannerResult,
+    admission: MoveAdmission,
+    world: CheckCluster<'a>,
     waiting: Vec<&'a PlannedMove>,
-    active: Vec<Active>,
-    /// Guests whose moves are not over.
+    active: Vec<ActiveMove>,
+    /// For each guest, the number of its moves that have not ended.
     pending: Vec<u32>,
     now: f64,
-    checked: Checked,
+    checked: PlanCheckResult,
 }
 
-struct Active {
-    guest: GuestAt,
-    from: NodeAt,
-    to: NodeAt,
+struct ActiveMove {
+    guest: GuestIndex,
+    from: NodeIndex,
+    to: NodeIndex,
     dirty: f64,
-    /// Seconds, Mbit of disks, Mbit of memory.
-    left: Work,
+    /// The remaining work: seconds of fixed overhead, Mbit of disks and Mbit of memory.
+    left: MoveCost,
 }
 
-impl<'a> Run<'a> {
-    fn new(inst: &'a Instance, plan: &'a Planned, admission: Admission) -> Self {
+impl<'a> PlanExecution<'a> {
+    fn new(inst: &'a PlannerInstance, plan: &'a PlannerResult, admission: MoveAdmission) -> Self {
         let mut pending = vec![0; inst.guests.len()];
         plan.moves.iter().for_each(|m| pending[m.guest] += 1);
         let mut run = Self {
             inst,
             plan,
             admission,
-            world: World::new(inst),
+            world: CheckCluster::new(inst),
             waiting: plan.moves.iter().filter(|m| !m.running).collect(),
             active: Vec::new(),
             pending,
             now: 0.0,
-            checked: Checked::default(),
+            checked: PlanCheckResult::default(),
         };
-        // What is under way was admitted when it started.
-        plan.moves.iter().filter(|m| m.running).for_each(|m| run.start(m));
+        // Running moves were admitted when they started.
+        plan.moves.iter().filter(|m| m.running).for_each(|m| run.start_move(m));
         for guest in &plan.stops {
             if !inst.guests[*guest].may_stop {
-                run.checked.violations.push(Violation::MayNotStop { guest: *guest });
+                run.checked.violations.push(PlanViolation::MayNotStop { guest: *guest });
             }
-            run.world.stop(*guest);
+            run.world.stop_guest(*guest);
         }
         run
     }
 
-    fn all(&mut self) {
+    fn run_to_completion(&mut self) {
         loop {
-            self.start_what_may();
+            self.start_due_moves();
             if self.active.is_empty() {
                 break;
             }
-            while !self.go_on() {}
+            while !self.advance_to_next_event() {}
         }
-        let stuck = self.waiting.iter().map(|m| Violation::Stuck { guest: m.guest });
+        let stuck = self.waiting.iter().map(|m| PlanViolation::Stuck { guest: m.guest });
         self.checked.violations.extend(stuck);
     }
 
-    /// In the plan's order, everything whose turn has come.
-    fn start_what_may(&mut self) {
+    /// Starts every move that is due, in the plan's order.
+    fn start_due_moves(&mut self) {
         let mut i = 0;
         while i < self.waiting.len() {
             let next = self.waiting[i];
             let wave = self.waiting.iter().map(|m| m.wave).min();
-            let earlier = self.active.iter().any(|a| {
-                self.plan.moves.iter().any(|m| m.guest == a.guest && m.to == a.to && Some(m.wave) < wave)
-            });
+            let earlier = self
+                .active
+                .iter()
+                .any(|a| self.plan.moves.iter().any(|m| m.guest == a.guest && m.to == a.to && Some(m.wave) < wave));
             if Some(next.wave) != wave || earlier || !self.may_start(next) {
                 i += 1;
                 continue;
             }
-            let why = self.world.refuses(next.guest, next.to);
+            let why = self.world.refusal_reason(next.guest, next.to);
             if let Some(why) = why {
-                if self.admission == Admission::Guarded && why != Reason::Immovable {
+                if self.admission == MoveAdmission::Guarded && why != UnplacedReason::Immovable {
                     i += 1;
                     continue;
                 }
-                let refused = Violation::Refused { guest: next.guest, to: next.to, why };
+                let refused = PlanViolation::Refused { guest: next.guest, to: next.to, why };
                 self.checked.violations.push(refused);
             }
-            self.start(next);
+            self.start_move(next);
             self.waiting.remove(i);
             i = 0;
         }
@@ -186,46 +189,47 @@ impl<'a> Run<'a> {
             && !(self.plan.guard_dirty && !self.active.is_empty() && self.would_throttle(m, from))
     }
 
-    fn start(&mut self, m: &PlannedMove) {
+    fn start_move(&mut self, m: &PlannedMove) {
         let guest = &self.inst.guests[m.guest];
-        let work = self.inst.work(guest);
-        self.active.push(Active {
+        let work = self.inst.move_cost(guest);
+        self.active.push(ActiveMove {
             guest: m.guest,
             from: self.world.at[m.guest],
             to: m.to,
             dirty: work.dirty,
             left: work,
         });
-        self.world.begin(m.guest, m.to);
+        self.world.begin_move(m.guest, m.to);
     }
 
-    /// As when the plan is carried out: everything that runs counts, on the wire or not.
-    fn would_throttle(&self, m: &PlannedMove, from: NodeAt) -> bool {
-        let dirty = self.inst.work(&self.inst.guests[m.guest]).dirty;
-        let short = |src: NodeAt, dst: NodeAt, dirty: f64| {
+    /// Whether starting `m` would slow a guest down. As in real execution, every running move counts, even one that is
+    /// not transferring yet.
+    fn would_throttle(&self, m: &PlannedMove, from: NodeIndex) -> bool {
+        let dirty = self.inst.move_cost(&self.inst.guests[m.guest]).dirty;
+        let short = |src: NodeIndex, dst: NodeIndex, dirty: f64| {
             let out = self.active.iter().filter(|a| a.from == src).count() + usize::from(src == from);
             let into = self.active.iter().filter(|a| a.to == dst).count() + usize::from(dst == m.to);
-            self.share(src, out, dst, into) * (1.0 - THROTTLED_GAIN) < dirty
+            self.bandwidth_share(src, out, dst, into) * (1.0 - THROTTLED_GAIN) < dirty
         };
         short(from, m.to, dirty) || self.active.iter().any(|a| a.dirty > 0.0 && short(a.from, a.to, a.dirty))
     }
 
-    fn share(&self, src: NodeAt, out: usize, dst: NodeAt, into: usize) -> f64 {
+    fn bandwidth_share(&self, src: NodeIndex, out: usize, dst: NodeIndex, into: usize) -> f64 {
         let (src, dst) = (self.inst.nodes[src].nic, self.inst.nodes[dst].nic);
         (src / out.max(1) as f64).min(dst / into.max(1) as f64).min(self.inst.params.stream)
     }
 
-    fn rate(&self, of: &Active) -> f64 {
+    fn current_rate(&self, of: &ActiveMove) -> f64 {
         let wired = || self.active.iter().filter(|a| a.left.fixed <= 0.0);
         let out = wired().filter(|a| a.from == of.from).count();
         let into = wired().filter(|a| a.to == of.to).count();
-        self.share(of.from, out, of.to, into)
+        self.bandwidth_share(of.from, out, of.to, into)
     }
 
-    /// To the next event; `true` if something ended there.
-    fn go_on(&mut self) -> bool {
-        let rates: Vec<f64> = self.active.iter().map(|a| self.rate(a)).collect();
-        let net = |a: &Active, rate: f64| (rate - a.dirty).max(THROTTLED_GAIN * rate);
+    /// Advances the time to the next event. Returns `true` if a move ended then.
+    fn advance_to_next_event(&mut self) -> bool {
+        let rates: Vec<f64> = self.active.iter().map(|a| self.current_rate(a)).collect();
+        let net = |a: &ActiveMove, rate: f64| (rate - a.dirty).max(THROTTLED_GAIN * rate);
         let mut dt = f64::INFINITY;
         for (a, rate) in self.active.iter().zip(&rates) {
             dt = dt.min(match &a.left {
@@ -249,58 +253,59 @@ impl<'a> Run<'a> {
                 a.left.memory = by(a.left.memory, net * dt, 1e-6);
             }
         }
-        let over = |a: &Active| a.left.fixed <= 0.0 && a.left.disk <= 0.0 && a.left.memory <= 0.0;
-        let ended: Vec<(GuestAt, NodeAt)> =
+        let over = |a: &ActiveMove| a.left.fixed <= 0.0 && a.left.disk <= 0.0 && a.left.memory <= 0.0;
+        let ended: Vec<(GuestIndex, NodeIndex)> =
             self.active.iter().filter(|a| over(a)).map(|a| (a.guest, a.to)).collect();
         self.active.retain(|a| !over(a));
         for (guest, to) in &ended {
             let must_move = match self.inst.kind {
-                Kind::Drain => self.inst.leaves(*guest),
-                Kind::Return => self.inst.leaves(*guest) && self.inst.guests[*guest].home == Some(*to),
+                PlanKind::Drain => self.inst.must_move(*guest),
+                PlanKind::Return => self.inst.must_move(*guest) && self.inst.guests[*guest].home == Some(*to),
             };
             if must_move {
                 self.checked.makespan = self.now;
             }
-            self.world.end(*guest);
+            self.world.end_move(*guest);
             self.pending[*guest] -= 1;
         }
         !ended.is_empty()
     }
 
-    /// What has to hold when all is done.
-    fn judge_the_end(&mut self) {
+    /// Checks the rules that must hold once all moves have ended.
+    fn check_final_state(&mut self) {
         let (inst, world) = (self.inst, &self.world);
         let mut found = Vec::new();
         for (r, rule) in
-            inst.rules.iter().enumerate().filter(|(_, r)| r.strict && r.kind == RuleKind::Together)
+            inst.rules.iter().enumerate().filter(|(_, r)| r.strict && r.kind == PlannerAffinityKind::Together)
         {
-            let run: Vec<GuestAt> = rule.guests.iter().copied().filter(|g| !world.stopped[*g]).collect();
-            // A guest under way has left before this plan: it parts from the others, but is no reason to part them.
-            let under_way = |g: &GuestAt| self.plan.moves.iter().any(|m| m.running && m.guest == *g);
-            let rest: Vec<GuestAt> = run.iter().copied().filter(|g| !under_way(g)).collect();
-            let same = |who: &[GuestAt], place: &dyn Fn(GuestAt) -> NodeAt| {
+            let run: Vec<GuestIndex> = rule.guests.iter().copied().filter(|g| !world.stopped[*g]).collect();
+            // A running move began before this plan, so the plan is not blamed for it. The rest of the group must still
+            // stay together.
+            let under_way = |g: &GuestIndex| self.plan.moves.iter().any(|m| m.running && m.guest == *g);
+            let rest: Vec<GuestIndex> = run.iter().copied().filter(|g| !under_way(g)).collect();
+            let same = |who: &[GuestIndex], place: &dyn Fn(GuestIndex) -> NodeIndex| {
                 who.windows(2).all(|w| place(w[0]) == place(w[1]))
             };
             if same(&run, &|g| inst.guests[g].node) && !same(&rest, &|g| world.at[g]) {
-                found.push(Violation::Split { rule: r });
+                found.push(PlanViolation::Split { rule: r });
             }
         }
-        for guest in inst.leavers() {
+        for guest in inst.guests_to_move() {
             let there = match inst.kind {
-                Kind::Drain => world.at[guest] != inst.guests[guest].node || world.stopped[guest],
-                Kind::Return => Some(world.at[guest]) == inst.guests[guest].home,
+                PlanKind::Drain => world.at[guest] != inst.guests[guest].node || world.stopped[guest],
+                PlanKind::Return => Some(world.at[guest]) == inst.guests[guest].home,
             };
             if there {
                 continue;
             }
             let Some(left) = self.plan.left.iter().find(|left| left.guest == guest) else {
-                found.push(Violation::Undeclared { guest });
+                found.push(PlanViolation::Undeclared { guest });
                 continue;
             };
-            for node in inst.remaining().filter(|_| !left.blockers.is_empty()) {
+            for node in inst.remaining_nodes().filter(|_| !left.blockers.is_empty()) {
                 let reason = left.blockers.iter().find(|(n, _)| *n == node).map(|(_, why)| *why);
-                if reason != Some(Reason::NPlusOne) && world.refuses(guest, node).is_none() {
-                    found.push(Violation::CouldGo { guest, to: node });
+                if reason != Some(UnplacedReason::NPlusOne) && world.refusal_reason(guest, node).is_none() {
+                    found.push(PlanViolation::HasTarget { guest, to: node });
                 }
             }
         }

@@ -1,76 +1,79 @@
-//! The table that placing works on: units (guests that go together), where each of them is, and how to take moves back.
+//! The state that placement works on: units (guests that move together), where each unit is, and an undo log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::super::instance::{GuestAt, Instance, Kind, NodeAt, Role, Way, gain};
-use super::super::load::{Load, NOWHERE, Ties};
-use super::super::wishes::Wishes;
+use super::super::instance::{
+    GuestIndex, NodeIndex, PlanKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole, net_transfer_rate,
+};
+use super::super::load::{AffinityIndex, ClusterLoad, NOWHERE};
+use super::super::options::PlannerOptions;
 
-/// Index into [`Board::units`].
-pub type UnitAt = usize;
+/// Index into [`PlacementBoard::units`].
+pub type UnitIndex = usize;
 
-/// Guests that go together, mostly one.
+/// Guests that must move together; usually a single guest.
 #[derive(Clone, Debug)]
-pub struct Unit {
-    pub guests: Vec<GuestAt>,
-    pub home: NodeAt,
-    /// MiB, and thousandths of vCPUs, of all that run.
+pub struct PlacementUnit {
+    pub guests: Vec<GuestIndex>,
+    pub home: NodeIndex,
+    /// The memory of the unit's running guests in MiB. `cpus` is in thousandths of a vCPU.
     pub memory: i64,
     pub cpus: i64,
-    /// It has to move; else it would only make room.
+    /// If `false`, the unit would move only to make room.
     pub must_move: bool,
-    /// Nodes that could take it if they were empty, ascending.
-    pub goes: Vec<NodeAt>,
-    /// Of these, the ones it would rather go to.
-    pub prefer: Vec<NodeAt>,
+    /// The nodes that could accept the unit if they were empty, in ascending order.
+    pub targets: Vec<NodeIndex>,
+    /// The possible targets that the unit prefers.
+    pub prefer: Vec<NodeIndex>,
     /// Mbit to send.
     pub bits: f64,
-    /// The most that one of its guests writes, Mbit/s.
+    /// The highest rate at which one of its guests rewrites memory, in Mbit/s.
     pub dirty: f64,
-    /// Under way: it arrives where it is going, whatever is planned now.
+    /// Whether the unit is already moving, so that its target cannot be changed.
     pub pinned: bool,
 }
 
 #[derive(Clone, Debug)]
-pub struct Board<'a> {
-    pub inst: &'a Instance,
-    pub ties: &'a Ties,
-    pub load: Load<'a>,
-    /// Those that have to move first, the others as they are needed.
-    pub units: Vec<Unit>,
-    /// Where each unit is; `NOWHERE`: lifted, or not placed yet.
-    pub at: Vec<NodeAt>,
+pub struct PlacementBoard<'a> {
+    pub inst: &'a PlannerInstance,
+    pub ties: &'a AffinityIndex,
+    pub load: ClusterLoad<'a>,
+    /// The units that have to move come first. Others are added as they are needed.
+    pub units: Vec<PlacementUnit>,
+    /// Each unit's node, or `NOWHERE` if it is unassigned.
+    pub at: Vec<NodeIndex>,
     /// How many units have to move.
     pub to_move: usize,
-    /// Memory that must stay free on each node, MiB.
-    pub keep: Vec<i64>,
-    /// Mbit promised to each node.
+    /// The memory that must stay free on each node, in MiB.
+    pub reserved: Vec<i64>,
+    /// The Mbit that each node is planned to receive.
     pub inbound: Vec<f64>,
-    /// Seconds that the whole takes at least.
+    /// The lower bound for the plan's duration, in seconds.
     pub bound: f64,
-    /// Steps that a search may still take: what makes every search end, at the same place on every machine.
+    /// The fit checks that the current search may still make. This ends every search, at the same point on every
+    /// machine.
     pub fuel: i64,
     /// Guests that are on each node at the beginning.
-    residents: Vec<Vec<GuestAt>>,
-    /// Moved by an earlier plan: they have had their turn.
-    settled: BTreeSet<GuestAt>,
-    /// Guests under way, and where to.
-    running: BTreeMap<GuestAt, NodeAt>,
+    residents: Vec<Vec<GuestIndex>>,
+    /// Guests that an earlier plan has moved. They are not moved again to make room.
+    settled: BTreeSet<GuestIndex>,
+    /// The targets of guests that are already moving.
+    running: BTreeMap<GuestIndex, NodeIndex>,
     unit_of: Vec<u32>,
-    trail: Vec<(UnitAt, NodeAt)>,
+    trail: Vec<(UnitIndex, NodeIndex)>,
 }
 
-/// A place in the history of a board.
+/// A point in a board's undo log.
 #[derive(Clone, Copy, Debug)]
-pub struct Mark(usize);
+pub struct BoardCheckpoint(usize);
 
 const NO_UNIT: u32 = u32::MAX;
-/// Share of the least time before which it does not matter when something arrives.
-const EARLY: f64 = 0.9;
+/// An arrival before this share of the lower bound does not count as late.
+const EARLY_ARRIVAL_SHARE: f64 = 0.9;
 
-impl<'a> Board<'a> {
-    /// As it is now, with the units that have to move lifted.
-    pub fn new(inst: &'a Instance, ties: &'a Ties, bound: f64, wishes: &Wishes) -> Self {
+impl<'a> PlacementBoard<'a> {
+    /// The cluster's current state, with the units that have to move unassigned.
+    pub fn new(inst: &'a PlannerInstance, ties: &'a AffinityIndex, bound: f64, wishes: &PlannerOptions) -> Self {
         let mut residents = vec![Vec::new(); inst.nodes.len()];
         for (at, guest) in inst.guests.iter().enumerate() {
             residents[guest.node].push(at);
@@ -78,11 +81,11 @@ impl<'a> Board<'a> {
         let mut board = Self {
             inst,
             ties,
-            load: Load::of(inst),
+            load: ClusterLoad::from_instance(inst),
             units: Vec::new(),
             at: Vec::new(),
             to_move: 0,
-            keep: vec![0; inst.nodes.len()],
+            reserved: vec![0; inst.nodes.len()],
             inbound: vec![0.0; inst.nodes.len()],
             bound,
             fuel: i64::MAX,
@@ -92,137 +95,138 @@ impl<'a> Board<'a> {
             unit_of: vec![NO_UNIT; inst.guests.len()],
             trail: Vec::new(),
         };
-        for guest in inst.leavers() {
+        for guest in inst.guests_to_move() {
             let under_way = board.running.contains_key(&guest);
-            if board.unit_of[guest] == NO_UNIT && !under_way && board.movable(guest) {
-                let unit = board.make(guest);
-                board.lift(unit);
+            if board.unit_of[guest] == NO_UNIT && !under_way && board.is_movable(guest) {
+                let unit = board.create_unit(guest);
+                board.unassign_unit(unit);
             }
         }
-        // Who belongs to a guest under way goes after it, wanted or not: what is under way does not turn back.
-        for guest in wishes.running.iter().flat_map(|(guest, _)| ties.bundle(inst, *guest)) {
+        // Guests that must stay together with a moving guest follow it, because a running move is not reversed.
+        for guest in wishes.running.iter().flat_map(|(guest, _)| ties.together_group(inst, *guest)) {
             let under_way = board.running.contains_key(&guest);
-            if board.unit_of[guest] == NO_UNIT && !under_way && board.movable(guest) {
-                let unit = board.make(guest);
-                board.lift(unit);
+            if board.unit_of[guest] == NO_UNIT && !under_way && board.is_movable(guest) {
+                let unit = board.create_unit(guest);
+                board.unassign_unit(unit);
             }
         }
         board.to_move = board.units.len();
         for (guest, to) in &wishes.running {
-            let unit = board.make(*guest);
-            board.set(unit, *to);
+            let unit = board.create_unit(*guest);
+            board.set_unit_node(unit, *to);
         }
         board.trail.clear();
         board
     }
 
-    /// Can the guest move, with all that must go along? One that is to be shut down holds no other back.
-    fn movable(&self, guest: GuestAt) -> bool {
+    /// Whether the guest can move, with all guests that must stay with it. One that will be shut down holds no other
+    /// back.
+    fn is_movable(&self, guest: GuestIndex) -> bool {
         let inst = self.inst;
-        // Only on a node that shall be empty is anybody shut down.
-        let stops = |at: GuestAt| {
+        // Guests are shut down only on a node that is being emptied.
+        let stops = |at: GuestIndex| {
             let same_node = inst.guests[at].node == inst.guests[guest].node;
-            inst.guests[at].may_stop && inst.kind == Kind::Drain && inst.leaves(at) && same_node
+            inst.guests[at].may_stop && inst.kind == PlanKind::Drain && inst.must_move(at) && same_node
         };
-        let settled = |g: &GuestAt| self.settled.contains(g) && !inst.leaves(*g);
-        inst.guests[guest].way != Way::No
+        let settled = |g: &GuestIndex| self.settled.contains(g) && !inst.must_move(*g);
+        inst.guests[guest].way != PlannerMoveMethod::No
             && self
                 .ties
-                .bundle(inst, guest)
+                .together_group(inst, guest)
                 .iter()
-                .all(|other| (inst.guests[*other].way != Way::No || stops(*other)) && !settled(other))
+                .all(|other| (inst.guests[*other].way != PlannerMoveMethod::No || stops(*other)) && !settled(other))
     }
 
-    fn make(&mut self, guest: GuestAt) -> UnitAt {
+    fn create_unit(&mut self, guest: GuestIndex) -> UnitIndex {
         let inst = self.inst;
-        let mut guests = self.ties.bundle(inst, guest);
-        guests.retain(|g| inst.guests[*g].way != Way::No);
-        // What is under way goes by itself; who belongs to it goes to the same node.
+        let mut guests = self.ties.together_group(inst, guest);
+        guests.retain(|g| inst.guests[*g].way != PlannerMoveMethod::No);
+        // A moving guest is a unit of its own, and the rest of its group goes to the same node.
         let pinned = self.running.contains_key(&guest);
         let with = guests.iter().find_map(|g| self.running.get(g)).copied();
         guests.retain(|g| if pinned { *g == guest } else { !self.running.contains_key(g) });
-        let must_move = guests.iter().any(|g| inst.leaves(*g)) || with.is_some();
-        let homeward = |g: &GuestAt, node: &NodeAt| {
-            inst.kind == Kind::Drain || !inst.leaves(*g) || inst.guests[*g].home == Some(*node)
+        let must_move = guests.iter().any(|g| inst.must_move(*g)) || with.is_some();
+        let homeward = |g: &GuestIndex, node: &NodeIndex| {
+            inst.kind == PlanKind::Drain || !inst.must_move(*g) || inst.guests[*g].home == Some(*node)
         };
-        let goes: Vec<NodeAt> = (0..inst.nodes.len())
+        let targets: Vec<NodeIndex> = (0..inst.nodes.len())
             .filter(|node| *node != inst.guests[guest].node)
-            .filter(|node| inst.nodes[*node].role == Role::Open && with.is_none_or(|with| with == *node))
-            .filter(|node| guests.iter().all(|g| self.load.never(*g, *node).is_none() && homeward(g, node)))
+            .filter(|node| inst.nodes[*node].role == PlannerNodeRole::Open && with.is_none_or(|with| with == *node))
+            .filter(|node| guests.iter().all(|g| self.load.permanent_refusal(*g, *node).is_none() && homeward(g, node)))
             .collect();
-        let mut prefer = self.ties.others_of_split(inst, &guests);
+        let mut prefer = self.ties.nodes_of_split_partners(inst, &guests);
         if prefer.is_empty() {
             prefer = guests.iter().flat_map(|g| inst.guests[*g].prefer.iter().copied()).collect();
         }
-        prefer.retain(|node| goes.binary_search(node).is_ok());
+        prefer.retain(|node| targets.binary_search(node).is_ok());
         prefer.sort_unstable();
         prefer.dedup();
-        let works: Vec<_> = guests.iter().map(|g| inst.work(&inst.guests[*g])).collect();
+        let works: Vec<_> = guests.iter().map(|g| inst.move_cost(&inst.guests[*g])).collect();
         let running = || guests.iter().map(|g| &inst.guests[*g]).filter(|g| g.running);
         let at = self.units.len();
-        let unit = Unit {
+        let service = PlacementUnit {
             home: inst.guests[guest].node,
             memory: running().map(|g| g.memory).sum(),
             cpus: running().map(|g| i64::from(g.cpus) * 1000).sum(),
             must_move,
-            goes,
+            targets,
             prefer,
             bits: works.iter().map(|work| work.disk + work.memory).sum(),
             dirty: works.iter().map(|work| work.dirty).fold(0.0, f64::max),
             pinned,
             guests,
         };
-        for g in &unit.guests {
+        for g in &service.guests {
             self.unit_of[*g] = at as u32;
         }
-        self.at.push(unit.home);
-        self.units.push(unit);
+        self.at.push(service.home);
+        self.units.push(service);
         at
     }
 
-    /// Does `node` take the unit as things are?
-    pub fn fits(&mut self, unit: UnitAt, node: NodeAt) -> bool {
+    /// Whether `node` accepts the unit under the current load. Uses one unit of fuel.
+    pub fn fits_on(&mut self, unit: UnitIndex, node: NodeIndex) -> bool {
         self.fuel -= 1;
         let u = &self.units[unit];
-        if self.load.memory[node] - self.keep[node] < u.memory && u.memory > 0 {
+        if self.load.memory[node] - self.reserved[node] < u.memory && u.memory > 0 {
             return false;
         }
-        if (self.load.cpus[node] < u.cpus && u.cpus > 0) || u.goes.binary_search(&node).is_err() {
+        if (self.load.cpus[node] < u.cpus && u.cpus > 0) || u.targets.binary_search(&node).is_err() {
             return false;
         }
         if let [guest] = u.guests[..] {
-            return self.load.refuses(self.ties, guest, node).is_none();
+            return self.load.refusal_reason(self.ties, guest, node).is_none();
         }
         let guests = u.guests.clone();
         let was = self.at[unit];
-        self.set(unit, NOWHERE);
+        self.set_unit_node(unit, NOWHERE);
         let mut put = 0;
         for guest in &guests {
-            if self.load.refuses(self.ties, *guest, node).is_some() {
+            if self.load.refusal_reason(self.ties, *guest, node).is_some() {
                 break;
             }
-            self.load.put(*guest, node);
+            self.load.assign_guest(*guest, node);
             put += 1;
         }
         for guest in &guests[..put] {
-            self.load.lift(*guest);
+            self.load.unassign_guest(*guest);
         }
-        self.set(unit, was);
+        self.set_unit_node(unit, was);
         put == guests.len()
     }
 
-    /// Puts a unit down, wherever it was.
-    pub fn put(&mut self, unit: UnitAt, node: NodeAt) {
+    /// Assigns the unit to `node`, wherever it was, and logs that for undoing.
+    pub fn assign_unit(&mut self, unit: UnitIndex, node: NodeIndex) {
         self.trail.push((unit, self.at[unit]));
-        self.set(unit, node);
+        self.set_unit_node(unit, node);
     }
 
-    pub fn lift(&mut self, unit: UnitAt) {
+    pub fn unassign_unit(&mut self, unit: UnitIndex) {
         self.trail.push((unit, self.at[unit]));
-        self.set(unit, NOWHERE);
+        self.set_unit_node(unit, NOWHERE);
     }
 
-    fn set(&mut self, unit: UnitAt, node: NodeAt) {
+    fn set_unit_node(&mut self, unit: UnitIndex, node: NodeIndex) {
         let was = self.at[unit];
         let u = &self.units[unit];
         if was != NOWHERE {
@@ -230,7 +234,7 @@ impl<'a> Board<'a> {
                 self.inbound[was] -= u.bits;
             }
             for guest in &u.guests {
-                self.load.lift(*guest);
+                self.load.unassign_guest(*guest);
             }
         }
         if node != NOWHERE {
@@ -238,80 +242,79 @@ impl<'a> Board<'a> {
                 self.inbound[node] += u.bits;
             }
             for guest in &u.guests {
-                self.load.put(*guest, node);
+                self.load.assign_guest(*guest, node);
             }
         }
         self.at[unit] = node;
     }
 
-    pub fn mark(&self) -> Mark {
-        Mark(self.trail.len())
+    pub fn checkpoint(&self) -> BoardCheckpoint {
+        BoardCheckpoint(self.trail.len())
     }
 
-    pub fn back_to(&mut self, mark: Mark) {
+    pub fn roll_back_to(&mut self, mark: BoardCheckpoint) {
         while self.trail.len() > mark.0 {
             if let Some((unit, node)) = self.trail.pop() {
-                self.set(unit, node);
+                self.set_unit_node(unit, node);
             }
         }
     }
 
-    /// Asked units that are nowhere.
-    pub fn left(&self) -> Vec<UnitAt> {
+    /// The units that have to move and are unassigned.
+    pub fn unplaced_units(&self) -> Vec<UnitIndex> {
         (0..self.to_move).filter(|unit| self.at[*unit] == NOWHERE).collect()
     }
 
-    /// Guests that are nowhere.
-    pub fn left_guests(&self) -> usize {
-        self.left().iter().map(|unit| self.units[*unit].guests.len()).sum()
+    pub fn unplaced_guest_count(&self) -> usize {
+        self.unplaced_units().iter().map(|unit| self.units[*unit].guests.len()).sum()
     }
 
-    /// Units on `node` that were asked for and put there.
-    pub fn placed_on(&self, node: NodeAt) -> Vec<UnitAt> {
+    /// The units that have to move and are assigned to `node`.
+    pub fn placed_on(&self, node: NodeIndex) -> Vec<UnitIndex> {
         (0..self.to_move).filter(|unit| self.at[*unit] == node).collect()
     }
 
-    /// Units that live on `node` and could go elsewhere; made as they are needed.
-    pub fn residents_on(&mut self, node: NodeAt) -> Vec<UnitAt> {
-        let mut units: Vec<UnitAt> = Vec::new();
+    /// The units on `node` that could move to make room. They are created on first use.
+    pub fn residents_on(&mut self, node: NodeIndex) -> Vec<UnitIndex> {
+        let mut units: Vec<UnitIndex> = Vec::new();
         for i in 0..self.residents[node].len() {
             let guest = self.residents[node][i];
-            if self.inst.leaves(guest) || !self.inst.guests[guest].running || !self.movable(guest) {
+            if self.inst.must_move(guest) || !self.inst.guests[guest].running || !self.is_movable(guest) {
                 continue;
             }
             let unit = match self.unit_of[guest] {
-                NO_UNIT => self.make(guest),
+                NO_UNIT => self.create_unit(guest),
                 made => made as usize,
             };
             if self.at[unit] == node && !self.units[unit].must_move && !units.contains(&unit) {
                 units.push(unit);
             }
         }
-        // Others that came to make room somewhere else.
+        // Include units that were moved here to make room on another node.
         let came = (self.to_move..self.units.len())
             .filter(|u| self.at[*u] == node && self.units[*u].home != node && !self.units[*u].pinned);
         units.extend(came.collect::<Vec<_>>());
         units
     }
 
-    /// The unit of a guest, if it can move.
-    pub fn unit(&mut self, guest: GuestAt) -> Option<UnitAt> {
+    /// The guest's unit, created on first use; `None` if the guest cannot move.
+    pub fn unit_of_guest(&mut self, guest: GuestIndex) -> Option<UnitIndex> {
         match self.unit_of[guest] {
-            NO_UNIT if self.movable(guest) => Some(self.make(guest)),
+            NO_UNIT if self.is_movable(guest) => Some(self.create_unit(guest)),
             NO_UNIT => None,
             made => Some(made as usize).filter(|unit| !self.units[*unit].pinned),
         }
     }
 
-    /// Use of memory of a node, 1 = full, with `more` MiB on it.
-    pub fn pressure(&self, node: NodeAt, more: i64) -> f64 {
+    /// The node's memory use with `more` MiB added, where 1 is full.
+    pub fn memory_pressure(&self, node: NodeIndex, more: i64) -> f64 {
         let all = self.inst.nodes[node].memory.max(1);
         (all - self.load.memory[node] + more) as f64 / all as f64
     }
 
-    /// When the unit would have arrived, and the node taken in all that is promised to it, as a share of the time that
-    /// the whole takes at least; 0 while that is early enough not to matter.
-    pub fn lateness(&self, unit: UnitAt, node: NodeAt) -> f64 {
+    /// When the unit and everything else planned for the node would have arrived, as a share of the lower bound; 0 if
+    /// that is early enough not to matter.
+    pub fn arrival_lateness(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
         let u = &self.units[unit];
         if u.bits == 0.0 || self.bound <= 0.0 {
             return 0.0;
@@ -319,28 +322,28 @@ impl<'a> Board<'a> {
         let nic = self.inst.nodes[node].nic;
         let rate = nic.min(self.inst.params.stream);
         let there = if self.at[unit] == node { 0.0 } else { u.bits };
-        let late = ((self.inbound[node] + there) / nic).max(u.bits / gain(rate, u.dirty)) / self.bound;
-        if late <= EARLY { 0.0 } else { late }
+        let late = ((self.inbound[node] + there) / nic).max(u.bits / net_transfer_rate(rate, u.dirty)) / self.bound;
+        if late <= EARLY_ARRIVAL_SHARE { 0.0 } else { late }
     }
 
-    /// Seconds that the unit takes at best.
-    pub fn secs(&self, unit: UnitAt) -> f64 {
+    /// The shortest time that the unit's move can take, in seconds.
+    pub fn min_move_secs(&self, unit: UnitIndex) -> f64 {
         let u = &self.units[unit];
-        u.bits / gain(self.inst.params.stream.min(self.inst.nodes[u.home].nic), u.dirty)
+        u.bits / net_transfer_rate(self.inst.params.stream.min(self.inst.nodes[u.home].nic), u.dirty)
     }
 
-    /// Everything as it is in `other`, which was made from this board.
-    pub fn become_like(&mut self, at: &[NodeAt]) {
+    /// Restores the assignments `at`, which were copied from this board, and clears the undo log.
+    pub fn restore_assignments(&mut self, at: &[NodeIndex]) {
         for unit in 0..self.units.len() {
             let to = at.get(unit).copied().unwrap_or(self.units[unit].home);
             if self.at[unit] != to {
-                self.set(unit, NOWHERE);
+                self.set_unit_node(unit, NOWHERE);
             }
         }
         for unit in 0..self.units.len() {
             let to = at.get(unit).copied().unwrap_or(self.units[unit].home);
             if self.at[unit] != to {
-                self.set(unit, to);
+                self.set_unit_node(unit, to);
             }
         }
         self.trail.clear();

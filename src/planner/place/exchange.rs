@@ -1,44 +1,45 @@
-//! Fewest left behind: where not all fit, one large unit stays and several small ones go.
+//! Minimises the guests left behind: if not all fit, one large unit stays so that several small ones can go.
 
 use super::super::load::NOWHERE;
-use super::board::Board;
-use super::greedy::{Fit, Order, greedy, order};
-use super::squeeze::{Scope, squeeze};
+use super::board::PlacementBoard;
+use super::displace::{DisplaceScope, place_by_displacing};
+use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
-/// Takes one placed unit out where that lets more guests in than it holds. Ends, because each round leaves fewer behind.
-pub fn exchange(board: &mut Board, scope: Scope) {
-    while board.fuel > 0 && once(board, scope) {}
+/// Unassigns a placed unit whenever that makes room for more guests than it contains. This terminates, because each
+/// exchange leaves fewer guests behind.
+pub fn exchange_large_for_small(board: &mut PlacementBoard, scope: DisplaceScope) {
+    while board.fuel > 0 && try_one_exchange(board, scope) {}
 }
 
-fn once(board: &mut Board, scope: Scope) -> bool {
-    let left = board.left();
+fn try_one_exchange(board: &mut PlacementBoard, scope: DisplaceScope) -> bool {
+    let left = board.unplaced_units();
     if left.len() < 2 {
         return false;
     }
-    let behind = board.left_guests();
+    let behind = board.unplaced_guest_count();
     let mut placed =
-        order(board, (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect(), Order::Largest);
+        sort_units(board, (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect(), UnitOrder::Largest);
     placed.retain(|u| board.units[*u].memory > 0);
-    let waiting = order(board, left, Order::Smallest);
+    let waiting = sort_units(board, left, UnitOrder::Smallest);
     let least = board.units[waiting[0]].memory;
     for unit in placed {
         if board.units[unit].memory <= least || board.fuel <= 0 {
             break;
         }
-        let mark = board.mark();
-        board.lift(unit);
-        greedy(board, &waiting, Fit::Tight);
-        if board.left_guests() >= behind {
+        let mark = board.checkpoint();
+        board.unassign_unit(unit);
+        place_greedily(board, &waiting, FitStrategy::Tight);
+        if board.unplaced_guest_count() >= behind {
             for other in &waiting {
                 if board.at[*other] == NOWHERE {
-                    squeeze(board, *other, scope, 1);
+                    place_by_displacing(board, *other, scope, 1);
                 }
             }
         }
-        if board.left_guests() < behind {
+        if board.unplaced_guest_count() < behind {
             return true;
         }
-        board.back_to(mark);
+        board.roll_back_to(mark);
     }
     false
 }

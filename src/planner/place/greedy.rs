@@ -1,75 +1,75 @@
-//! The first placement: the most wanting first, each to the emptiest node or into the tightest hole.
+//! Greedy placement: the most demanding units first, each on the emptiest node or in the tightest gap.
 
-use super::super::instance::NodeAt;
+use super::super::instance::NodeIndex;
 use super::super::load::NOWHERE;
-use super::board::{Board, UnitAt};
+use super::board::{PlacementBoard, UnitIndex};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fit {
-    /// To the node whose memory is used least: evens out.
+pub enum FitStrategy {
+    /// Choose the node with the lowest memory use, which balances the cluster.
     Even,
-    /// Into the smallest hole that is large enough: keeps the large holes.
+    /// Choose the smallest gap that is large enough, which preserves the large gaps.
     Tight,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum UnitOrder {
     Largest,
-    /// Leaves the fewest behind where not all fit.
+    /// Smallest first, which leaves the fewest guests behind if not all fit.
     Smallest,
-    /// Those with the fewest nodes to go to, then the largest.
-    Choosy,
+    /// The units with the fewest possible targets first, then the largest.
+    FewestTargets,
 }
 
 /// The order in which units are placed.
-pub fn order(board: &Board, mut units: Vec<UnitAt>, by: Order) -> Vec<UnitAt> {
-    let need = |u: &UnitAt| {
-        let unit = &board.units[*u];
-        (unit.memory, unit.cpus)
+pub fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, by: UnitOrder) -> Vec<UnitIndex> {
+    let need = |u: &UnitIndex| {
+        let service = &board.units[*u];
+        (service.memory, service.cpus)
     };
     match by {
-        Order::Largest => units.sort_by_key(|u| (std::cmp::Reverse(need(u)), *u)),
-        Order::Smallest => units.sort_by_key(|u| (need(u), *u)),
-        Order::Choosy => units.sort_by_key(|u| {
-            let few = board.units[*u].goes.len();
+        UnitOrder::Largest => units.sort_by_key(|u| (std::cmp::Reverse(need(u)), *u)),
+        UnitOrder::Smallest => units.sort_by_key(|u| (need(u), *u)),
+        UnitOrder::FewestTargets => units.sort_by_key(|u| {
+            let few = board.units[*u].targets.len();
             (few, std::cmp::Reverse(need(u)), *u)
         }),
     }
     units
 }
 
-/// Places what is left, in this order; what finds no place stays lifted.
-pub fn greedy(board: &mut Board, order: &[UnitAt], fit: Fit) {
+/// Places the unassigned units in this order. A unit that fits nowhere stays unassigned.
+pub fn place_greedily(board: &mut PlacementBoard, order: &[UnitIndex], fit: FitStrategy) {
     for unit in order {
         if board.at[*unit] == NOWHERE
-            && let Some(node) = best(board, *unit, fit)
+            && let Some(node) = find_best_node(board, *unit, fit)
         {
-            board.put(*unit, node);
+            board.assign_unit(*unit, node);
         }
     }
 }
 
-/// The best node that takes the unit now: not one that would finish last, one that it would rather go to, then by fit.
-pub fn best(board: &mut Board, unit: UnitAt, fit: Fit) -> Option<NodeAt> {
+/// The best node that accepts the unit: ranked by lateness of arrival, then by the unit's preference, then by `fit`.
+pub fn find_best_node(board: &mut PlacementBoard, unit: UnitIndex, fit: FitStrategy) -> Option<NodeIndex> {
     let memory = board.units[unit].memory;
-    let mut found: Option<((f64, bool, f64), NodeAt)> = None;
-    for i in 0..board.units[unit].goes.len() {
-        let node = board.units[unit].goes[i];
-        let even = board.pressure(node, memory);
+    let mut found: Option<((f64, bool, f64), NodeIndex)> = None;
+    for i in 0..board.units[unit].targets.len() {
+        let node = board.units[unit].targets[i];
+        let even = board.memory_pressure(node, memory);
         let liked = &board.units[unit].prefer;
-        let strange = !liked.is_empty() && liked.binary_search(&node).is_err();
+        let is_unpreferred = !liked.is_empty() && liked.binary_search(&node).is_err();
         let score = match fit {
-            Fit::Even => even,
-            Fit::Tight => (board.load.memory[node] - board.keep[node] - memory) as f64,
+            FitStrategy::Even => even,
+            FitStrategy::Tight => (board.load.memory[node] - board.reserved[node] - memory) as f64,
         };
-        let rank = (board.lateness(unit, node), strange, score);
-        if found.as_ref().is_none_or(|(least, _)| less(&rank, least)) && board.fits(unit, node) {
+        let rank = (board.arrival_lateness(unit, node), is_unpreferred, score);
+        if found.as_ref().is_none_or(|(least, _)| is_better_rank(&rank, least)) && board.fits_on(unit, node) {
             found = Some((rank, node));
         }
     }
     found.map(|(_, node)| node)
 }
 
-fn less(a: &(f64, bool, f64), b: &(f64, bool, f64)) -> bool {
+fn is_better_rank(a: &(f64, bool, f64), b: &(f64, bool, f64)) -> bool {
     a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)).then(a.2.total_cmp(&b.2)).is_lt()
 }

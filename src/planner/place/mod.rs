@@ -1,75 +1,77 @@
-//! Where everybody goes. Hard rules always; then fewest left behind, N+1, the node empty early, balance, few moves.
+//! Chooses every guest's target. Hard rules always hold; the other goals are, in order: fewest guests left behind, N+1,
+//! an early end of the drain, balance, and few moves.
 //!
-//! First the simple way, which is enough for most clusters. Only what it leaves behind is searched for: among those that
-//! move anyway, then exactly, and last by moving residents. Every search has fuel, so that it ends, and counts questions
-//! and not seconds, so that the same cluster gives the same plan on every machine.
+//! Greedy placement comes first and is enough for most clusters. For the guests that it leaves behind, the search
+//! rearranges the guests that move anyway, then tries exact packing, and finally moves guests of other nodes. Every
+//! search has a budget ("fuel") that counts fit checks instead of seconds, so it ends, and gives the same plan on every
+//! machine.
 
+mod balance;
 mod board;
+mod displace;
 mod exact;
 mod exchange;
 mod greedy;
 mod spare;
-mod spread;
-mod squeeze;
 
-pub use board::{Board, UnitAt};
-use exact::exact;
-use exchange::exchange;
-pub use greedy::{Fit, best};
-use greedy::{Order, greedy, order};
-use spare::spare;
-pub use spread::imbalance;
-use spread::spread;
-use squeeze::{Scope, send_home, squeeze};
+use balance::balance_memory;
+pub use balance::memory_imbalance;
+pub use board::{PlacementBoard, UnitIndex};
+use displace::{DisplaceScope, place_by_displacing, undo_needless_moves};
+use exact::pack_exactly;
+use exchange::exchange_large_for_small;
+pub use greedy::{FitStrategy, find_best_node};
+use greedy::{UnitOrder, place_greedily, sort_units};
+use spare::improve_n_plus_one;
 
-use super::absorb::HaGuests;
-use super::instance::{GuestAt, Instance, NPlusOne, NodeAt};
-use super::load::{NOWHERE, Ties};
-use super::wishes::Wishes;
+use super::instance::{GuestIndex, NodeIndex, PlannerInstance, PlannerNPlusOne};
+use super::load::{AffinityIndex, NOWHERE};
+use super::n_plus_one::HaGuests;
+use super::options::PlannerOptions;
 
-/// Questions ("does it fit there?") for each of the searches. A million take some ten milliseconds.
+/// The budgets of the searches, in fit checks. A million checks take about ten milliseconds.
 const FUEL_CHAINS: u64 = 1_500_000;
 const FUEL_EXACT: u64 = 20_000_000;
 const FUEL_ROOM: u64 = 6_000_000;
 const FUEL_SPARE: u64 = 4_000_000;
 const FUEL_SPREAD: u64 = 1_000_000;
 
-/// Chains of one out, one in: longer ones cost much and find little.
+/// The longest chain of guests that displace one another. Longer chains cost much and find little.
 const CHAIN_MAX: usize = 3;
 
-/// Places all that can be placed. What stays behind is nowhere on the board.
-pub fn place<'a>(
-    inst: &'a Instance,
-    ties: &'a Ties,
+/// Places every guest that can be placed. The rest stay unassigned on the returned board.
+pub fn place_all<'a>(
+    inst: &'a PlannerInstance,
+    ties: &'a AffinityIndex,
     bound: f64,
     ha_guests: &HaGuests,
-    wishes: &Wishes,
-) -> Board<'a> {
-    let fuel = |budget: u64| wishes.effort.of(budget) as i64;
-    let mut board = Board::new(inst, ties, bound, wishes);
-    keep_promises(&mut board, &wishes.keep);
-    simple(&mut board);
-    if !board.left().is_empty() {
-        chains(&mut board, Scope::MustMove, fuel(FUEL_CHAINS));
+    wishes: &PlannerOptions,
+) -> PlacementBoard<'a> {
+    let fuel = |budget: u64| wishes.effort.scale_budget(budget) as i64;
+    let mut board = PlacementBoard::new(inst, ties, bound, wishes);
+    place_on_kept_targets(&mut board, &wishes.keep);
+    try_greedy_strategies(&mut board);
+    if !board.unplaced_units().is_empty() {
+        place_by_chains(&mut board, DisplaceScope::MustMove, fuel(FUEL_CHAINS));
     }
-    if !board.left().is_empty() {
+    if !board.unplaced_units().is_empty() {
         board.fuel = fuel(FUEL_EXACT);
-        exact(&mut board);
+        pack_exactly(&mut board);
     }
-    if !board.left().is_empty() {
-        chains(&mut board, Scope::All, fuel(FUEL_ROOM));
-        send_home(&mut board);
+    if !board.unplaced_units().is_empty() {
+        place_by_chains(&mut board, DisplaceScope::All, fuel(FUEL_ROOM));
+        undo_needless_moves(&mut board);
     }
-    // What was promised stays where it was promised: evening out is no reason to break a word.
+    // Do not rebalance if targets are kept from an earlier plan: balance is no reason to change them.
     if wishes.keep.is_empty() {
         board.fuel = fuel(FUEL_SPREAD);
-        spread(&mut board, &mut |_| false);
+        balance_memory(&mut board, &mut |_| false);
     }
-    if inst.params.n_plus_one != NPlusOne::Off && !ha_guests.fails(&board.load, board.ties).is_empty() {
+    if inst.params.n_plus_one != PlannerNPlusOne::Off && !ha_guests.fragile_nodes(&board.load, board.ties).is_empty() {
         board.fuel = fuel(FUEL_SPARE);
-        let safe = spare(&mut board, ha_guests, inst.params.n_plus_one);
-        if !safe && inst.params.n_plus_one == NPlusOne::Required {
-            leave_for_safety(&mut board, ha_guests);
+        let safe = improve_n_plus_one(&mut board, ha_guests, inst.params.n_plus_one);
+        if !safe && inst.params.n_plus_one == PlannerNPlusOne::Required {
+            limit_moves_to_n_plus_one(&mut board, ha_guests);
         }
         board.fuel = fuel(FUEL_SPREAD);
         spread_safely(&mut board, ha_guests);
@@ -77,21 +79,20 @@ pub fn place<'a>(
     board
 }
 
-/// Guests go where an earlier plan said, as far as that still works. Those that make room first, and again as long as one
-/// makes room for the next.
-fn keep_promises(board: &mut Board, keep: &[(GuestAt, NodeAt)]) {
+/// Places guests on the targets of an earlier plan, where those still fit. Guests that make room go first, and the pass
+/// repeats while it makes progress.
+fn place_on_kept_targets(board: &mut PlacementBoard, keep: &[(GuestIndex, NodeIndex)]) {
     let inst = board.inst;
-    let (leavers, others): (Vec<_>, Vec<_>) =
-        keep.iter().copied().partition(|(guest, _)| inst.leaves(*guest));
-    let mut waiting: Vec<(GuestAt, NodeAt)> = others.into_iter().chain(leavers).collect();
+    let (leavers, others): (Vec<_>, Vec<_>) = keep.iter().copied().partition(|(guest, _)| inst.must_move(*guest));
+    let mut waiting: Vec<(GuestIndex, NodeIndex)> = others.into_iter().chain(leavers).collect();
     loop {
         let before = waiting.len();
         waiting.retain(|(guest, to)| {
-            let Some(unit) = board.unit(*guest) else { return false };
-            if board.at[unit] != *to && !board.fits(unit, *to) {
+            let Some(unit) = board.unit_of_guest(*guest) else { return false };
+            if board.at[unit] != *to && !board.fits_on(unit, *to) {
                 return true;
             }
-            board.put(unit, *to);
+            board.assign_unit(unit, *to);
             false
         });
         if waiting.len() == before {
@@ -100,23 +101,23 @@ fn keep_promises(board: &mut Board, keep: &[(GuestAt, NodeAt)]) {
     }
 }
 
-/// The first attempts; the one that leaves fewest behind stays.
-fn simple(board: &mut Board) {
-    let all: Vec<UnitAt> = board.left();
+/// Tries several greedy strategies, and keeps the result that leaves the fewest guests behind.
+fn try_greedy_strategies(board: &mut PlacementBoard) {
+    let all: Vec<UnitIndex> = board.unplaced_units();
     let mut best: Option<(usize, Vec<usize>)> = None;
     let attempts = [
-        (Order::Largest, Fit::Even),
-        (Order::Choosy, Fit::Even),
-        (Order::Largest, Fit::Tight),
-        (Order::Choosy, Fit::Tight),
-        (Order::Smallest, Fit::Tight),
+        (UnitOrder::Largest, FitStrategy::Even),
+        (UnitOrder::FewestTargets, FitStrategy::Even),
+        (UnitOrder::Largest, FitStrategy::Tight),
+        (UnitOrder::FewestTargets, FitStrategy::Tight),
+        (UnitOrder::Smallest, FitStrategy::Tight),
     ];
-    let mark = board.mark();
+    let mark = board.checkpoint();
     for (by, fit) in attempts {
-        board.back_to(mark);
-        let ordered = order(board, all.clone(), by);
-        greedy(board, &ordered, fit);
-        let behind = board.left_guests();
+        board.roll_back_to(mark);
+        let ordered = sort_units(board, all.clone(), by);
+        place_greedily(board, &ordered, fit);
+        let behind = board.unplaced_guest_count();
         if best.as_ref().is_none_or(|(least, _)| behind < *least) {
             best = Some((behind, board.at.clone()));
         }
@@ -125,88 +126,89 @@ fn simple(board: &mut Board) {
         }
     }
     if let Some((_, at)) = best {
-        board.become_like(&at);
+        board.restore_assignments(&at);
     }
 }
 
-/// Chains for each one left, the largest first, as long as that helps; then one large for several small.
-fn chains(board: &mut Board, scope: Scope, fuel: i64) {
+/// Tries displacement chains for each unplaced unit, largest first, and then exchanges one large unit for several small
+/// ones.
+fn place_by_chains(board: &mut PlacementBoard, scope: DisplaceScope, fuel: i64) {
     board.fuel = fuel;
     for depth in 1..=CHAIN_MAX {
-        let left = board.left();
-        for unit in order(board, left, Order::Largest) {
-            // No single one may burn what the others need.
+        let left = board.unplaced_units();
+        for unit in sort_units(board, left, UnitOrder::Largest) {
+            // No single unit may use more than the whole search's budget.
             board.fuel = board.fuel.min(fuel);
-            squeeze(board, unit, scope, depth);
+            place_by_displacing(board, unit, scope, depth);
         }
-        if board.left().is_empty() || board.fuel <= 0 {
+        if board.unplaced_units().is_empty() || board.fuel <= 0 {
             break;
         }
     }
     board.fuel = board.fuel.max(fuel / 4);
-    exchange(board, scope);
+    exchange_large_for_small(board, scope);
 }
 
-/// Evens out what keeping holes made uneven, as far as no loss becomes harder to absorb.
-fn spread_safely(board: &mut Board, ha_guests: &HaGuests) {
-    /// Checks of all losses: on a large cluster each costs a millisecond.
+/// Rebalances after room was reserved for N+1, without making N+1 worse.
+fn spread_safely(board: &mut PlacementBoard, ha_guests: &HaGuests) {
+    /// Limits the N+1 checks, each of which takes a millisecond on a large cluster.
     const CHECKS_MAX: usize = 300;
-    let fails = |board: &Board| ha_guests.fails(&board.load, board.ties).len();
+    let fails = |board: &PlacementBoard| ha_guests.fragile_nodes(&board.load, board.ties).len();
     let least = fails(board);
     let mut checks = 0;
-    spread(board, &mut |board| {
+    balance_memory(board, &mut |board| {
         checks += 1;
         checks > CHECKS_MAX || fails(board) > least
     });
 }
 
-/// N+1 is required and cannot be had with everybody: as many go as it bears, tried in two orders.
-fn leave_for_safety(board: &mut Board, ha_guests: &HaGuests) {
-    let placed: Vec<UnitAt> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
-    let with_all = ha_guests.fails(&board.load, board.ties).len();
+/// If N+1 is required but impossible with all guests moved, moves as many as it allows. Two orders are tried.
+fn limit_moves_to_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
+    let placed: Vec<UnitIndex> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
+    let with_all = ha_guests.fragile_nodes(&board.load, board.ties).len();
     let before = board.at.clone();
     for unit in &placed {
-        board.lift(*unit);
+        board.unassign_unit(*unit);
     }
-    send_home(board);
-    let least = ha_guests.fails(&board.load, board.ties).len();
+    undo_needless_moves(board);
+    let least = ha_guests.fragile_nodes(&board.load, board.ties).len();
     if least >= with_all {
-        // No guest that stays would make it better: it was so before.
-        board.become_like(&before);
+        // Leaving guests behind would not improve N+1, because it already failed before the plan.
+        board.restore_assignments(&before);
         return;
     }
-    let mark = board.mark();
+    let mark = board.checkpoint();
     let mut best: Option<(usize, Vec<usize>)> = None;
-    for by in [Order::Largest, Order::Smallest] {
-        board.back_to(mark);
-        let all: Vec<UnitAt> = (0..board.to_move).collect();
-        for unit in order(board, all, by) {
-            place_safely(board, ha_guests, unit, least);
+    for by in [UnitOrder::Largest, UnitOrder::Smallest] {
+        board.roll_back_to(mark);
+        let all: Vec<UnitIndex> = (0..board.to_move).collect();
+        for unit in sort_units(board, all, by) {
+            place_keeping_n_plus_one(board, ha_guests, unit, least);
         }
-        let behind = board.left_guests();
+        let behind = board.unplaced_guest_count();
         if best.as_ref().is_none_or(|(fewest, _)| behind < *fewest) {
             best = Some((behind, board.at.clone()));
         }
     }
     if let Some((_, at)) = best {
-        board.become_like(&at);
+        board.restore_assignments(&at);
     }
 }
 
-/// To the emptiest node with which no further loss becomes unbearable; else it stays.
-fn place_safely(board: &mut Board, ha_guests: &HaGuests, unit: UnitAt, least: usize) {
-    /// Nodes tried: where the emptiest ones do not bear it, the others hardly do.
+/// Places the unit on the emptiest node that does not make N+1 worse, or leaves it unassigned.
+fn place_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests, unit: UnitIndex, least: usize) {
+    /// The number of nodes to try. If the emptiest ones break N+1, the others almost certainly do too.
     const TRIED_MAX: usize = 12;
-    let mut nodes = board.units[unit].goes.clone();
-    nodes.sort_by(|a, b| board.pressure(*a, 0).total_cmp(&board.pressure(*b, 0)).then(a.cmp(b)));
-    nodes.retain(|node| board.fits(unit, *node));
+    let mut nodes = board.units[unit].targets.clone();
+    nodes.sort_by(|a, b| board.memory_pressure(*a, 0).total_cmp(&board.memory_pressure(*b, 0)).then(a.cmp(b)));
+    nodes.retain(|node| board.fits_on(unit, *node));
     for node in nodes.into_iter().take(TRIED_MAX) {
-        let mark = board.mark();
-        board.put(unit, node);
-        if ha_guests.fails(&board.load, board.ties).len() <= least {
+        let mark = board.checkpoint();
+        board.assign_unit(unit, node);
+        if ha_guests.fragile_nodes(&board.load, board.ties).len() <= least {
             return;
         }
-        board.back_to(mark);
+        board.roll_back_to(mark);
     }
 }
 

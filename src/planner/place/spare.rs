@@ -1,56 +1,56 @@
-//! Room for one more loss: where even spreading leaves no hole that is large enough, some nodes keep theirs.
+//! Makes room for N+1. If even spreading leaves no gap large enough for a failed node's guests, some nodes reserve one.
 //!
-//! Holes first: the guests that come go to the other nodes, evenly. Then single moves, judged by the whole question.
-//! Residents move only where N+1 is required and nothing else helps.
+//! Gaps are reserved first, and arriving guests are spread over the other nodes. Then single moves are tried, each with
+//! a full N+1 check. Guests of other nodes move only if N+1 is required and nothing else helps.
 
-use super::super::absorb::HaGuests;
-use super::super::instance::{NPlusOne, NodeAt};
+use super::super::instance::{NodeIndex, PlannerNPlusOne};
 use super::super::load::NOWHERE;
-use super::board::{Board, UnitAt};
-use super::greedy::{Fit, Order, greedy, order};
+use super::super::n_plus_one::HaGuests;
+use super::board::{PlacementBoard, UnitIndex};
+use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
-/// Nodes that keep a hole, at most.
-const HOLES_MAX: usize = 16;
+/// The most nodes that reserve a gap.
+const GAPS_MAX: usize = 16;
 
-/// Improves N+1 without leaving anybody behind; `true`: the loss of any node can be absorbed.
-pub fn spare(board: &mut Board, ha_guests: &HaGuests, n_plus_one: NPlusOne) -> bool {
-    let fails = |board: &Board| ha_guests.fails(&board.load, board.ties);
+/// Improves N+1 without leaving more guests behind. Returns `true` if the loss of any node can be absorbed.
+pub fn improve_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests, n_plus_one: PlannerNPlusOne) -> bool {
+    let fails = |board: &PlacementBoard| ha_guests.fragile_nodes(&board.load, board.ties);
     let mut failing = fails(board);
     if failing.is_empty() {
         return true;
     }
     let mut best = (failing.len(), board.at.clone());
-    let behind = board.left_guests();
-    for size in hole_sizes(board, &failing) {
-        for holes in 1..=HOLES_MAX.min(board.keep.len()) {
+    let behind = board.unplaced_guest_count();
+    for size in gap_sizes(board, &failing) {
+        for gaps in 1..=GAPS_MAX.min(board.reserved.len()) {
             if board.fuel <= 0 {
                 break;
             }
-            keep_holes(board, holes, size);
-            if board.left_guests() <= behind {
+            place_with_reserved_gaps(board, gaps, size);
+            if board.unplaced_guest_count() <= behind {
                 let now = fails(board).len();
                 if now < best.0 {
                     best = (now, board.at.clone());
                 }
                 if now == 0 {
-                    board.keep.fill(0);
+                    board.reserved.fill(0);
                     return true;
                 }
             }
         }
     }
-    board.keep.fill(0);
-    board.become_like(&best.1);
+    board.reserved.fill(0);
+    board.restore_assignments(&best.1);
     failing = fails(board);
-    by_moves(board, ha_guests, &mut failing, false);
-    if !failing.is_empty() && n_plus_one == NPlusOne::Required {
-        by_moves(board, ha_guests, &mut failing, true);
+    improve_by_single_moves(board, ha_guests, &mut failing, false);
+    if !failing.is_empty() && n_plus_one == PlannerNPlusOne::Required {
+        improve_by_single_moves(board, ha_guests, &mut failing, true);
     }
     failing.is_empty()
 }
 
-/// Sizes of holes worth keeping, MiB: the largest that have to fit when a failing node is lost.
-fn hole_sizes(board: &Board, failing: &[NodeAt]) -> Vec<i64> {
+/// The gap sizes worth reserving, in MiB: those of the largest HA guests on the nodes that fail N+1.
+fn gap_sizes(board: &PlacementBoard, failing: &[NodeIndex]) -> Vec<i64> {
     let guests = board.inst.guests.iter().enumerate();
     let mut sizes: Vec<i64> = guests
         .filter(|(at, g)| g.ha && g.running && failing.contains(&board.load.place[*at]))
@@ -62,78 +62,84 @@ fn hole_sizes(board: &Board, failing: &[NodeAt]) -> Vec<i64> {
     sizes
 }
 
-/// Places all anew, so that the `holes` emptiest nodes keep `size` MiB.
-fn keep_holes(board: &mut Board, holes: usize, size: i64) {
-    let all: Vec<UnitAt> = (0..board.to_move).collect();
+/// Places all units again, so that the `gaps` emptiest nodes keep `size` MiB free.
+fn place_with_reserved_gaps(board: &mut PlacementBoard, gaps: usize, size: i64) {
+    let all: Vec<UnitIndex> = (0..board.to_move).collect();
     for unit in &all {
         if board.at[*unit] != NOWHERE {
-            board.lift(*unit);
+            board.unassign_unit(*unit);
         }
     }
-    board.keep.fill(0);
-    let mut nodes: Vec<NodeAt> = board.inst.remaining().collect();
+    board.reserved.fill(0);
+    let mut nodes: Vec<NodeIndex> = board.inst.remaining_nodes().collect();
     nodes.sort_by_key(|n| (std::cmp::Reverse(board.load.memory[*n]), *n));
-    for node in nodes.into_iter().take(holes) {
-        board.keep[node] = size.min(board.load.memory[node]).max(0);
+    for node in nodes.into_iter().take(gaps) {
+        board.reserved[node] = size.min(board.load.memory[node]).max(0);
     }
-    let largest = order(board, all, Order::Largest);
-    let mark = board.mark();
-    greedy(board, &largest, Fit::Even);
-    if !board.left().is_empty() {
-        board.back_to(mark);
-        greedy(board, &largest, Fit::Tight);
+    let largest = sort_units(board, all, UnitOrder::Largest);
+    let mark = board.checkpoint();
+    place_greedily(board, &largest, FitStrategy::Even);
+    if !board.unplaced_units().is_empty() {
+        board.roll_back_to(mark);
+        place_greedily(board, &largest, FitStrategy::Tight);
     }
 }
 
-/// One unit at a time goes where fewer losses hurt; the smaller harm decides, then balance.
-fn by_moves(board: &mut Board, ha_guests: &HaGuests, failing: &mut Vec<NodeAt>, residents: bool) {
-    /// Checks of all losses: each costs as much as planning a small cluster.
+/// Moves one unit at a time, as long as that reduces the number of nodes that fail N+1. Units that move anyway and
+/// emptier targets are tried first.
+fn improve_by_single_moves(
+    board: &mut PlacementBoard,
+    ha_guests: &HaGuests,
+    failing: &mut Vec<NodeIndex>,
+    residents: bool,
+) {
+    /// Limits the N+1 checks, each of which costs as much as planning a small cluster.
     const CHECKS_MAX: usize = 400;
     let mut checks = 0;
     while !failing.is_empty() {
-        let mut units: Vec<UnitAt> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
+        let mut units: Vec<UnitIndex> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
         if residents {
-            let nodes: Vec<NodeAt> = board.inst.remaining().collect();
+            let nodes: Vec<NodeIndex> = board.inst.remaining_nodes().collect();
             for node in nodes {
                 units.extend(board.residents_on(node));
             }
         }
         units.retain(|u| board.units[*u].memory > 0);
         units.sort_by_key(|u| (!board.units[*u].must_move, std::cmp::Reverse(board.units[*u].memory), *u));
-        if !one_move(board, ha_guests, failing, &units, &mut checks, CHECKS_MAX) {
+        if !try_one_improving_move(board, ha_guests, failing, &units, &mut checks, CHECKS_MAX) {
             return;
         }
     }
 }
 
-fn one_move(
-    board: &mut Board,
+fn try_one_improving_move(
+    board: &mut PlacementBoard,
     ha_guests: &HaGuests,
-    failing: &mut Vec<NodeAt>,
-    units: &[UnitAt],
+    failing: &mut Vec<NodeIndex>,
+    units: &[UnitIndex],
     checks: &mut usize,
     most: usize,
 ) -> bool {
     for unit in units {
-        let mut nodes = board.units[*unit].goes.clone();
-        nodes.sort_by(|a, b| board.pressure(*a, 0).total_cmp(&board.pressure(*b, 0)).then(a.cmp(b)));
+        let mut nodes = board.units[*unit].targets.clone();
+        nodes.sort_by(|a, b| board.memory_pressure(*a, 0).total_cmp(&board.memory_pressure(*b, 0)).then(a.cmp(b)));
         let from = board.at[*unit];
         for node in nodes.into_iter().filter(|n| *n != from) {
             if *checks >= most || board.fuel <= 0 {
                 return false;
             }
-            if !board.fits(*unit, node) {
+            if !board.fits_on(*unit, node) {
                 continue;
             }
-            let mark = board.mark();
-            board.put(*unit, node);
+            let mark = board.checkpoint();
+            board.assign_unit(*unit, node);
             *checks += 1;
-            let now = ha_guests.fails(&board.load, board.ties);
+            let now = ha_guests.fragile_nodes(&board.load, board.ties);
             if now.len() < failing.len() {
                 *failing = now;
                 return true;
             }
-            board.back_to(mark);
+            board.roll_back_to(mark);
         }
     }
     false
@@ -141,19 +147,19 @@ fn one_move(
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::load::Ties;
-    use super::super::super::tests::{cluster, guest, quick};
+    use super::super::super::load::AffinityIndex;
+    use super::super::super::tests::{live_guest, quick_options, test_instance};
     use super::*;
 
     #[test]
-    fn a_hole_is_as_large_as_the_largest_that_a_loss_would_send_there() {
-        let all = [10, 50, 20, 30, 50, 40].map(|gib| guest("g", 1, gib * 1000));
-        let mut inst = cluster(3, all.to_vec());
+    fn gap_sizes_are_those_of_the_largest_ha_guests_on_failing_nodes() {
+        let all = [10, 50, 20, 30, 50, 40].map(|gib| live_guest("g", 1, gib * 1000));
+        let mut inst = test_instance(3, all.to_vec());
         inst.guests[3].ha = false;
         inst.guests[5].node = 2;
-        let ties = Ties::of(&inst);
-        let board = Board::new(&inst, &ties, 0.0, &quick());
-        assert_eq!(hole_sizes(&board, &[1]), [50_000, 20_000, 10_000]);
-        assert_eq!(hole_sizes(&board, &[1, 2]), [50_000, 40_000, 20_000]);
+        let ties = AffinityIndex::from_instance(&inst);
+        let board = PlacementBoard::new(&inst, &ties, 0.0, &quick_options());
+        assert_eq!(gap_sizes(&board, &[1]), [50_000, 20_000, 10_000]);
+        assert_eq!(gap_sizes(&board, &[1, 2]), [50_000, 40_000, 20_000]);
     }
 }

@@ -1,120 +1,127 @@
-//! From an order to a timetable: jobs of a lane start in their order, each as soon as few enough of its lane are running.
+//! Turns an order of jobs into a timetable. The jobs of a lane start in their order, each as soon as few enough jobs of
+//! that lane are running.
 //!
-//! That order and one number per job are all a search has to vary, and every timetable in which jobs start when others end
-//! can be written that way.
+//! The search only has to vary that order and one limit per job, which can express every timetable in which jobs start
+//! when others end.
 
-use super::flow::Flow;
-use super::job::{JobAt, Workload};
+use super::job::{JobIndex, ScheduleWorkload};
+use super::network::NetworkSimulation;
 
-/// What a search varies.
+/// A candidate schedule: the values that the search varies.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Genes {
-    /// All jobs, in the order in which they would like to start.
-    pub order: Vec<JobAt>,
-    /// A job with something to send starts when fewer than so many of its lane are running. By job.
-    pub room: Vec<u16>,
-    /// Hold a start back that would slow a guest down.
-    pub guard: bool,
+pub struct ScheduleCandidate {
+    /// All jobs, in their preferred starting order.
+    pub order: Vec<JobIndex>,
+    /// One limit per job: a job with data to send starts only when fewer jobs than this are running in its lane.
+    pub parallel_max: Vec<u16>,
+    /// Whether to hold back a start that would throttle a guest.
+    pub avoid_throttling: bool,
 }
 
 /// How good a timetable is.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Score {
+pub struct ScheduleScore {
     pub makespan: f64,
     pub throttled: f64,
-    /// Until the last of all, those included that only make room.
+    /// Seconds until the last move has ended, including moves that only make room.
     pub total: f64,
 }
 
-impl Score {
-    /// A throttled second is harm done to a customer: it weighs more than some seconds of a node's time.
-    pub fn cost(&self) -> f64 {
+impl ScheduleScore {
+    /// Throttling harms a customer, so a throttled second weighs as much as ten seconds of drain time.
+    pub fn weighted_cost(&self) -> f64 {
         self.makespan + 10.0 * self.throttled + 1e-4 * self.total
     }
 }
 
-/// When a job starts, and whose end let it start.
+/// When a job starts and ends, and which job's end allowed it to start.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Start {
-    pub job: JobAt,
+pub struct JobStart {
+    pub job: JobIndex,
     pub starts: f64,
     pub ends: f64,
-    pub trigger: Option<JobAt>,
+    pub trigger: Option<JobIndex>,
 }
 
-/// How far into a lane's queue a job is looked for when the first ones wait for another node.
+/// How far into a lane's queue to search for a job that can start, if the first ones wait for another node.
 const LOOK_AHEAD: usize = 6;
 
-pub struct Decoder<'a> {
-    workload: &'a Workload,
-    flow: Flow<'a>,
-    queues: Vec<Vec<JobAt>>,
+pub struct ScheduleSimulator<'a> {
+    workload: &'a ScheduleWorkload,
+    flow: NetworkSimulation<'a>,
+    queues: Vec<Vec<JobIndex>>,
     heads: Vec<usize>,
-    state: Vec<State>,
-    ended: Vec<JobAt>,
-    /// HA's moves are requested, and have not begun: that takes a moment, in which ours find free slots.
-    theirs_wait: bool,
+    state: Vec<SimulatedJobState>,
+    ended: Vec<JobIndex>,
+    /// Whether HA's moves are requested but have not begun. During that moment pitlane's own moves find free slots.
+    is_ha_pending: bool,
     pub steps: u64,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum State {
-    Waits,
-    Runs,
+enum SimulatedJobState {
+    Waiting,
+    Running,
     Done,
 }
 
-impl<'a> Decoder<'a> {
-    pub fn new(workload: &'a Workload) -> Self {
+impl<'a> ScheduleSimulator<'a> {
+    pub fn new(workload: &'a ScheduleWorkload) -> Self {
         Self {
             workload,
-            flow: Flow::new(workload),
+            flow: NetworkSimulation::new(workload),
             queues: vec![Vec::new(); workload.lanes.len()],
             heads: vec![0; workload.lanes.len()],
-            state: vec![State::Waits; workload.jobs.len()],
+            state: vec![SimulatedJobState::Waiting; workload.jobs.len()],
             ended: Vec::new(),
-            theirs_wait: false,
+            is_ha_pending: false,
             steps: 0,
         }
     }
 
-    /// Runs the genes. Given up (infinite) once it is sure to take longer than `limit` seconds.
-    pub fn run(&mut self, genes: &Genes, limit: f64, mut record: Option<&mut Vec<Start>>) -> Score {
+    /// Simulates a candidate. Gives up, with an infinite makespan, once it is certain to take longer than `limit`
+    /// seconds.
+    pub fn simulate_candidate(
+        &mut self,
+        candidate: &ScheduleCandidate,
+        limit: f64,
+        mut record: Option<&mut Vec<JobStart>>,
+    ) -> ScheduleScore {
         self.flow.reset();
         self.heads.fill(0);
-        self.state.fill(State::Waits);
+        self.state.fill(SimulatedJobState::Waiting);
         self.queues.iter_mut().for_each(Vec::clear);
         let (jobs, canary) = (&self.workload.jobs, self.workload.canary);
-        let theirs = (0..jobs.len()).filter(|job| jobs[*job].theirs);
-        let ours = genes.order.iter().copied().filter(|job| Some(*job) != canary && !jobs[*job].theirs);
+        let theirs = (0..jobs.len()).filter(|job| jobs[*job].is_moved_by_ha);
+        let ours = candidate.order.iter().copied().filter(|job| Some(*job) != canary && !jobs[*job].is_moved_by_ha);
         for job in canary.into_iter().chain(theirs).chain(ours) {
             self.queues[jobs[job].lane].push(job);
         }
-        let mut score = Score::default();
+        let mut score = ScheduleScore::default();
         for (job, _) in self.workload.jobs.iter().enumerate().filter(|(_, job)| job.running) {
-            self.begin(job, None, &mut record);
+            self.start_job(job, None, &mut record);
         }
         let mut trigger = None;
-        self.theirs_wait = true;
-        self.start_all(genes, trigger, usize::MAX, &mut record);
-        self.theirs_wait = false;
+        self.is_ha_pending = true;
+        self.start_ready_jobs(candidate, trigger, usize::MAX, &mut record);
+        self.is_ha_pending = false;
         loop {
-            self.start_all(genes, trigger, LOOK_AHEAD, &mut record);
+            self.start_ready_jobs(candidate, trigger, LOOK_AHEAD, &mut record);
             if self.flow.running.is_empty() {
-                // A job that may start stands further back, behind those that wait for it.
-                self.start_all(genes, trigger, usize::MAX, &mut record);
+                // The only job that can start may be further back in the queue, behind the jobs that wait for it.
+                self.start_ready_jobs(candidate, trigger, usize::MAX, &mut record);
             }
             if self.flow.running.is_empty() {
                 break;
             }
             let mut ended = std::mem::take(&mut self.ended);
-            self.flow.step(&mut ended);
-            // Only an end frees anything: between ends there is nothing to decide.
+            self.flow.advance_to_next_event(&mut ended);
+            // Only the end of a job frees anything, so there is nothing to decide between two ends.
             while ended.is_empty() {
-                self.flow.step(&mut ended);
+                self.flow.advance_to_next_event(&mut ended);
             }
             for job in &ended {
-                self.state[*job] = State::Done;
+                self.state[*job] = SimulatedJobState::Done;
                 if self.workload.jobs[*job].must_move {
                     score.makespan = self.flow.now;
                 }
@@ -126,7 +133,7 @@ impl<'a> Decoder<'a> {
             self.ended = ended;
             if self.flow.now > limit {
                 self.steps += self.flow.steps;
-                return Score { makespan: f64::INFINITY, ..score };
+                return ScheduleScore { makespan: f64::INFINITY, ..score };
             }
         }
         self.steps += self.flow.steps;
@@ -135,59 +142,59 @@ impl<'a> Decoder<'a> {
         score
     }
 
-    fn start_all(
+    fn start_ready_jobs(
         &mut self,
-        genes: &Genes,
-        trigger: Option<JobAt>,
+        candidate: &ScheduleCandidate,
+        trigger: Option<JobIndex>,
         ahead: usize,
-        record: &mut Option<&mut Vec<Start>>,
+        record: &mut Option<&mut Vec<JobStart>>,
     ) {
         for lane in 0..self.queues.len() {
-            while let Some(job) = self.next(genes, lane, ahead) {
-                self.begin(job, trigger, record);
+            while let Some(job) = self.next_ready_job(candidate, lane, ahead) {
+                self.start_job(job, trigger, record);
             }
         }
     }
 
-    fn begin(&mut self, job: JobAt, trigger: Option<JobAt>, record: &mut Option<&mut Vec<Start>>) {
-        self.flow.start(job);
-        self.state[job] = State::Runs;
+    fn start_job(&mut self, job: JobIndex, trigger: Option<JobIndex>, record: &mut Option<&mut Vec<JobStart>>) {
+        self.flow.start_job(job);
+        self.state[job] = SimulatedJobState::Running;
         if let Some(record) = record {
-            record.push(Start { job, starts: self.flow.now, ends: f64::INFINITY, trigger });
+            record.push(JobStart { job, starts: self.flow.now, ends: f64::INFINITY, trigger });
         }
     }
 
-    /// The job of this lane that starts now, if any.
-    fn next(&mut self, genes: &Genes, lane: usize, ahead: usize) -> Option<JobAt> {
-        let Self { workload, flow, queues, heads, state, theirs_wait, .. } = self;
+    /// The job of this lane that can start at the current time, if any.
+    fn next_ready_job(&mut self, candidate: &ScheduleCandidate, lane: usize, ahead: usize) -> Option<JobIndex> {
+        let Self { workload, flow, queues, heads, state, is_ha_pending, .. } = self;
         let queue = &queues[lane];
-        while queue.get(heads[lane]).is_some_and(|job| state[*job] != State::Waits) {
+        while queue.get(heads[lane]).is_some_and(|job| state[*job] != SimulatedJobState::Waiting) {
             heads[lane] += 1;
         }
-        let waiting = queue[heads[lane]..].iter().copied().filter(|job| state[*job] == State::Waits);
+        let waiting = queue[heads[lane]..].iter().copied().filter(|job| state[*job] == SimulatedJobState::Waiting);
         for at in waiting.take(ahead) {
             let job = &workload.jobs[at];
-            let alone = workload.canary.is_some_and(|canary| at != canary && state[canary] != State::Done);
+            let alone = workload.canary.is_some_and(|canary| at != canary && state[canary] != SimulatedJobState::Done);
             if alone || flow.running.len() >= workload.slots_all {
                 return None;
             }
-            if job.theirs {
-                if *theirs_wait {
+            if job.is_moved_by_ha {
+                if *is_ha_pending {
                     continue;
                 }
-                let running = flow.running.iter().filter(|r| workload.jobs[r.job].theirs).count();
+                let running = flow.running.iter().filter(|r| workload.jobs[r.job].is_moved_by_ha).count();
                 return (running < workload.workers).then_some(at);
             }
-            if job.work.wired() && flow.wired[lane] >= genes.room[at] && flow.wired[lane] > 0 {
+            if job.work.needs_network() && flow.wired[lane] >= candidate.parallel_max[at] && flow.wired[lane] > 0 {
                 return None;
             }
-            let waits = job.after.iter().any(|other| state[*other] != State::Done);
+            let waits = job.after.iter().any(|other| state[*other] != SimulatedJobState::Done);
             let full = usize::from(flow.out[job.from]) >= workload.slots_out
                 || usize::from(flow.into[job.to]) >= workload.slots_in;
             if waits || full {
                 continue;
             }
-            if genes.guard && !flow.running.is_empty() && flow.would_throttle(at) {
+            if candidate.avoid_throttling && !flow.running.is_empty() && flow.would_throttle(at) {
                 return None;
             }
             return Some(at);

@@ -1,141 +1,164 @@
-//! Looking for a better order: a few good beginnings, then many small changes, kept while they help or hardly hurt.
+//! Searches for a better order: starts from a few good candidates, then makes many small changes and keeps those that
+//! help or hardly hurt.
 //!
-//! Deterministic: the changes come from a fixed sequence, and the search ends after a number of simulated events, not of
-//! seconds. The further from the bound, the longer it goes on.
+//! The search is deterministic: the changes come from a fixed sequence, and it ends after a number of simulated events,
+//! not seconds. The further the result is from the lower bound, the longer it runs.
 
-use super::super::wishes::Effort;
-use super::decode::{Decoder, Genes, Score};
-use super::job::{JobAt, Workload};
+use super::super::options::SearchEffort;
+use super::decode::{ScheduleCandidate, ScheduleScore, ScheduleSimulator};
+use super::job::{JobIndex, ScheduleWorkload};
 
-/// Near enough: nothing below this is looked for (share of the bound).
-const GOAL: f64 = 1.004;
-/// Simulated events, and up to which distance from the bound they are spent. One takes some ten nanoseconds.
-const EFFORT: [(u64, f64); 4] = [(150_000, 1.0), (1_000_000, 1.015), (5_000_000, 1.025), (12_000_000, 1.03)];
+/// The search stops once the duration is within this factor of the lower bound.
+const GOAL_FACTOR: f64 = 1.004;
+/// The stages of the search: a budget of simulated events, and the factor over the lower bound at which the stage
+/// stops. An event takes about ten nanoseconds.
+const SEARCH_STAGES: [(u64, f64); 4] = [(150_000, 1.0), (1_000_000, 1.015), (5_000_000, 1.025), (12_000_000, 1.03)];
 
-/// Few jobs have few orders: so many events for each pair of them.
-const PER_PAIR: u64 = 30_000;
-/// Events without anything better after which a round is over.
-const STALE: u64 = 100_000;
+/// Caps the budget at this many events per pair of jobs, because few jobs have few possible orders.
+const EVENTS_PER_JOB_PAIR: u64 = 30_000;
+/// A stage ends after at least this many events without improvement.
+const STALE_EVENTS_MIN: u64 = 100_000;
 
-pub fn improve(workload: &Workload, bound: f64, patience: Effort) -> (Genes, Score) {
-    let mut decoder = Decoder::new(workload);
-    let (mut best, mut best_score) = beginnings(workload, &mut decoder);
+pub fn search_best_schedule(
+    workload: &ScheduleWorkload,
+    bound: f64,
+    patience: SearchEffort,
+) -> (ScheduleCandidate, ScheduleScore) {
+    let mut simulator = ScheduleSimulator::new(workload);
+    let (mut best, mut best_score) = best_initial_candidate(workload, &mut simulator);
     if workload.jobs.len() < 2 {
         return (best, best_score);
     }
-    let mut chance = Chance(0x9E37_79B9_7F4A_7C15);
-    let mut genes = best.clone();
-    let mut cost = best_score.cost();
+    let mut rng = XorShiftRng(0x9E37_79B9_7F4A_7C15);
+    let mut candidate = best.clone();
+    let mut cost = best_score.weighted_cost();
     let mut spent = 0;
-    for (effort, until) in EFFORT {
-        let effort = patience.of(effort.min(PER_PAIR * (workload.jobs.len() as u64).pow(2)));
-        let goal = GOAL.max(until) * bound;
+    for (effort, until) in SEARCH_STAGES {
+        let effort = patience.scale_budget(effort.min(EVENTS_PER_JOB_PAIR * (workload.jobs.len() as u64).pow(2)));
+        let goal = GOAL_FACTOR.max(until) * bound;
         let begun = spent;
         let mut improved = spent;
-        while spent < effort && spent - improved < STALE.max(effort.saturating_sub(begun) / 2) {
+        while spent < effort && spent - improved < STALE_EVENTS_MIN.max(effort.saturating_sub(begun) / 2) {
             if best_score.throttled == 0.0 && best_score.makespan <= goal {
                 break;
             }
-            decoder.steps = 0;
-            let old = genes.clone();
-            change(&mut genes, workload, &mut chance);
-            // Worse is accepted by a margin that shrinks to nothing: it leads out of dead ends.
+            simulator.steps = 0;
+            let old = candidate.clone();
+            mutate_candidate(&mut candidate, workload, &mut rng);
+            // Accept a slightly worse candidate, by a margin that shrinks to zero, to escape local optima.
             let left = 1.0 - (spent - begun) as f64 / effort.saturating_sub(begun).max(1) as f64;
             let margin = 0.004 * bound * left * left;
             let limit = cost + margin;
-            let score = decoder.run(&genes, limit, None);
-            spent += decoder.steps.max(1);
-            if score.cost() <= limit {
-                cost = score.cost();
-                if cost < best_score.cost() {
+            let score = simulator.simulate_candidate(&candidate, limit, None);
+            spent += simulator.steps.max(1);
+            if score.weighted_cost() <= limit {
+                cost = score.weighted_cost();
+                if cost < best_score.weighted_cost() {
                     improved = spent;
-                    best = genes.clone();
+                    best = candidate.clone();
                     best_score = score;
                 }
             } else {
-                genes = old;
+                candidate = old;
             }
         }
-        genes = best.clone();
-        cost = best_score.cost();
+        candidate = best.clone();
+        cost = best_score.weighted_cost();
     }
     (best, best_score)
 }
 
-/// Long ones first, with so many at a time as fill the wire, a few more or less; the best of these.
-fn beginnings(workload: &Workload, decoder: &mut Decoder) -> (Genes, Score) {
-    let mut best: Option<(Genes, Score)> = None;
+/// The best of several starting candidates: long or write-heavy jobs first, with enough parallel jobs to saturate the
+/// network, or a few more.
+fn best_initial_candidate(
+    workload: &ScheduleWorkload,
+    simulator: &mut ScheduleSimulator,
+) -> (ScheduleCandidate, ScheduleScore) {
+    let mut best: Option<(ScheduleCandidate, ScheduleScore)> = None;
     let most = workload.lanes.iter().map(|lane| lane.slots).max().unwrap_or(1);
     let fill = workload.lanes.iter().map(|lane| lane.fill).min().unwrap_or(1);
-    for order in [long_first(workload), busy_first(workload)] {
+    for order in [longest_first_order(workload), write_heavy_first_order(workload)] {
         for room in fill..=(fill + 3).min(most.max(fill)) {
-            for guard in [true, false] {
-                let genes =
-                    Genes { order: order.clone(), room: vec![room as u16; workload.jobs.len()], guard };
-                let score = decoder.run(&genes, f64::INFINITY, None);
-                if best.as_ref().is_none_or(|(_, least)| score.cost() < least.cost()) {
-                    best = Some((genes, score));
+            for avoid_throttling in [true, false] {
+                let candidate = ScheduleCandidate {
+                    order: order.clone(),
+                    parallel_max: vec![room as u16; workload.jobs.len()],
+                    avoid_throttling,
+                };
+                let score = simulator.simulate_candidate(&candidate, f64::INFINITY, None);
+                if best.as_ref().is_none_or(|(_, least)| score.weighted_cost() < least.weighted_cost()) {
+                    best = Some((candidate, score));
                 }
             }
         }
     }
-    best.unwrap_or_else(|| (Genes { order: Vec::new(), room: Vec::new(), guard: true }, Score::default()))
+    best.unwrap_or_else(|| {
+        (
+            ScheduleCandidate { order: Vec::new(), parallel_max: Vec::new(), avoid_throttling: true },
+            ScheduleScore::default(),
+        )
+    })
 }
 
-/// What makes room, then what needs no wire, then the longest first: the short ones fill the end.
-fn long_first(workload: &Workload) -> Vec<JobAt> {
-    let mut order: Vec<JobAt> = (0..workload.jobs.len()).collect();
+/// Jobs that make room first, then those without data, then the longest, so that short jobs fill the end.
+fn longest_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
+    let mut order: Vec<JobIndex> = (0..workload.jobs.len()).collect();
     order.sort_by(|a, b| {
         let (x, y) = (&workload.jobs[*a], &workload.jobs[*b]);
-        let first = |job: &super::job::Job| (job.must_move, job.work.wired());
+        let first = |job: &super::job::MoveJob| (job.must_move, job.work.needs_network());
         first(x).cmp(&first(y)).then(y.secs.total_cmp(&x.secs)).then(a.cmp(b))
     });
     order
 }
 
-/// Those that write much first, while a few are running: they pay for every stream beside them.
-fn busy_first(workload: &Workload) -> Vec<JobAt> {
-    let mut order = long_first(workload);
-    let busy = |job: &JobAt| workload.jobs[*job].work.dirty > 0.1 * workload.jobs[*job].rate;
+/// Write-heavy guests first, while few jobs are running, because every parallel stream slows them down.
+fn write_heavy_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
+    let mut order = longest_first_order(workload);
+    let busy = |job: &JobIndex| workload.jobs[*job].work.dirty > 0.1 * workload.jobs[*job].rate;
     order.sort_by_key(|job| (workload.jobs[*job].must_move, !busy(job)));
     order
 }
 
-fn change(genes: &mut Genes, workload: &Workload, chance: &mut Chance) {
-    let n = genes.order.len();
-    let (i, j) = (chance.below(n), chance.below(n));
-    match chance.below(10) {
-        0..=2 => genes.order.swap(i, j),
+fn mutate_candidate(candidate: &mut ScheduleCandidate, workload: &ScheduleWorkload, rng: &mut XorShiftRng) {
+    let n = candidate.order.len();
+    let (i, j) = (rng.next_below(n), rng.next_below(n));
+    match rng.next_below(10) {
+        0..=2 => candidate.order.swap(i, j),
         3 | 4 => {
-            let job = genes.order.remove(i);
-            genes.order.insert(j, job);
+            let job = candidate.order.remove(i);
+            candidate.order.insert(j, job);
         }
-        5 | 6 => genes.order.swap(i, (i + 1) % n),
-        7 | 8 => nudge(genes, workload, i, chance),
+        5 | 6 => candidate.order.swap(i, (i + 1) % n),
+        7 | 8 => nudge_parallel_limit(candidate, workload, i, rng),
         _ => {
             let (from, to) = (i.min(j), i.max(j));
-            let room = genes.room[genes.order[from]];
+            let room = candidate.parallel_max[candidate.order[from]];
             for at in from..=to {
-                let job = genes.order[at];
-                genes.room[job] = room;
+                let job = candidate.order[at];
+                candidate.parallel_max[job] = room;
             }
         }
     }
 }
 
-/// One more or one fewer beside a job.
-fn nudge(genes: &mut Genes, workload: &Workload, at: usize, chance: &mut Chance) {
-    let job = genes.order[at];
+/// Raises or lowers one job's limit of parallel jobs by one.
+fn nudge_parallel_limit(
+    candidate: &mut ScheduleCandidate,
+    workload: &ScheduleWorkload,
+    at: usize,
+    rng: &mut XorShiftRng,
+) {
+    let job = candidate.order[at];
     let most = workload.lanes[workload.jobs[job].lane].slots as u16;
-    let room = &mut genes.room[job];
-    *room = if chance.below(2) == 0 { *room + 1 } else { room.saturating_sub(1) }.clamp(1, most.max(1));
+    let room = &mut candidate.parallel_max[job];
+    *room = if rng.next_below(2) == 0 { *room + 1 } else { room.saturating_sub(1) }.clamp(1, most.max(1));
 }
 
-/// A fixed sequence of numbers that look as if thrown.
-struct Chance(u64);
+/// A xorshift generator, which gives the same pseudo-random sequence on every run.
+struct XorShiftRng(u64);
 
-impl Chance {
-    fn below(&mut self, n: usize) -> usize {
+impl XorShiftRng {
+    fn next_below(&mut self, n: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
         self.0 ^= self.0 << 17;

@@ -1,67 +1,73 @@
-//! Moves as work: where from, where to, how much, and what they wait for.
+//! Moves as jobs for the scheduler: source, target, amount of data, and dependencies.
 
-use super::super::instance::{GuestAt, Instance, Kind, NodeAt, Work, throttles};
-use super::super::order::Ordered;
-use super::super::wishes::Foreign;
+use super::super::instance::{GuestIndex, MoveCost, NodeIndex, PlanKind, PlannerInstance, is_throttled};
+use super::super::options::HaMoveModel;
+use super::super::order::OrderedMove;
 
-/// Index into [`Workload::jobs`].
-pub type JobAt = usize;
+/// Index into [`ScheduleWorkload::jobs`].
+pub type JobIndex = usize;
 
 #[derive(Clone, Debug)]
-pub struct Job {
-    pub guest: GuestAt,
-    pub from: NodeAt,
-    pub to: NodeAt,
-    /// The node whose wire and slots are the bottleneck: jobs queue there.
+pub struct MoveJob {
+    pub guest: GuestIndex,
+    pub from: NodeIndex,
+    pub to: NodeIndex,
+    /// The lane in which the job queues: that of the node whose bandwidth and slots are the bottleneck.
     pub lane: usize,
-    pub work: Work,
+    pub work: MoveCost,
     /// Jobs that end before this one begins.
-    pub after: Vec<JobAt>,
-    /// The drain waits for it; else it only makes room.
+    pub after: Vec<JobIndex>,
+    /// If `false`, the job only makes room, and does not count for the drain's duration.
     pub must_move: bool,
-    /// Seconds at the best rate, for putting jobs in order.
+    /// The duration in seconds at the best rate, used to order the jobs.
     pub secs: f64,
-    /// Mbit/s at best.
+    /// The best possible rate, in Mbit/s.
     pub rate: f64,
-    /// Under way already: it starts before everything else.
+    /// Whether the move is already running, so that it starts before all others.
     pub running: bool,
-    /// Never slowed down, however full the slots are.
-    pub calm: bool,
-    /// HA moves it: before ours, in the order of the guests, without taking our slots into account.
-    pub theirs: bool,
+    /// Whether the guest is never throttled, however many slots are in use.
+    pub never_throttled: bool,
+    /// Whether HA moves the guest: before pitlane's moves, in the order of the guests, and regardless of pitlane's
+    /// slots.
+    pub is_moved_by_ha: bool,
 }
 
-/// All that scheduling needs of the instance.
+/// Everything that the scheduler needs from the instance.
 #[derive(Clone, Debug)]
-pub struct Workload {
-    pub jobs: Vec<Job>,
-    /// How many lanes there are, and the slots of a lane's node on the lane's side.
-    pub lanes: Vec<Lane>,
+pub struct ScheduleWorkload {
+    pub jobs: Vec<MoveJob>,
+    /// The queues of jobs, one for each bottleneck node and direction.
+    pub lanes: Vec<JobLane>,
     pub nics: Vec<f64>,
     pub stream: f64,
     pub slots_out: usize,
     pub slots_in: usize,
     pub slots_all: usize,
-    /// How many of theirs at a time.
+    /// How many migrations HA runs at a time.
     pub workers: usize,
-    /// Goes first and alone.
-    pub canary: Option<JobAt>,
+    /// The job that runs first and alone.
+    pub canary: Option<JobIndex>,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Lane {
-    pub node: NodeAt,
-    /// Jobs that arrive there; else those that leave.
+pub struct JobLane {
+    pub node: NodeIndex,
+    /// Whether the lane holds jobs that arrive at the node, as opposed to jobs that leave it.
     pub inward: bool,
     pub slots: usize,
-    /// Streams that fill the lane's wire.
+    /// The number of streams that saturate the node's network link.
     pub fill: usize,
 }
 
-impl Workload {
-    pub fn of(inst: &Instance, foreign: &Foreign, moves: &[Ordered], canary: Option<GuestAt>) -> Self {
+impl ScheduleWorkload {
+    pub fn from_moves(
+        inst: &PlannerInstance,
+        foreign: &HaMoveModel,
+        moves: &[OrderedMove],
+        canary: Option<GuestIndex>,
+    ) -> Self {
         let p = &inst.params;
-        let theirs = |guest: GuestAt| foreign.guests.binary_search(&guest).is_ok();
+        let theirs = |guest: GuestIndex| foreign.guests.binary_search(&guest).is_ok();
         let workers = if moves.iter().any(|m| theirs(m.guest)) { foreign.workers } else { 0 };
         let streams = p.slots_out.max(workers) as f64;
         let nics: Vec<f64> = inst.nodes.iter().map(|node| node.nic).collect();
@@ -69,40 +75,35 @@ impl Workload {
         for (at, m) in moves.iter().enumerate() {
             job_of[m.guest] = at;
         }
-        let mut lanes: Vec<Lane> = Vec::new();
+        let mut lanes: Vec<JobLane> = Vec::new();
         let mut jobs = Vec::with_capacity(moves.len());
         for m in moves {
             let guest = &inst.guests[m.guest];
-            let must_move = inst.leaves(m.guest);
-            let inward = inst.kind == Kind::Return && must_move;
+            let must_move = inst.must_move(m.guest);
+            let inward = inst.kind == PlanKind::Return && must_move;
             let node = if inward { m.to } else { guest.node };
             let slots = if inward { p.slots_in } else { p.slots_out };
             let lane = lanes.iter().position(|l| l.node == node && l.inward == inward).unwrap_or_else(|| {
-                lanes.push(Lane {
-                    node,
-                    inward,
-                    slots,
-                    fill: (nics[node] / p.stream).ceil().max(1.0) as usize,
-                });
+                lanes.push(JobLane { node, inward, slots, fill: (nics[node] / p.stream).ceil().max(1.0) as usize });
                 lanes.len() - 1
             });
             let rate = p.stream.min(nics[guest.node]).min(nics[m.to]);
-            let mut work = inst.work(guest);
+            let mut work = inst.move_cost(guest);
             work.fixed += if theirs(m.guest) { foreign.pause } else { 0.0 };
             let worst = p.stream.min(nics[guest.node] / streams).min(nics[m.to] / p.slots_in as f64);
-            jobs.push(Job {
+            jobs.push(MoveJob {
                 guest: m.guest,
                 from: guest.node,
                 to: m.to,
                 lane,
-                secs: work.secs(rate),
+                secs: work.secs_at_rate(rate),
                 rate,
-                calm: !throttles(worst, work.dirty),
+                never_throttled: !is_throttled(worst, work.dirty),
                 work,
                 after: m.after.iter().map(|g| job_of[*g]).filter(|j| *j != usize::MAX).collect(),
                 must_move,
                 running: m.running,
-                theirs: theirs(m.guest),
+                is_moved_by_ha: theirs(m.guest),
             });
         }
         Self {

@@ -1,33 +1,35 @@
-//! When each guest goes: full wires, no guest slowed down, the node empty as early as it can be.
+//! Decides when each guest moves. The goals are a saturated network, no throttled guest, and a node that is empty as
+//! early as possible.
 //!
-//! Only the order and who waits for whose end are decided. Seconds are a forecast; nothing that is carried out hangs on
+//! Only the order and the dependencies between moves are binding. Times are a forecast, and execution never depends on
 //! them.
 
 mod decode;
-mod flow;
 mod improve;
 mod job;
+mod network;
 
-use decode::Decoder;
-use improve::improve;
-use job::Workload;
+use decode::ScheduleSimulator;
+use improve::search_best_schedule;
+use job::ScheduleWorkload;
 
-use super::instance::{GuestAt, Instance, Kind, Way};
-use super::order::Ordered;
+use super::instance::{GuestIndex, PlanKind, PlannerInstance, PlannerMoveMethod};
+use super::options::{HaMoveModel, SearchEffort};
+use super::order::OrderedMove;
 use super::outcome::PlannedMove;
-use super::wishes::{Effort, Foreign};
 
-/// Moves with their waits, as they start, and the seconds for which guests are slowed down.
+/// The moves with their dependencies, in starting order, with the total duration and the seconds for which guests are
+/// throttled.
 #[derive(Clone, Debug, Default)]
-pub struct Timetable {
+pub struct MoveTimetable {
     pub moves: Vec<PlannedMove>,
     pub makespan: f64,
     pub throttled: f64,
 }
 
-impl Timetable {
-    /// Another part that begins `delay` seconds after the end of this one, if this one has any.
-    pub fn append(&mut self, part: Self, delay: f64) {
+impl MoveTimetable {
+    /// Appends `part`, which starts `delay` seconds after this timetable ends, or at once if this one is empty.
+    pub fn append_after_delay(&mut self, part: Self, delay: f64) {
         let last = |moves: &[PlannedMove]| moves.iter().map(|m| m.ends).fold(0.0, f64::max);
         let wave = self.moves.iter().map(|m| m.wave + 1).max().unwrap_or(0);
         let begins = if self.moves.is_empty() { 0.0 } else { last(&self.moves) + delay };
@@ -42,22 +44,22 @@ impl Timetable {
     }
 }
 
-pub fn schedule(
-    inst: &Instance,
-    foreign: &Foreign,
-    moves: &[Ordered],
+pub fn schedule_moves(
+    inst: &PlannerInstance,
+    foreign: &HaMoveModel,
+    moves: &[OrderedMove],
     bound: f64,
-    canary: Option<GuestAt>,
-    effort: Effort,
-) -> Timetable {
-    let workload = Workload::of(inst, foreign, moves, canary);
-    let (genes, _) = improve(&workload, bound, effort);
+    canary: Option<GuestIndex>,
+    effort: SearchEffort,
+) -> MoveTimetable {
+    let workload = ScheduleWorkload::from_moves(inst, foreign, moves, canary);
+    let (genes, _) = search_best_schedule(&workload, bound, effort);
     let mut starts = Vec::with_capacity(moves.len());
-    let score = Decoder::new(&workload).run(&genes, f64::INFINITY, Some(&mut starts));
+    let score = ScheduleSimulator::new(&workload).simulate_candidate(&genes, f64::INFINITY, Some(&mut starts));
     let planned = starts.iter().map(|start| {
         let job = &workload.jobs[start.job];
         let first = canary == Some(job.guest);
-        let mut after: Vec<GuestAt> = job.after.iter().map(|j| workload.jobs[*j].guest).collect();
+        let mut after: Vec<GuestIndex> = job.after.iter().map(|j| workload.jobs[*j].guest).collect();
         if let Some(trigger) = start.trigger.map(|j| workload.jobs[j].guest)
             && !after.contains(&trigger)
         {
@@ -73,15 +75,19 @@ pub fn schedule(
             ends: start.ends,
         }
     });
-    Timetable { moves: planned.collect(), makespan: score.makespan, throttled: score.throttled }
+    MoveTimetable { moves: planned.collect(), makespan: score.makespan, throttled: score.throttled }
 }
 
-/// The smallest guest that is moved live and by us: if the way between the nodes is broken, it shows on the one that
-/// matters least.
-pub fn canary(inst: &Instance, moves: &[Ordered]) -> Option<GuestAt> {
+/// Chooses the smallest guest that pitlane itself migrates live. If migration between the nodes is broken, that shows
+/// on the guest that matters least.
+pub fn choose_canary(inst: &PlannerInstance, moves: &[OrderedMove]) -> Option<GuestIndex> {
     let live = moves.iter().map(|m| m.guest).filter(|g| {
         let guest = &inst.guests[*g];
-        guest.running && guest.way == Way::Live && !guest.ha && inst.leaves(*g) && inst.kind == Kind::Drain
+        guest.running
+            && guest.way == PlannerMoveMethod::Live
+            && !guest.ha
+            && inst.must_move(*g)
+            && inst.kind == PlanKind::Drain
     });
     live.filter(|g| moves.iter().all(|m| m.guest != *g || m.after.is_empty()))
         .min_by_key(|g| (inst.guests[*g].used as u64, *g))

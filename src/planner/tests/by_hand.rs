@@ -1,230 +1,239 @@
-//! Small clusters, answers worked out on paper.
+//! Small clusters whose results were worked out by hand.
 
-use super::super::instance::{Instance, Kind, MBIT_PER_MIB, NPlusOne, Role, RuleKind, Way};
-use super::super::{
-    Admission, Foreign, Planned, Reason, Violation, Wishes, bound, check, plan, plan_steadily,
+use super::super::instance::{
+    MBIT_PER_MIB, PlanKind, PlannerAffinityKind, PlannerInstance, PlannerMoveMethod, PlannerNPlusOne, PlannerNodeRole,
 };
-use super::{cluster, guest, quick, rule};
+use super::super::{
+    HaMoveModel, MoveAdmission, PlanViolation, PlannerOptions, PlannerResult, UnplacedReason, check_plan,
+    duration_lower_bound, plan_moves, plan_with_stable_targets,
+};
+use super::{live_guest, quick_options, strict_rule, test_instance};
 
-fn planned(inst: &Instance) -> Planned {
-    plan(inst, &quick()).expect("the check agrees")
+fn quick_plan(inst: &PlannerInstance) -> PlannerResult {
+    plan_moves(inst, &quick_options()).expect("the check agrees")
 }
 
-fn to(plan: &Planned, guest: usize) -> Option<usize> {
+fn target_of(plan: &PlannerResult, guest: usize) -> Option<usize> {
     plan.moves.iter().find(|m| m.guest == guest).map(|m| m.to)
 }
 
 #[test]
 fn one_guest_takes_what_the_model_says() {
-    let mut inst = cluster(3, vec![guest("x", 0, 10_000)]);
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000)]);
     inst.guests[0].dirty = 2000.0;
-    let plan = planned(&inst);
+    let plan = quick_plan(&inst);
     let secs = 3.0 + 10_000.0 * MBIT_PER_MIB / 6000.0;
     assert!((plan.forecast.makespan - secs).abs() < 0.01, "{:?}", plan.forecast);
-    assert!((bound(&inst, |_| true) - secs).abs() < 0.01);
+    assert!((duration_lower_bound(&inst, |_| true) - secs).abs() < 0.01);
 }
 
 #[test]
-fn the_two_go_to_different_nodes_and_share_the_wire() {
-    let inst = cluster(3, vec![guest("x", 0, 10_000), guest("y", 0, 10_000)]);
-    let plan = planned(&inst);
-    assert_ne!(to(&plan, 0), to(&plan, 1), "evenly");
+fn two_guests_go_to_different_nodes_and_share_the_bandwidth() {
+    let inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
+    let plan = quick_plan(&inst);
+    assert_ne!(target_of(&plan, 0), target_of(&plan, 1), "evenly");
     assert!((plan.forecast.makespan - (3.0 + 10_000.0 * MBIT_PER_MIB / 5000.0)).abs() < 0.02);
 }
 
 #[test]
 fn a_local_disk_goes_where_there_is_room_for_it() {
-    let mut inst = cluster(3, vec![guest("x", 0, 10_000), guest("w", 2, 50_000)]);
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("w", 2, 50_000)]);
     inst.guests[0].disks = vec![(1, 4000)];
     inst.nodes[1].storages[1].1 = Some(4000);
-    assert_eq!(to(&planned(&inst), 0), Some(1), "it just fits on the emptier node");
+    assert_eq!(target_of(&quick_plan(&inst), 0), Some(1), "it just fits on the emptier node");
     inst.nodes[1].storages[1].1 = Some(3999);
-    assert_eq!(to(&planned(&inst), 0), Some(2));
+    assert_eq!(target_of(&quick_plan(&inst), 0), Some(2));
 }
 
-/// The planner sorts by name; what it says is about the nodes as they were written down.
+/// The planner sorts nodes by name, but its result must use their original indices.
 #[test]
-fn why_not_is_said_of_the_right_node() {
-    let mut inst = cluster(3, vec![guest("x", 0, 60_000), guest("z", 1, 90_000)]);
+fn a_refusal_names_the_right_node() {
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 90_000)]);
     for (node, id) in inst.nodes.iter_mut().zip(["n9", "n5", "n1"]) {
         node.id = id.to_owned();
     }
-    inst.nodes[2].role = Role::Closed;
-    let mut why = planned(&inst).left[0].blockers.clone();
+    inst.nodes[2].role = PlannerNodeRole::Closed;
+    let mut why = quick_plan(&inst).left[0].blockers.clone();
     why.sort_unstable_by_key(|(node, _)| *node);
-    assert_eq!(why, [(1, Reason::Memory), (2, Reason::NodeClosed)]);
+    assert_eq!(why, [(1, UnplacedReason::Memory), (2, UnplacedReason::NodeClosed)]);
 }
 
 #[test]
 fn a_guest_that_writes_much_is_not_slowed_down() {
-    let mut inst = cluster(3, vec![guest("x", 0, 10_000), guest("y", 0, 10_000)]);
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
     inst.guests[0].dirty = 4500.0;
-    let plan = planned(&inst);
+    let plan = quick_plan(&inst);
     assert_eq!(plan.forecast.throttled, 0.0);
     assert!(plan.guard_dirty);
 }
 
 #[test]
 fn residents_make_room_and_the_guest_waits_for_them() {
-    let inst = cluster(3, vec![guest("x", 0, 60_000), guest("z", 1, 45_000), guest("w", 2, 50_000)]);
-    let plan = planned(&inst);
+    let inst =
+        test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 45_000), live_guest("w", 2, 50_000)]);
+    let plan = quick_plan(&inst);
     assert!(plan.left.is_empty());
     assert_eq!(plan.forecast.made_room, 1);
     let x = plan.moves.iter().find(|m| m.guest == 0).expect("x moves");
     assert_eq!(x.after.len(), 1, "it waits for the resident by name");
-    for admission in [Admission::Guarded, Admission::Blind] {
-        assert_eq!(check(&inst, &plan, admission).violations, []);
+    for admission in [MoveAdmission::Guarded, MoveAdmission::Unguarded] {
+        assert_eq!(check_plan(&inst, &plan, admission).violations, []);
     }
 }
 
 #[test]
-fn the_order_matters_so_without_the_waits_the_check_says_no() {
-    let inst = cluster(3, vec![guest("x", 0, 60_000), guest("z", 1, 45_000), guest("w", 2, 50_000)]);
-    let mut plan = planned(&inst);
+fn the_check_rejects_a_plan_without_its_dependencies() {
+    let inst =
+        test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 45_000), live_guest("w", 2, 50_000)]);
+    let mut plan = quick_plan(&inst);
     plan.moves.iter_mut().for_each(|m| m.after.clear());
-    let why = check(&inst, &plan, Admission::Blind).violations;
-    assert!(matches!(why[..], [Violation::Refused { guest: 0, why: Reason::Memory, .. }]), "{why:?}");
+    let why = check_plan(&inst, &plan, MoveAdmission::Unguarded).violations;
+    assert!(matches!(why[..], [PlanViolation::Refused { guest: 0, why: UnplacedReason::Memory, .. }]), "{why:?}");
 }
 
 #[test]
 fn what_fits_nowhere_stays_and_every_node_is_named() {
-    let mut inst = cluster(3, vec![guest("x", 0, 60_000), guest("z", 1, 50_000), guest("w", 2, 50_000)]);
-    inst.guests[1].way = Way::No;
-    inst.guests[2].way = Way::No;
-    let plan = planned(&inst);
+    let mut inst =
+        test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 50_000), live_guest("w", 2, 50_000)]);
+    inst.guests[1].way = PlannerMoveMethod::No;
+    inst.guests[2].way = PlannerMoveMethod::No;
+    let plan = quick_plan(&inst);
     assert!(plan.moves.is_empty());
-    assert_eq!(plan.left[0].blockers, [(1, Reason::Memory), (2, Reason::Memory)]);
+    assert_eq!(plan.left[0].blockers, [(1, UnplacedReason::Memory), (2, UnplacedReason::Memory)]);
     let mut silent = plan.clone();
     silent.left.clear();
-    let violations = check(&inst, &silent, Admission::Guarded).violations;
-    assert_eq!(violations, [Violation::Undeclared { guest: 0 }]);
+    let violations = check_plan(&inst, &silent, MoveAdmission::Guarded).violations;
+    assert_eq!(violations, [PlanViolation::Undeclared { guest: 0 }]);
 }
 
 #[test]
 fn one_large_guest_stays_rather_than_two_small_ones() {
-    let all =
-        vec![guest("large", 0, 40_000), guest("a", 0, 30_000), guest("b", 0, 25_000), guest("r", 1, 40_000)];
-    let mut inst = cluster(2, all);
-    inst.guests[3].way = Way::No;
-    let plan = planned(&inst);
+    let all = vec![
+        live_guest("large", 0, 40_000),
+        live_guest("a", 0, 30_000),
+        live_guest("b", 0, 25_000),
+        live_guest("r", 1, 40_000),
+    ];
+    let mut inst = test_instance(2, all);
+    inst.guests[3].way = PlannerMoveMethod::No;
+    let plan = quick_plan(&inst);
     assert_eq!(plan.left.iter().map(|l| l.guest).collect::<Vec<_>>(), [0]);
 }
 
 #[test]
 fn those_kept_apart_are_apart_and_wait_for_the_one_that_leaves() {
-    let mut inst = cluster(3, vec![guest("x", 0, 1000), guest("y", 1, 1000), guest("z", 2, 1000)]);
-    inst.rules.push(rule(RuleKind::Apart, &[0, 1, 2]));
-    let plan = planned(&inst);
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 1000), live_guest("y", 1, 1000), live_guest("z", 2, 1000)]);
+    inst.rules.push(strict_rule(PlannerAffinityKind::Apart, &[0, 1, 2]));
+    let plan = quick_plan(&inst);
     assert!(plan.moves.is_empty(), "there is no third node");
-    assert_eq!(plan.left[0].why, Reason::Apart);
+    assert_eq!(plan.left[0].why, UnplacedReason::Apart);
 }
 
 #[test]
 fn those_that_belong_together_go_together_or_stay() {
-    let mut inst = cluster(3, vec![guest("x", 0, 1000), guest("y", 0, 2000)]);
-    inst.rules.push(rule(RuleKind::Together, &[0, 1]));
-    let plan = planned(&inst);
-    assert_eq!(to(&plan, 0), to(&plan, 1));
-    inst.guests[1].way = Way::No;
-    let plan = planned(&inst);
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 1000), live_guest("y", 0, 2000)]);
+    inst.rules.push(strict_rule(PlannerAffinityKind::Together, &[0, 1]));
+    let plan = quick_plan(&inst);
+    assert_eq!(target_of(&plan, 0), target_of(&plan, 1));
+    inst.guests[1].way = PlannerMoveMethod::No;
+    let plan = quick_plan(&inst);
     assert_eq!(plan.left.len(), 2, "one cannot, so neither does");
     inst.guests[1].may_stop = true;
-    let plan = planned(&inst);
+    let plan = quick_plan(&inst);
     assert_eq!((plan.stops.as_slice(), plan.moves.len()), ([1].as_slice(), 1), "one is shut down, one moves");
 }
 
-/// Shutting down is for guests of the node that shall be empty: a resident is kept with one that cannot move.
+/// Only guests of the leaving node are shut down, so a guest on another node stays with its immovable partner.
 #[test]
 fn a_resident_is_not_parted_from_one_that_cannot_move() {
     let all = [("x", 0, 60_000), ("z", 1, 45_000), ("i", 1, 1000), ("w", 2, 50_000)];
-    let mut inst = cluster(3, all.map(|(id, node, memory)| guest(id, node, memory)).to_vec());
-    (inst.guests[2].way, inst.guests[2].may_stop) = (Way::No, true);
-    inst.guests[3].way = Way::No;
-    assert_eq!(to(&planned(&inst), 1), Some(2), "it makes room where nothing holds it");
-    inst.rules = vec![rule(RuleKind::Together, &[1, 2])];
-    let plan = planned(&inst);
+    let mut inst = test_instance(3, all.map(|(id, node, memory)| live_guest(id, node, memory)).to_vec());
+    (inst.guests[2].way, inst.guests[2].may_stop) = (PlannerMoveMethod::No, true);
+    inst.guests[3].way = PlannerMoveMethod::No;
+    assert_eq!(target_of(&quick_plan(&inst), 1), Some(2), "it makes room where nothing holds it");
+    inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[1, 2])];
+    let plan = quick_plan(&inst);
     assert!(plan.moves.is_empty(), "{:?}", plan.moves);
     assert_eq!(plan.left.iter().map(|left| left.guest).collect::<Vec<_>>(), [0]);
 }
 
-/// One of a group is on its way home; the other has its home nowhere and follows.
+/// One guest of a group is returning to its home node. The other has no home node, and follows it.
 #[test]
-fn who_belongs_to_one_under_way_goes_after_it() {
-    let mut inst = cluster(3, vec![guest("x", 1, 10_000), guest("y", 1, 10_000)]);
-    (inst.kind, inst.nodes[0].role, inst.guests[0].home) = (Kind::Return, Role::Open, Some(0));
-    inst.rules = vec![rule(RuleKind::Together, &[0, 1])];
-    let wishes = Wishes { running: vec![(0, 0)], ..quick() };
-    let after = plan(&inst, &wishes).expect("the check agrees");
-    assert_eq!((to(&after, 0), to(&after, 1)), (Some(0), Some(0)));
-    // Where it cannot follow, it stays: the one under way is parted from it already.
+fn a_guest_follows_its_moving_partner() {
+    let mut inst = test_instance(3, vec![live_guest("x", 1, 10_000), live_guest("y", 1, 10_000)]);
+    (inst.kind, inst.nodes[0].role, inst.guests[0].home) = (PlanKind::Return, PlannerNodeRole::Open, Some(0));
+    inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[0, 1])];
+    let wishes = PlannerOptions { running: vec![(0, 0)], ..quick_options() };
+    let after = plan_moves(&inst, &wishes).expect("the check agrees");
+    assert_eq!((target_of(&after, 0), target_of(&after, 1)), (Some(0), Some(0)));
+    // A guest that cannot follow stays, because its moving partner has already left it.
     inst.guests[1].allowed = Some(vec![1, 2]);
-    let parted = plan(&inst, &wishes).expect("the check agrees");
-    assert_eq!(to(&parted, 1), None);
+    let parted = plan_moves(&inst, &wishes).expect("the check agrees");
+    assert_eq!(target_of(&parted, 1), None);
 }
 
 #[test]
-fn n_plus_one_keeps_a_hole_where_even_spreading_leaves_none() {
-    let big = |id: &str, node| guest(id, node, 50_000);
+fn n_plus_one_reserves_a_gap_where_even_spreading_leaves_none() {
+    let big = |id: &str, node| live_guest(id, node, 50_000);
     let mut all = vec![big("b1", 1), big("b2", 2), big("b3", 3), big("b4", 4)];
     for i in 0..4 {
-        let mut small = guest(&format!("s{i}"), 0, 10_000);
+        let mut small = live_guest(&format!("s{i}"), 0, 10_000);
         small.ha = false;
         all.push(small);
     }
     for (at, guest) in all.iter_mut().enumerate() {
         guest.ha = at < 4;
     }
-    let mut inst = cluster(5, all);
+    let mut inst = test_instance(5, all);
     inst.nodes.iter_mut().for_each(|node| node.memory = 105_000);
-    inst.params.n_plus_one = NPlusOne::Required;
-    let plan = planned(&inst);
+    inst.params.n_plus_one = PlannerNPlusOne::Required;
+    let plan = quick_plan(&inst);
     assert_eq!((plan.left.len(), plan.forecast.n_plus_one_fails), (0, 0));
-    inst.params.n_plus_one = NPlusOne::Off;
-    assert!(planned(&inst).forecast.n_plus_one_fails > 0, "the trap is one");
+    inst.params.n_plus_one = PlannerNPlusOne::Off;
+    assert!(quick_plan(&inst).forecast.n_plus_one_fails > 0, "the trap is one");
 }
 
 #[test]
-fn a_closed_node_takes_nothing_and_a_list_is_a_list() {
-    let mut inst = cluster(4, vec![guest("x", 0, 1000), guest("y", 0, 1000)]);
-    inst.nodes[1].role = Role::Closed;
+fn closed_nodes_and_lists_of_allowed_nodes_are_respected() {
+    let mut inst = test_instance(4, vec![live_guest("x", 0, 1000), live_guest("y", 0, 1000)]);
+    inst.nodes[1].role = PlannerNodeRole::Closed;
     inst.guests[0].allowed = Some(vec![0, 3]);
-    let plan = planned(&inst);
-    assert_eq!((to(&plan, 0), to(&plan, 1)), (Some(3), Some(2)));
+    let plan = quick_plan(&inst);
+    assert_eq!((target_of(&plan, 0), target_of(&plan, 1)), (Some(3), Some(2)));
 }
 
 #[test]
-fn they_come_home_and_a_newcomer_makes_room() {
-    let mut inst = cluster(3, vec![guest("x", 1, 60_000), guest("new", 0, 50_000)]);
-    inst.kind = Kind::Return;
-    inst.nodes[0].role = Role::Open;
+fn a_newcomer_makes_room_for_a_returning_guest() {
+    let mut inst = test_instance(3, vec![live_guest("x", 1, 60_000), live_guest("new", 0, 50_000)]);
+    inst.kind = PlanKind::Return;
+    inst.nodes[0].role = PlannerNodeRole::Open;
     inst.guests[0].home = Some(0);
-    let plan = planned(&inst);
-    assert_eq!(to(&plan, 0), Some(0));
+    let plan = quick_plan(&inst);
+    assert_eq!(target_of(&plan, 0), Some(0));
     assert_eq!(plan.forecast.made_room, 1);
 }
 
 #[test]
-fn the_canary_is_the_smallest_that_ha_does_not_have_and_goes_alone() {
-    let mut inst = cluster(3, vec![guest("x", 0, 9000), guest("y", 0, 5000), guest("z", 0, 1000)]);
+fn the_canary_is_the_smallest_non_ha_guest_and_moves_alone() {
+    let mut inst = test_instance(3, vec![live_guest("x", 0, 9000), live_guest("y", 0, 5000), live_guest("z", 0, 1000)]);
     inst.guests[1].ha = false;
     inst.guests[0].ha = false;
-    let wishes = Wishes { canary: true, ..quick() };
-    let planned = plan(&inst, &wishes).expect("a plan");
+    let wishes = PlannerOptions { canary: true, ..quick_options() };
+    let planned = plan_moves(&inst, &wishes).expect("a plan");
     assert_eq!(planned.canary, Some(1));
     let ends = planned.moves[0].ends;
-    assert!(
-        planned.moves[0].guest == 1 && planned.moves[1..].iter().all(|m| m.starts >= ends && m.wave == 1)
-    );
+    assert!(planned.moves[0].guest == 1 && planned.moves[1..].iter().all(|m| m.starts >= ends && m.wave == 1));
     inst.guests.iter_mut().for_each(|g| g.ha = true);
-    assert_eq!(plan(&inst, &wishes).expect("a plan").canary, None, "it says that there is none");
+    assert_eq!(plan_moves(&inst, &wishes).expect("a plan").canary, None, "it says that there is none");
 }
 
 #[test]
-fn a_move_under_way_is_waited_for_and_holds_both_sides() {
-    let mut inst = cluster(3, vec![guest("x", 0, 60_000), guest("y", 0, 60_000), guest("z", 1, 30_000)]);
+fn a_running_move_is_waited_for_and_counts_on_both_nodes() {
+    let mut inst =
+        test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("y", 0, 60_000), live_guest("z", 1, 30_000)]);
     inst.params.slots_out = 1;
-    let wishes = Wishes { running: vec![(0, 2)], ..quick() };
-    let plan = plan(&inst, &wishes).expect("a plan");
+    let wishes = PlannerOptions { running: vec![(0, 2)], ..quick_options() };
+    let plan = plan_moves(&inst, &wishes).expect("a plan");
     assert!(plan.moves[0].running && plan.moves[0].guest == 0 && plan.moves[0].to == 2);
     let y = plan.moves.iter().find(|m| m.guest == 1).expect("y moves");
     assert_eq!(y.to, 1);
@@ -233,33 +242,35 @@ fn a_move_under_way_is_waited_for_and_holds_both_sides() {
 
 #[test]
 fn an_earlier_plan_is_kept_although_another_would_be_more_even() {
-    let inst = cluster(3, vec![guest("x", 0, 10_000), guest("y", 0, 10_000)]);
+    let inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
     let keep = vec![(0, 1), (1, 1)];
-    let plan = plan(&inst, &Wishes { keep, ..quick() }).expect("a plan");
-    assert_eq!((to(&plan, 0), to(&plan, 1)), (Some(1), Some(1)));
+    let plan = plan_moves(&inst, &PlannerOptions { keep, ..quick_options() }).expect("a plan");
+    assert_eq!((target_of(&plan, 0), target_of(&plan, 1)), (Some(1), Some(1)));
 }
 
 #[test]
-fn who_would_find_no_place_after_a_loss_is_named() {
-    // Two nodes stay, each with a guest of HA; one of them is too large for the other node.
-    let mut inst = cluster(3, vec![guest("a", 1, 70_000), guest("b", 2, 40_000), guest("x", 0, 5_000)]);
-    inst.params.n_plus_one = NPlusOne::Preferred;
+fn guests_that_could_not_restart_after_a_node_loss_are_named() {
+    // Two nodes remain, each with an HA guest that does not fit on the other.
+    let mut inst =
+        test_instance(3, vec![live_guest("a", 1, 70_000), live_guest("b", 2, 40_000), live_guest("x", 0, 5_000)]);
+    inst.params.n_plus_one = PlannerNPlusOne::Preferred;
     inst.guests[2].ha = false;
-    let plan = planned(&inst);
+    let plan = quick_plan(&inst);
     assert!(plan.left.is_empty());
     assert_eq!(plan.fragile, vec![(1, vec![0]), (2, vec![1])]);
     inst.guests[1].memory = 20_000;
     inst.guests[0].memory = 60_000;
-    assert_eq!(planned(&inst).fragile, vec![]);
+    assert_eq!(quick_plan(&inst).fragile, vec![]);
 }
 
 #[test]
-fn what_somebody_else_moves_goes_after_the_canary_and_beside_the_rest() {
-    let mut inst = cluster(3, vec![guest("h", 0, 9_000), guest("o", 0, 5_000), guest("c", 0, 1_000)]);
+fn ha_moves_run_after_the_canary_and_in_parallel_with_the_rest() {
+    let mut inst =
+        test_instance(3, vec![live_guest("h", 0, 9_000), live_guest("o", 0, 5_000), live_guest("c", 0, 1_000)]);
     inst.guests[1].ha = false;
     inst.guests[2].ha = false;
-    let foreign = Foreign { guests: vec![0], workers: 4, delay: 25.0, pause: 1.5, agrees: 12.5 };
-    let plan = plan(&inst, &Wishes { canary: true, foreign, ..quick() }).expect("a plan");
+    let ha_moves = HaMoveModel { guests: vec![0], workers: 4, delay: 25.0, pause: 1.5, confirm_secs: 12.5 };
+    let plan = plan_moves(&inst, &PlannerOptions { canary: true, ha_moves, ..quick_options() }).expect("a plan");
     let of = |guest: usize| plan.moves.iter().find(|m| m.guest == guest).expect("it moves");
     assert_eq!(plan.canary, Some(2));
     assert!(of(0).starts >= of(2).ends + 25.0, "it has to be told, and that takes its time");
@@ -268,16 +279,12 @@ fn what_somebody_else_moves_goes_after_the_canary_and_beside_the_rest() {
 }
 
 #[test]
-fn where_guests_go_follows_from_what_does_not_change() {
-    let placing = cluster(5, (0..12).map(|i| guest(&format!("g{i:02}"), 0, 3_000 + 700 * i)).collect());
+fn targets_do_not_depend_on_measured_values() {
+    let placing = test_instance(5, (0..12).map(|i| live_guest(&format!("g{i:02}"), 0, 3_000 + 700 * i)).collect());
     let mut timing = placing.clone();
-    timing
-        .guests
-        .iter_mut()
-        .enumerate()
-        .for_each(|(i, g)| (g.used, g.dirty) = (90.0 * i as f64, 50.0 * i as f64));
-    let targets = |timing: &Instance| {
-        let plan = plan_steadily(&placing, timing, &quick()).expect("a plan");
+    timing.guests.iter_mut().enumerate().for_each(|(i, g)| (g.used, g.dirty) = (90.0 * i as f64, 50.0 * i as f64));
+    let targets = |timing: &PlannerInstance| {
+        let plan = plan_with_stable_targets(&placing, timing, &quick_options()).expect("a plan");
         plan.moves.iter().map(|m| (m.guest, m.to)).collect::<std::collections::BTreeMap<_, _>>()
     };
     assert_eq!(targets(&placing), targets(&timing));

@@ -1,21 +1,24 @@
-//! What has to hold for every plan, on small clusters that can be worked out on paper and on random ones.
+//! Properties of every plan, tested on small clusters that can be worked out by hand and on random ones.
 
 mod by_hand;
-mod judged;
+mod plan_check;
 mod random;
 mod room;
 
-use super::instance::{Guest, Instance, Kind, NPlusOne, Node, Params, Role, Rule, RuleKind, Storage, Way};
-use super::{Effort, Wishes};
+use super::instance::{
+    PlanKind, PlannerAffinityKind, PlannerAffinityRule, PlannerGuest, PlannerInstance, PlannerMoveMethod,
+    PlannerNPlusOne, PlannerNode, PlannerNodeRole, PlannerParams, PlannerStorage,
+};
+use super::{PlannerOptions, SearchEffort};
 
-/// No wishes, and little time spent.
-pub fn quick() -> Wishes {
-    Wishes { effort: Effort::Quick, ..Wishes::default() }
+/// Default options with the short search.
+pub fn quick_options() -> PlannerOptions {
+    PlannerOptions { effort: SearchEffort::Quick, ..PlannerOptions::default() }
 }
 
-/// A guest of this many MiB on a node, that moves live and writes nothing.
-pub fn guest(id: &str, node: usize, memory: i64) -> Guest {
-    Guest {
+/// A guest with `memory` MiB that migrates live and does not write to its memory.
+pub fn live_guest(id: &str, node: usize, memory: i64) -> PlannerGuest {
+    PlannerGuest {
         id: id.to_owned(),
         node,
         running: true,
@@ -23,7 +26,7 @@ pub fn guest(id: &str, node: usize, memory: i64) -> Guest {
         memory,
         used: memory as f64,
         dirty: 0.0,
-        way: Way::Live,
+        way: PlannerMoveMethod::Live,
         may_stop: false,
         ha: true,
         disks: vec![(0, 1000)],
@@ -35,27 +38,27 @@ pub fn guest(id: &str, node: usize, memory: i64) -> Guest {
     }
 }
 
-pub fn rule(kind: RuleKind, guests: &[usize]) -> Rule {
-    Rule { id: "r".into(), kind, guests: guests.to_vec(), strict: true }
+pub fn strict_rule(kind: PlannerAffinityKind, guests: &[usize]) -> PlannerAffinityRule {
+    PlannerAffinityRule { id: "r".into(), kind, guests: guests.to_vec(), strict: true }
 }
 
 /// Nodes of 100 000 MiB and 10 Gbit/s; the first one leaves.
-pub fn cluster(nodes: usize, guests: Vec<Guest>) -> Instance {
-    let node = |at: usize| Node {
+pub fn test_instance(nodes: usize, guests: Vec<PlannerGuest>) -> PlannerInstance {
+    let node = |at: usize| PlannerNode {
         id: format!("n{at:02}"),
         cores: 32.0,
         memory: 100_000,
         nic: 10_000.0,
-        role: if at == 0 { Role::Leaving } else { Role::Open },
+        role: if at == 0 { PlannerNodeRole::Leaving } else { PlannerNodeRole::Open },
         storages: vec![(0, None), (1, Some(100_000))],
         devices: Vec::new(),
     };
-    Instance {
+    PlannerInstance {
         id: "t".into(),
-        kind: Kind::Drain,
-        params: Params {
+        kind: PlanKind::Drain,
+        params: PlannerParams {
             cpu_overcommit: 4.0,
-            n_plus_one: NPlusOne::Off,
+            n_plus_one: PlannerNPlusOne::Off,
             slots_out: 4,
             slots_in: 4,
             max_parallel: None,
@@ -67,8 +70,8 @@ pub fn cluster(nodes: usize, guests: Vec<Guest>) -> Instance {
             disk_slower: 1.0,
         },
         storages: vec![
-            Storage { name: "ceph".into(), shared: true },
-            Storage { name: "local".into(), shared: false },
+            PlannerStorage { name: "ceph".into(), shared: true },
+            PlannerStorage { name: "local".into(), shared: false },
         ],
         devices: Vec::new(),
         nodes: (0..nodes).map(node).collect(),

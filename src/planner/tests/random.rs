@@ -1,29 +1,37 @@
-//! Random clusters: safe, the same in every order of the input, and nothing that is done is done again.
+//! On random clusters, plans are safe, do not depend on the input's order, and do not repeat finished moves.
 
 #[cfg(test)]
 use proptest::prelude::*;
 
-use super::super::instance::{Instance, Kind, NPlusOne, Rule, RuleKind, Way};
-use super::super::{Admission, Planned, Wishes, check, plan};
-use super::{cluster, guest, quick, rule};
+use super::super::instance::{
+    PlanKind, PlannerAffinityKind, PlannerAffinityRule, PlannerInstance, PlannerMoveMethod, PlannerNPlusOne,
+};
+use super::super::{MoveAdmission, PlannerOptions, PlannerResult, check_plan, plan_moves};
+use super::{live_guest, quick_options, strict_rule, test_instance};
 
-/// Sizes, nodes, flags: what one guest is made of.
-type Seed = (usize, i64, u8, u8);
+/// The random values for one guest: node, size, kind and flags.
+type GuestSeed = (usize, i64, u8, u8);
 
-fn instance() -> impl Strategy<Value = Instance> {
+fn arbitrary_instance() -> impl Strategy<Value = PlannerInstance> {
     let guests = proptest::collection::vec((0..7_usize, 1..40_i64, any::<u8>(), any::<u8>()), 4..40);
     let rules = proptest::collection::vec((any::<bool>(), any::<u8>(), any::<u8>(), any::<u8>()), 0..5);
     (3..7_usize, guests, rules, 0..3_u8, any::<bool>())
-        .prop_map(|(nodes, guests, rules, n1, back)| build(nodes, &guests, &rules, n1, back))
+        .prop_map(|(nodes, guests, rules, n1, back)| build_instance(nodes, &guests, &rules, n1, back))
 }
 
-fn build(nodes: usize, seeds: &[Seed], rules: &[(bool, u8, u8, u8)], n1: u8, back: bool) -> Instance {
+fn build_instance(
+    nodes: usize,
+    seeds: &[GuestSeed],
+    rules: &[(bool, u8, u8, u8)],
+    n1: u8,
+    back: bool,
+) -> PlannerInstance {
     let mut used = vec![0_i64; nodes];
     let mut all = Vec::new();
     for (i, (at, size, kind, flags)) in seeds.iter().enumerate() {
         let node = at % nodes;
-        let mut one = guest(&format!("g{i:03}"), node, size * 1024);
-        // Nothing is overfull at the beginning: what is, no plan can mend.
+        let mut one = live_guest(&format!("g{i:03}"), node, size * 1024);
+        // Do not overfill a node at the start, because no plan could fix that.
         if used[node] + one.memory > 97_000 {
             continue;
         }
@@ -32,18 +40,19 @@ fn build(nodes: usize, seeds: &[Seed], rules: &[(bool, u8, u8, u8)], n1: u8, bac
         one.dirty = f64::from(flags % 16) * 60.0;
         one.ha = flags & 1 == 0;
         match kind % 12 {
-            0 => (one.way, one.running, one.dirty) = (Way::Offline, false, 0.0),
-            1 => (one.way, one.dirty) = (Way::Restart, 0.0),
+            0 => (one.way, one.running, one.dirty) = (PlannerMoveMethod::Offline, false, 0.0),
+            1 => (one.way, one.dirty) = (PlannerMoveMethod::Restart, 0.0),
             2 => one.disks = vec![(1, 4000)],
             3 => one.allowed = Some((0..nodes).filter(|n| n % 2 == usize::from(flags & 2) / 2).collect()),
-            4 if flags & 4 == 0 => (one.way, one.may_stop) = (Way::No, flags & 8 == 0),
+            4 if flags & 4 == 0 => (one.way, one.may_stop) = (PlannerMoveMethod::No, flags & 8 == 0),
             _ => {}
         }
         one.restarts.clone_from(&one.allowed);
         all.push(one);
     }
-    let mut inst = cluster(nodes, all);
-    inst.params.n_plus_one = [NPlusOne::Off, NPlusOne::Preferred, NPlusOne::Required][usize::from(n1)];
+    let mut inst = test_instance(nodes, all);
+    inst.params.n_plus_one =
+        [PlannerNPlusOne::Off, PlannerNPlusOne::Preferred, PlannerNPlusOne::Required][usize::from(n1)];
     let n = inst.guests.len();
     for (together, a, b, c) in rules {
         let mut guests: Vec<usize> = [a, b, c].iter().map(|x| usize::from(**x) % n).collect();
@@ -53,35 +62,37 @@ fn build(nodes: usize, seeds: &[Seed], rules: &[(bool, u8, u8, u8)], n1: u8, bac
         let apart = guests.iter().enumerate().all(|(i, g)| guests[..i].iter().all(|o| node(o) != node(g)));
         let rested = guests.len() > 1;
         if *together && rested {
-            inst.rules.push(rule(RuleKind::Together, &guests));
+            inst.rules.push(strict_rule(PlannerAffinityKind::Together, &guests));
         } else if apart && rested {
-            inst.rules.push(rule(RuleKind::Apart, &guests));
+            inst.rules.push(strict_rule(PlannerAffinityKind::Apart, &guests));
         }
     }
     if back {
-        inst.kind = Kind::Return;
-        inst.nodes[0].role = super::Role::Open;
-        let away = inst.guests.iter_mut().filter(|g| g.node != 0 && g.memory < 20_000 && g.way != Way::No);
+        inst.kind = PlanKind::Return;
+        inst.nodes[0].role = super::PlannerNodeRole::Open;
+        let away =
+            inst.guests.iter_mut().filter(|g| g.node != 0 && g.memory < 20_000 && g.way != PlannerMoveMethod::No);
         away.step_by(2).for_each(|g| g.home = Some(0));
     }
     inst
 }
 
-fn planned(inst: &Instance, wishes: &Wishes) -> Planned {
-    plan(inst, wishes).unwrap_or_else(|refused| panic!("{refused}\n{:?}\n{:?}", inst.rules, short(inst)))
+fn plan_or_panic(inst: &PlannerInstance, wishes: &PlannerOptions) -> PlannerResult {
+    plan_moves(inst, wishes)
+        .unwrap_or_else(|refused| panic!("{refused}\n{:?}\n{:?}", inst.rules, describe_guests(inst)))
 }
 
-/// What a person needs to see of a cluster that went wrong.
-fn short(inst: &Instance) -> Vec<String> {
-    let line = |(at, g): (usize, &super::Guest)| {
+/// A summary of the guests, for failure messages.
+fn describe_guests(inst: &PlannerInstance) -> Vec<String> {
+    let line = |(at, g): (usize, &super::PlannerGuest)| {
         let flags = (g.way, g.running, g.may_stop, g.home, &g.allowed);
         format!("#{at} on {} {} MiB {flags:?}", g.node, g.memory)
     };
     inst.guests.iter().enumerate().map(line).collect()
 }
 
-/// The same cluster, written down backwards.
-fn reversed(inst: &Instance) -> Instance {
+/// The same cluster with its nodes and guests in reverse order.
+fn reversed_instance(inst: &PlannerInstance) -> PlannerInstance {
     let (nodes, guests) = (inst.nodes.len(), inst.guests.len());
     let node = |at: usize| nodes - 1 - at;
     let mut other = inst.clone();
@@ -106,33 +117,33 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_plan_is_safe_guarded_and_blind(inst in instance()) {
-        let plan = planned(&inst, &quick());
-        for admission in [Admission::Guarded, Admission::Blind] {
-            let checked = check(&inst, &plan, admission);
+    fn a_plan_is_safe_guarded_and_blind(inst in arbitrary_instance()) {
+        let plan = plan_or_panic(&inst, &quick_options());
+        for admission in [MoveAdmission::Guarded, MoveAdmission::Unguarded] {
+            let checked = check_plan(&inst, &plan, admission);
             prop_assert_eq!(&checked.violations, &[]);
             prop_assert!((checked.makespan - plan.forecast.makespan).abs() < 0.05);
         }
-        let leavers = inst.leavers().count();
-        let moved = plan.moves.iter().filter(|m| inst.leaves(m.guest)).count();
+        let leavers = inst.guests_to_move().count();
+        let moved = plan.moves.iter().filter(|m| inst.must_move(m.guest)).count();
         prop_assert_eq!(leavers, moved + plan.left.len() + plan.stops.len());
     }
 
     #[test]
-    fn who_is_written_down_first_makes_no_difference(inst in instance()) {
-        let (one, two) = (planned(&inst, &quick()), planned(&reversed(&inst), &quick()));
+    fn who_is_written_down_first_makes_no_difference(inst in arbitrary_instance()) {
+        let (one, two) = (plan_or_panic(&inst, &quick_options()), plan_or_panic(&reversed_instance(&inst), &quick_options()));
         prop_assert_eq!(one.left.len(), two.left.len());
         prop_assert!((one.forecast.makespan - two.forecast.makespan).abs() <= 0.01 * one.forecast.makespan);
     }
 
     #[test]
-    fn planning_again_keeps_what_is_done_and_under_way(inst in instance(), done in 0..20_usize) {
-        let first = planned(&inst, &quick());
+    fn planning_again_keeps_what_is_done_and_under_way(inst in arbitrary_instance(), done in 0..20_usize) {
+        let first = plan_or_panic(&inst, &quick_options());
         let mut by_end: Vec<_> = first.moves.iter().collect();
         by_end.sort_by(|a, b| a.ends.total_cmp(&b.ends));
         let done = done.min(by_end.len());
         let now = done.checked_sub(1).map_or(0.0, |last| by_end[last].ends);
-        let (mut later, mut wishes) = (inst.clone(), quick());
+        let (mut later, mut wishes) = (inst.clone(), quick_options());
         for m in &first.moves {
             if m.ends <= now {
                 later.guests[m.guest].node = m.to;
@@ -143,18 +154,19 @@ proptest! {
                 wishes.keep.push((m.guest, m.to));
             }
         }
-        let again = planned(&later, &wishes);
+        let again = plan_or_panic(&later, &wishes);
         prop_assert!(again.moves.iter().all(|m| !wishes.done.contains(&m.guest)), "{:?}", again.moves);
         for (guest, to) in &wishes.running {
             prop_assert!(again.moves.iter().any(|m| m.running && m.guest == *guest && m.to == *to));
         }
-        // Where N+1 is required, who stays for its sake depends on where one starts. And a resident that made room may have
-        // come to those it is kept together with: from then on they are bound.
-        let strict = inst.params.n_plus_one == NPlusOne::Required;
-        let whole = |of: &Instance, rule: &Rule| rule.guests.windows(2).all(|w| of.guests[w[0]].node == of.guests[w[1]].node);
+        // If N+1 is required, which guests stay depends on the starting point. And a guest that made room may have
+        // joined its keep-together group, which binds it from then on.
+        let strict = inst.params.n_plus_one == PlannerNPlusOne::Required;
+        let whole = |of: &PlannerInstance, rule: &PlannerAffinityRule| rule.guests.windows(2).all(|w| of.guests[w[0]].node == of.guests[w[1]].node);
         let bound_anew = inst.rules.iter().any(|rule| whole(&later, rule) && !whole(&inst, rule));
-        // In the middle of a return, rarely, one who was to go home last finds its place taken: about one in a hundred runs of this test.
-        let more = usize::from(inst.kind == Kind::Return);
+        // In the middle of a return, the last guest occasionally finds its place taken: in about one of a hundred runs
+        // of this test.
+        let more = usize::from(inst.kind == PlanKind::Return);
         prop_assert!(strict || bound_anew || again.left.len() <= first.left.len() + more);
     }
 }

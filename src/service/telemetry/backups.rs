@@ -1,19 +1,19 @@
-//! Numbers about the copies that the service makes of its own store. Only where it makes any: a number that never moves is
-//! an alarm that never ends.
+//! Metrics of the store's automatic backups. They are registered only if backups are configured, because a timestamp
+//! that never advances would alert forever.
 
 use pitlane_model::time::Time;
 use prometheus::{Gauge, IntCounterVec, Opts, Registry};
 
 use super::MetricResult;
 
-pub struct Backups {
+pub struct BackupMetrics {
     outcomes: IntCounterVec,
     newest: Gauge,
 }
 
-impl Backups {
+impl BackupMetrics {
     /// # Errors
-    /// As `Metrics::new`, or made twice.
+    /// The metrics are already registered in `registry`.
     pub fn new(registry: &Registry) -> MetricResult<Self> {
         let help = "Copies of the store by outcome.";
         let outcomes = IntCounterVec::new(Opts::new("pitlane_store_backups_total", help), &["outcome"])?;
@@ -23,22 +23,22 @@ impl Backups {
         )?;
         registry.register(Box::new(outcomes.clone()))?;
         registry.register(Box::new(newest.clone()))?;
-        // Both are there from the beginning: what has not happened yet is 0.
+        // Create both series now, so that they are exported as 0 before the first backup.
         for outcome in ["made", "failed"] {
             outcomes.with_label_values(&[outcome]);
         }
         Ok(Self { outcomes, newest })
     }
 
-    pub fn made(&self) {
+    pub fn count_success(&self) {
         self.outcomes.with_label_values(&["made"]).inc();
     }
 
-    pub fn failed(&self) {
+    pub fn count_failure(&self) {
         self.outcomes.with_label_values(&["failed"]).inc();
     }
 
-    pub fn newest(&self, at: Time) {
+    pub fn set_newest_backup_time(&self, at: Time) {
         self.newest.set(at.as_second() as f64);
     }
 }

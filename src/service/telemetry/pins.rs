@@ -1,10 +1,10 @@
-//! When the pinned certificates of the members expire.
+//! A metric of when the members' pinned certificates expire.
 
 use pitlane_model::certificate_pin::PinState;
-use pitlane_model::shown::Shown;
+use pitlane_model::views::TurnSnapshot;
 use prometheus::{IntGaugeVec, Opts, Registry};
 
-use super::{MetricResult, refill};
+use super::{MetricResult, replace_series};
 
 #[derive(Clone, Debug)]
 pub struct PinMetrics {
@@ -13,19 +13,18 @@ pub struct PinMetrics {
 
 impl PinMetrics {
     pub fn new(registry: &Registry) -> MetricResult<Self> {
-        let help =
-            "When the member's pinned certificate expires, seconds since 1970; 0 if it shows another one.";
+        let help = "When the member's pinned certificate expires, seconds since 1970; 0 if it shows another one.";
         let options = Opts::new("pitlane_pinned_certificate_expiry_timestamp_seconds", help);
         let expires_at = IntGaugeVec::new(options, &["node"])?;
         registry.register(Box::new(expires_at.clone()))?;
         Ok(Self { expires_at })
     }
 
-    pub fn show(&self, shown: &Shown) {
+    pub fn update_from_snapshot(&self, snapshot: &TurnSnapshot) {
         let seconds = |pin: &PinState| match pin {
             PinState::Matches { expires_at, .. } => expires_at.as_second(),
             PinState::Replaced { .. } => 0,
         };
-        refill(&self.expires_at, shown.pins.iter().map(|(node, pin)| (node.as_str(), seconds(pin))));
+        replace_series(&self.expires_at, snapshot.pins.iter().map(|(node, pin)| (node.as_str(), seconds(pin))));
     }
 }

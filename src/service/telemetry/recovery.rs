@@ -1,19 +1,20 @@
-//! Numbers about cards and outages. The cards have no series until they are made: zero red cards would be a lie.
+//! Metrics of recovery cards and outages. The card series are absent until the cards are first computed, because
+//! reporting zero red cards would mislead.
 
-use pitlane_model::recovery::Colour;
-use pitlane_model::state::State;
+use pitlane_model::recovery::CardColour;
+use pitlane_model::state::StoredState;
 use prometheus::{IntGaugeVec, Opts, Registry};
 
-use super::{MetricResult, refill};
+use super::{MetricResult, replace_series};
 
 #[derive(Clone, Debug)]
-pub struct Recovery {
+pub struct RecoveryMetrics {
     cards: IntGaugeVec,
     read_at: IntGaugeVec,
     down: IntGaugeVec,
 }
 
-impl Recovery {
+impl RecoveryMetrics {
     pub fn new(registry: &Registry) -> MetricResult<Self> {
         let gauges = |name: &str, help: &str, labels: &[&str]| -> MetricResult<IntGaugeVec> {
             let metric = IntGaugeVec::new(Opts::new(name, help), labels)?;
@@ -21,11 +22,7 @@ impl Recovery {
             Ok(metric)
         };
         Ok(Self {
-            cards: gauges(
-                "pitlane_recovery_cards",
-                "Guests by the colour of their recovery card.",
-                &["colour"],
-            )?,
+            cards: gauges("pitlane_recovery_cards", "Guests by the colour of their recovery card.", &["colour"])?,
             read_at: gauges(
                 "pitlane_recovery_read_timestamp_seconds",
                 "When the cards were renewed, seconds since 1970.",
@@ -35,15 +32,18 @@ impl Recovery {
         })
     }
 
-    pub fn show(&self, state: &State) {
+    pub fn update_from_state(&self, state: &StoredState) {
         let counts = &state.card_counts;
-        let cards = Colour::ALL.into_iter().filter(|_| counts.read_at.is_some());
-        refill(&self.cards, cards.map(|colour| (colour.name(), counts.of(colour) as i64)));
+        let cards = CardColour::ALL.into_iter().filter(|_| counts.read_at.is_some());
+        replace_series(&self.cards, cards.map(|colour| (colour.name(), counts.count_of(colour) as i64)));
         match counts.read_at {
             Some(at) => self.read_at.with_label_values::<&str>(&[]).set(at.as_second()),
             None => self.read_at.reset(),
         }
         let shown = state.outages.iter().filter(|outage| outage.is_shown());
-        refill(&self.down, shown.map(|outage| (outage.node.as_str(), outage.down().count() as i64)));
+        replace_series(
+            &self.down,
+            shown.map(|outage| (outage.node.as_str(), outage.guests_still_down().count() as i64)),
+        );
     }
 }

@@ -1,4 +1,4 @@
-use pitlane_model::case::{Case, Handover, Origin, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::observed::HelperView;
 use pitlane_model::owed::{Debt, Owed};
@@ -8,17 +8,17 @@ use pitlane_model::wait::Wait;
 
 use super::*;
 
-/// A turn at noon, with a node out.
-fn noon(wait: Wait) -> Shown {
+/// The snapshot of a turn at noon, with one node in maintenance mode whose case has this `wait`.
+fn snapshot_with_case(wait: Wait) -> TurnSnapshot {
     let noon: Time = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
     let debt = Debt { since: noon, reason: String::new(), alarm_at: noon, seen: true, unsure: false };
-    let mut shown = Shown::nothing();
-    shown.turn_at = noon;
-    std::sync::Arc::make_mut(&mut shown.state).cases = vec![Case {
+    let mut snapshot = TurnSnapshot::before_first_turn();
+    snapshot.turn_at = noon;
+    std::sync::Arc::make_mut(&mut snapshot.state).cases = vec![Case {
         id: CaseId(1),
         node: "pve2".into(),
         policy: "manual".into(),
-        origin: Origin::Person { by: "alice".into(), reason: String::new(), yes: false },
+        origin: CaseOrigin::Person { by: "alice".into(), reason: String::new(), yes: false },
         opened_at: noon,
         faults: BTreeSet::new(),
         phase: Phase::Stranded { since: noon, cancelled: None },
@@ -34,23 +34,23 @@ fn noon(wait: Wait) -> Shown {
         parts: Default::default(),
         revision: 1,
     }];
-    shown
+    snapshot
 }
 
-fn helper(at: Time) -> Seen<HelperView> {
+fn helper_reading(at: Time) -> Seen<HelperView> {
     let (member, version) = ("pve1".into(), "1".into());
     Seen::known(HelperView { member, version, quorate: true, nodes_max: 1, votes_expected: None }, at)
 }
 
 #[test]
-fn what_another_instance_looks_after_is_not_counted_here() {
-    let metrics = Metrics::new().expect("names differ");
-    metrics.leads(true);
-    let mut shown = noon(Wait::Paused { by: "alice".into() });
-    shown.observed.helper = helper(shown.turn_at);
-    shown.observed.pve.first = Trouble::Unreachable("no route".into()).into();
-    metrics.turn(Duration::from_millis(20), &shown);
-    let text = metrics.text();
+fn gauges_are_reset_when_another_instance_leads() {
+    let metrics = ServiceMetrics::new().expect("names differ");
+    metrics.set_leading(true);
+    let mut snapshot = snapshot_with_case(Wait::Paused { by: "alice".into() });
+    snapshot.observed.helper = helper_reading(snapshot.turn_at);
+    snapshot.observed.pve.first = PortError::Unreachable("no route".into()).into();
+    metrics.record_turn(Duration::from_millis(20), &snapshot);
+    let text = metrics.encode_text();
     let lines = [
         "pitlane_blind 1",
         "pitlane_person_needed{node=\"pve2\"} 1",
@@ -60,15 +60,15 @@ fn what_another_instance_looks_after_is_not_counted_here() {
     for line in lines {
         assert!(text.lines().any(|l| l == line), "{line} is not in\n{text}");
     }
-    // Expected while the machine is with the technician.
-    let mut repair = noon(Wait::Technician);
+    // Waiting for the technician is normal after the handover, so it does not count as needing a person.
+    let mut repair = snapshot_with_case(Wait::Technician);
     let since = repair.turn_at;
     std::sync::Arc::make_mut(&mut repair.state).cases[0].phase =
         Phase::HandedOver { since, handover: Handover::Died { at: since }, claim: None, cancelled: None };
-    metrics.turn(Duration::from_millis(20), &repair);
-    assert!(!metrics.text().contains("pitlane_person_needed{"));
-    metrics.leads(false);
-    let text = metrics.text();
+    metrics.record_turn(Duration::from_millis(20), &repair);
+    assert!(!metrics.encode_text().contains("pitlane_person_needed{"));
+    metrics.set_leading(false);
+    let text = metrics.encode_text();
     assert!(!text.contains("pve2") && !text.contains("last_reading"), "{text}");
     for line in ["pitlane_leads 0", "pitlane_blind 0", "pitlane_owed_overdue 0"] {
         assert!(text.lines().any(|l| l == line), "{line} is not in\n{text}");
@@ -76,12 +76,12 @@ fn what_another_instance_looks_after_is_not_counted_here() {
 }
 
 #[test]
-fn a_turn_fills_every_gauge_and_forgets_what_is_gone() {
-    let metrics = Metrics::new().expect("names differ");
-    let mut shown = noon(Wait::Technician);
-    metrics.turn(Duration::from_millis(20), &shown);
-    metrics.look(Source::OkToStop, Err(&Trouble::TooSlow("after 5 s".into())));
-    let text = metrics.text();
+fn a_turn_sets_every_gauge_and_removes_stale_series() {
+    let metrics = ServiceMetrics::new().expect("names differ");
+    let mut snapshot = snapshot_with_case(Wait::Technician);
+    metrics.record_turn(Duration::from_millis(20), &snapshot);
+    metrics.record_read(Source::OkToStop, Err(&PortError::TooSlow("after 5 s".into())));
+    let text = metrics.encode_text();
     for line in [
         "pitlane_turns_total 1",
         "pitlane_cases{phase=\"stranded\"} 1",
@@ -94,45 +94,47 @@ fn a_turn_fills_every_gauge_and_forgets_what_is_gone() {
     ] {
         assert!(text.lines().any(|l| l == line), "{line} is not in\n{text}");
     }
-    metrics.delivery(Delivery::Stored);
-    metrics.ingested(&Ingested { new: 2, resolved: 0, known: 1 });
-    let text = metrics.text();
+    metrics.count_alert_delivery(AlertDeliveryOutcome::Stored);
+    metrics.count_ingested_alerts(&IngestCounts { new: 2, resolved: 0, known: 1 });
+    let text = metrics.encode_text();
     assert!(text.contains("pitlane_deliveries_total{outcome=\"stored\"} 1"), "{text}");
     assert!(text.contains("pitlane_episodes_total{outcome=\"new\"} 2"), "{text}");
-    std::sync::Arc::make_mut(&mut shown.state).cases.clear();
-    metrics.turn(Duration::from_millis(20), &shown);
-    let text = metrics.text();
+    std::sync::Arc::make_mut(&mut snapshot.state).cases.clear();
+    metrics.record_turn(Duration::from_millis(20), &snapshot);
+    let text = metrics.encode_text();
     assert!(!text.contains("node=\"pve2\"") && text.contains("pitlane_owed_overdue 0"), "{text}");
 }
 
 #[test]
-fn only_the_process_of_a_fleet_says_how_its_files_were_read() {
-    let of_cluster = Metrics::of(Some("oslo")).expect("names differ").text();
+fn in_a_fleet_only_the_process_exports_configuration_metrics() {
+    let of_cluster = ServiceMetrics::for_cluster(Some("oslo")).expect("names differ").encode_text();
     assert!(of_cluster.contains("pitlane_leads{cluster=\"oslo\"} 0"), "{of_cluster}");
     assert!(!of_cluster.contains("pitlane_config"), "a 0 would say that they are wrong: {of_cluster}");
     assert!(
-        Metrics::of_fleet().expect("names differ").text().contains("pitlane_config_last_reload_successful")
+        ServiceMetrics::for_fleet()
+            .expect("names differ")
+            .encode_text()
+            .contains("pitlane_config_last_reload_successful")
     );
 }
 
-/// The rules and the dashboard that operators copy: a metric or label that does not exist would be silent for ever.
+/// Checks the alert rules and the dashboard in the documentation: a query for a nonexistent metric or label would fail
+/// silently.
 #[test]
 fn every_metric_that_operators_are_shown_exists() {
-    let metrics = Metrics::new().expect("names differ");
-    let backups = Backups::new(&metrics.registry()).expect("names differ");
-    backups.made();
-    let mut shown = noon(Wait::Paused { by: "alice".into() });
-    shown.observed.helper = helper(shown.turn_at);
-    std::sync::Arc::make_mut(&mut shown.state).card_counts.read_at = Some(shown.turn_at);
-    shown
-        .pins
-        .insert("pve1".into(), pitlane_model::certificate_pin::PinState::Replaced { sha256: String::new() });
-    metrics.turn(Duration::from_millis(20), &shown);
-    metrics.look(Source::Ceph, Ok(()));
-    metrics.notice(&Ok(()));
-    metrics.delivery(Delivery::Stored);
-    metrics.ingested(&Ingested { new: 1, resolved: 0, known: 0 });
-    let exported = metrics.text();
+    let metrics = ServiceMetrics::new().expect("names differ");
+    let backups = BackupMetrics::new(&metrics.registry()).expect("names differ");
+    backups.count_success();
+    let mut snapshot = snapshot_with_case(Wait::Paused { by: "alice".into() });
+    snapshot.observed.helper = helper_reading(snapshot.turn_at);
+    std::sync::Arc::make_mut(&mut snapshot.state).card_counts.read_at = Some(snapshot.turn_at);
+    snapshot.pins.insert("pve1".into(), pitlane_model::certificate_pin::PinState::Replaced { sha256: String::new() });
+    metrics.record_turn(Duration::from_millis(20), &snapshot);
+    metrics.record_read(Source::Ceph, Ok(()));
+    metrics.count_notice_attempt(&Ok(()));
+    metrics.count_alert_delivery(AlertDeliveryOutcome::Stored);
+    metrics.count_ingested_alerts(&IngestCounts { new: 1, resolved: 0, known: 0 });
+    let exported = metrics.encode_text();
 
     let series = |name: &str| exported.lines().find(|line| line.split(['{', ' ']).next() == Some(name));
     let pattern = |text| regex::Regex::new(text).expect("a pattern");
@@ -148,17 +150,12 @@ fn every_metric_that_operators_are_shown_exists() {
         for (name, labels) in selected.chain(grouped) {
             let name = name.map_or("", |name| name.as_str());
             let series = series(name).unwrap_or_else(|| panic!("{file}: {name} is not exported"));
-            // Their values are in quotes.
+            // Skip the label values, which are in quotes.
             let labels = labels.map_or("", |labels| labels.as_str()).split('"').step_by(2);
-            for label in
-                labels.flat_map(|labels| label.captures_iter(labels)).map(|label| label[1].to_owned())
-            {
-                // Prometheus, or a fleet, adds these.
+            for label in labels.flat_map(|labels| label.captures_iter(labels)).map(|label| label[1].to_owned()) {
+                // These labels are added by Prometheus or in a fleet.
                 let added = ["cluster", "instance"].contains(&label.as_str());
-                assert!(
-                    added || series.contains(&format!("{label}=")),
-                    "{file}: {name} has no label {label}"
-                );
+                assert!(added || series.contains(&format!("{label}=")), "{file}: {name} has no label {label}");
             }
             found += 1;
         }

@@ -1,5 +1,8 @@
-//! From a request to an answer: who asks, what for, may he, where is it executed, is it well formed, and only then what
-//! the world says. The order is Proxmox's own: a stranger learns nothing, and a dead node is not asked about parameters.
+//! Turns a request into a response: authenticate, find the route, check privileges, find the executing node, validate
+//! the parameters, and only then call the simulation.
+//!
+//! This is Proxmox's own order, so an unauthenticated client learns nothing, and a call to a dead node fails before its
+//! parameters are checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -11,216 +14,224 @@ use pitlane_model::ids::NodeName;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::answer::{Answer, Messages};
-use super::call::Call;
-use super::params::{self, Params};
-use super::request::ApiRequest;
-use super::route::{Needs, Route};
+use super::call::SimApiCall;
+use super::params::{self, CallParams};
+use super::request::SimApiRequest;
+use super::response::{ErrorTextPlacement, SimResponse};
+use super::route::{RoutePrivileges, SimRoute};
 use super::routes;
-use super::tokens::{self, Token};
-use crate::World;
-use crate::world::Refusal;
+use super::tokens::{self, SimApiToken};
+use crate::SimCluster;
+use crate::world::SimRefusal;
 
-/// Every 401 takes so long, so that passwords cannot be tried fast.
-const UNAUTHORISED_TAKES: Duration = Duration::from_secs(3);
-/// "No route to host" was measured between 2 and 22 s.
-const NO_ROUTE_TAKES: Duration = Duration::from_secs(3);
-/// A 595 that takes no time.
-const REFUSED: &str = "Connection refused";
-/// The proxying member's own limit.
+/// Every 401 is delayed by this long, which slows down password guessing.
+const UNAUTHORISED_DELAY: Duration = Duration::from_secs(3);
+/// The delay of "No route to host", which was measured at 2 to 22 s.
+const NO_ROUTE_DELAY: Duration = Duration::from_secs(3);
+/// The reason phrase of the only 595 response that has no delay.
+const CONNECTION_REFUSED: &str = "Connection refused";
+/// How long a member waits for a call that it proxies to another node.
 const PROXY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The world, and the text of its panic.
-pub(super) struct Shared {
-    world: Arc<Mutex<World>>,
+/// The simulated cluster behind a lock, with its panic message if it has panicked.
+pub(super) struct SharedSimCluster {
+    world: Arc<Mutex<SimCluster>>,
     pub speed: f64,
-    last_words: Mutex<Option<String>>,
-    /// Tokens that were deleted in the middle of a story.
-    pub revoked: Mutex<BTreeSet<String>>,
+    panic_message: Mutex<Option<String>>,
+    /// The ids of the API tokens that a running test has deleted.
+    pub revoked_tokens: Mutex<BTreeSet<String>>,
 }
 
-impl Shared {
-    pub fn new(world: Arc<Mutex<World>>, speed: f64) -> Self {
-        Self { world, speed, last_words: Mutex::new(None), revoked: Mutex::default() }
+impl SharedSimCluster {
+    pub fn new(world: Arc<Mutex<SimCluster>>, speed: f64) -> Self {
+        Self { world, speed, panic_message: Mutex::new(None), revoked_tokens: Mutex::default() }
     }
 
     fn is_revoked(&self, token: &str) -> bool {
-        self.revoked.lock().unwrap_or_else(PoisonError::into_inner).contains(token)
+        self.revoked_tokens.lock().unwrap_or_else(PoisonError::into_inner).contains(token)
     }
 
-    /// Reads the world.
-    pub fn look<T>(&self, see: impl FnOnce(&World) -> T) -> Result<T, Stopped> {
-        self.world.lock().map(|world| see(&world)).map_err(|_| self.stopped())
+    /// Calls `see` with read access to the simulated cluster.
+    pub fn read_cluster<T>(&self, see: impl FnOnce(&SimCluster) -> T) -> Result<T, SimStopped> {
+        self.world.lock().map(|world| see(&world)).map_err(|_| self.stopped_error())
     }
 
-    /// Changes the world. It panics when something unsafe is done to it; its lock stays poisoned then, and its text
-    /// is the answer to every later call.
-    pub fn act<T>(&self, change: impl FnOnce(&mut World) -> T) -> Result<T, Stopped> {
+    /// Calls `change` with write access to the simulated cluster. If it panics on an unsafe action, the lock stays
+    /// poisoned and every later call returns the panic message.
+    pub fn change_cluster<T>(&self, change: impl FnOnce(&mut SimCluster) -> T) -> Result<T, SimStopped> {
         let change_world = AssertUnwindSafe(|| self.world.lock().ok().map(|mut world| change(&mut world)));
         match catch_unwind(change_world) {
-            Ok(done) => done.ok_or_else(|| self.stopped()),
+            Ok(done) => done.ok_or_else(|| self.stopped_error()),
             Err(panic) => {
                 let text = panic.downcast_ref::<String>().cloned();
                 let text = text.or_else(|| panic.downcast_ref::<&str>().map(|&text| text.to_owned()));
-                let mut words = self.last_words.lock().unwrap_or_else(PoisonError::into_inner);
-                words.get_or_insert(text.unwrap_or_else(|| "a panic without words".to_owned()));
-                drop(words);
-                Err(self.stopped())
+                let mut message = self.panic_message.lock().unwrap_or_else(PoisonError::into_inner);
+                message.get_or_insert(text.unwrap_or_else(|| "a panic without words".to_owned()));
+                drop(message);
+                Err(self.stopped_error())
             }
         }
     }
 
-    fn stopped(&self) -> Stopped {
-        let words = self.last_words.lock().unwrap_or_else(PoisonError::into_inner);
-        Stopped(words.clone().unwrap_or_else(|| "something unsafe was done to it".to_owned()))
+    fn stopped_error(&self) -> SimStopped {
+        let message = self.panic_message.lock().unwrap_or_else(PoisonError::into_inner);
+        SimStopped(message.clone().unwrap_or_else(|| "something unsafe was done to it".to_owned()))
     }
 }
 
-/// The world panicked, and why.
+/// The simulation has panicked with this message.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("the simulated world has stopped: {0}")]
-pub(super) struct Stopped(String);
+pub(super) struct SimStopped(String);
 
-/// Api two, shared by all its listeners.
-pub(super) struct Api {
-    pub shared: Arc<Shared>,
-    pub tokens: Vec<Token>,
-    pub messages: Messages,
-    /// Member → SHA-256 of its leaf.
+/// The state of the simulated API, shared by all its listeners.
+pub(super) struct SimApi {
+    pub shared: Arc<SharedSimCluster>,
+    pub tokens: Vec<SimApiToken>,
+    pub error_text_placement: ErrorTextPlacement,
+    /// The SHA-256 fingerprint of each member's certificate.
     pub fingerprints: BTreeMap<NodeName, String>,
-    /// Changes with every step of the world's time.
+    /// Changes with every step of simulated time.
     pub ticks: watch::Receiver<u64>,
 }
 
-impl Api {
-    /// Real time for a time of the cluster. Nothing is delayed where time stands still.
-    pub fn real(&self, takes: Duration) -> Duration {
-        if self.shared.speed > 0.0 { takes.div_f64(self.shared.speed) } else { Duration::ZERO }
+impl SimApi {
+    /// Converts a simulated duration to real time. Returns zero if the speed is 0.
+    pub fn real_duration(&self, delay: Duration) -> Duration {
+        if self.shared.speed > 0.0 { delay.div_f64(self.shared.speed) } else { Duration::ZERO }
     }
 
-    /// Does the machine run? A stopped world looks like one that does, so that its last words can be heard.
-    pub fn powered(&self, member: &NodeName) -> bool {
-        self.shared.look(|world| world.nodes.get(member).is_some_and(|node| node.powered())).unwrap_or(true)
+    /// Returns whether the member has power. After a panic of the simulation this is true, so that clients can receive
+    /// the panic message.
+    pub fn is_powered(&self, member: &NodeName) -> bool {
+        self.shared.read_cluster(|world| world.nodes.get(member).is_some_and(|node| node.is_powered())).unwrap_or(true)
     }
 
-    /// Returns when the member loses its power.
-    pub async fn dark(&self, member: &NodeName) {
+    pub async fn wait_for_power_loss(&self, member: &NodeName) {
         let mut ticks = self.ticks.clone();
-        while self.powered(member) {
+        while self.is_powered(member) {
             if ticks.changed().await.is_err() {
                 return std::future::pending().await;
             }
         }
     }
 
-    /// What `member` answers.
-    pub fn answer(&self, member: &NodeName, ask: &ApiRequest) -> Answer {
-        let token = match tokens::authenticate(&self.tokens, ask.authorization.as_deref()) {
+    /// Returns the response of `member` to the request.
+    pub fn handle_request(&self, member: &NodeName, request: &SimApiRequest) -> SimResponse {
+        let token = match tokens::authenticate_token(&self.tokens, request.authorization.as_deref()) {
             Ok(token) if !self.shared.is_revoked(&token.id) => token,
-            // The same words as for one that never was.
-            Ok(_) => return Answer::silent(401, "Authentication failed!", UNAUTHORISED_TAKES),
-            Err(reason) => return Answer::silent(401, reason, UNAUTHORISED_TAKES),
+            // A revoked token gets the same response as an unknown one.
+            Ok(_) => return SimResponse::without_body(401, "Authentication failed!", UNAUTHORISED_DELAY),
+            Err(reason) => return SimResponse::without_body(401, reason, UNAUTHORISED_DELAY),
         };
-        let Some((route, named)) = routes::find(ask.method.as_str(), &ask.path) else {
-            let what = format!("Method '{} {}' not implemented", ask.method, ask.shown());
-            return Answer::fail(501, what);
+        let Some((route, named)) = routes::find_route(request.method.as_str(), &request.path) else {
+            let what = format!("Method '{} {}' not implemented", request.method, request.display_path());
+            return SimResponse::from_error(501, what);
         };
-        let params = match merged(&ask.params, named) {
+        let params = match merge_params(&request.params, named) {
             Ok(params) => params,
             Err(answer) => return answer,
         };
-        let done = self.shared.act(|world| self.in_world(world, member, token, route, &params));
-        if ask.method != Method::GET {
-            let (method, path) = (&ask.method, ask.shown());
+        let done = self.shared.change_cluster(|world| self.execute_route(world, member, token, route, &params));
+        if request.method != Method::GET {
+            let (method, path) = (&request.method, request.display_path());
             tracing::debug!(node.name = %member, "simulated Proxmox was told {method} {path}");
         }
-        done.unwrap_or_else(|stopped| Answer::fail(500, stopped.to_string()))
+        done.unwrap_or_else(|stopped| SimResponse::from_error(500, stopped.to_string()))
     }
 
-    fn in_world(
+    fn execute_route(
         &self,
-        world: &mut World,
+        world: &mut SimCluster,
         member: &NodeName,
-        token: &Token,
-        route: &Route,
-        params: &Params,
-    ) -> Answer {
-        let token = token.in_world(world);
-        if let Needs::On(path, privileges) = route.needs {
-            let path = filled(path, params);
-            if !token.may(&path, privileges) {
-                return Answer::forbidden(&path, privileges);
+        token: &SimApiToken,
+        route: &SimRoute,
+        params: &CallParams,
+    ) -> SimResponse {
+        let token = token.with_current_rights(world);
+        if let RoutePrivileges::On(path, privileges) = route.privileges {
+            let path = fill_path_template(path, params);
+            if !token.has_privilege(&path, privileges) {
+                return SimResponse::permission_denied(&path, privileges);
             }
         }
-        let at = match place(world, member, route, params) {
+        let at = match executing_node(world, member, route, params) {
             Ok(at) => at,
-            Err(refusal) => return refused(refusal),
+            Err(refusal) => return refusal_response(refusal),
         };
-        let errors = params::check(params, route.all_params().iter());
+        let errors = params::validate_params(params, route.all_params().iter());
         if !errors.is_empty() {
-            return Answer::wrong(errors);
+            return SimResponse::invalid_params(errors);
         }
         let fingerprints = &self.fingerprints;
-        // A member without quorum answers questions from its memory; orders meet the world as it is.
-        let mut stale = if route.method == "GET" { world.believed_by(&at) } else { None };
+        // A member without quorum answers reads from its stale view. Writes go to the actual cluster state.
+        let mut stale = if route.method == "GET" { world.stale_view_of(&at) } else { None };
         let world = stale.as_mut().unwrap_or(world);
-        let mut call = Call { world, token: &token, via: member, at: &at, params, fingerprints };
-        (route.serve)(&mut call).unwrap_or_else(refused)
+        let mut call = SimApiCall { world, token: &token, via: member, executing_node: &at, params, fingerprints };
+        (route.handler)(&mut call).unwrap_or_else(refusal_response)
     }
 }
 
-/// A refusal of the world, on the wire. Those of the proxying hop are silent and slow.
-pub(super) fn refused(refusal: Refusal) -> Answer {
+/// Converts a refusal of the simulation to a response. Proxy errors (59x) have no body, and most are delayed.
+pub(super) fn refusal_response(refusal: SimRefusal) -> SimResponse {
     match (refusal.status, refusal.parameter) {
-        (595, _) if refusal.text == REFUSED => Answer::silent(595, REFUSED, Duration::ZERO),
-        (596, _) => Answer::silent(596, &refusal.text, PROXY_TIMEOUT),
-        (status @ 595..=599, _) => Answer::silent(status, &refusal.text, NO_ROUTE_TAKES),
-        (400, Some(name)) => Answer::wrong_param(name, &refusal.text),
-        (status, _) => Answer::fail(status, refusal.text),
+        (595, _) if refusal.text == CONNECTION_REFUSED => {
+            SimResponse::without_body(595, CONNECTION_REFUSED, Duration::ZERO)
+        }
+        (596, _) => SimResponse::without_body(596, &refusal.text, PROXY_TIMEOUT),
+        (status @ 595..=599, _) => SimResponse::without_body(status, &refusal.text, NO_ROUTE_DELAY),
+        (400, Some(name)) => SimResponse::invalid_param(name, &refusal.text),
+        (status, _) => SimResponse::from_error(status, refusal.text),
     }
 }
 
-/// Where it is executed: on the member that was called, or on the node in the path, which must be reached from there.
-fn place(world: &World, via: &NodeName, route: &Route, params: &Params) -> Result<NodeName, Refusal> {
-    world.reach(via)?;
-    if !route.goes_to_node() {
+/// Returns the node that executes the call: the member that was called, or the node in the path, which must be
+/// reachable from that member.
+fn executing_node(
+    world: &SimCluster,
+    via: &NodeName,
+    route: &SimRoute,
+    params: &CallParams,
+) -> Result<NodeName, SimRefusal> {
+    world.reach_member(via)?;
+    if !route.runs_on_named_node() {
         return Ok(via.clone());
     }
-    let node = NodeName(params.text("node").unwrap_or_default());
+    let node = NodeName(params.get_text("node").unwrap_or_default());
     if &node == via {
         return Ok(node);
     }
-    match world.proxy(via, &node) {
-        // The machine is there and its daemon is not: refused at once, where a dead machine is looked for in vain.
-        Err(_) if there(world, via, &node) => {
-            Err(Refusal { status: 595, text: REFUSED.to_owned(), parameter: None })
+    match world.proxy_to_node(via, &node) {
+        // A running machine whose daemon is down refuses the connection at once, whereas a dead machine causes a delay.
+        Err(_) if is_machine_reachable(world, via, &node) => {
+            Err(SimRefusal { status: 595, text: CONNECTION_REFUSED.to_owned(), parameter: None })
         }
         Err(refusal) => Err(refusal),
         Ok(_) => Ok(node),
     }
 }
 
-fn there(world: &World, via: &NodeName, node: &NodeName) -> bool {
-    world.nodes.get(node).is_some_and(|found| found.powered()) && world.linked(via, node)
+fn is_machine_reachable(world: &SimCluster, via: &NodeName, node: &NodeName) -> bool {
+    world.nodes.get(node).is_some_and(|found| found.is_powered()) && world.is_linked(via, node)
 }
 
-/// Path, query and body in one; a parameter of the path cannot be overruled.
-fn merged(given: &Params, named: Vec<(&'static str, String)>) -> Result<Params, Answer> {
+/// Merges the path parameters with those of the query and body. A conflicting value for a path parameter is an error.
+fn merge_params(given: &CallParams, named: Vec<(&'static str, String)>) -> Result<CallParams, SimResponse> {
     let mut all = given.0.clone();
     for (name, value) in named {
         let value = Value::from(value);
         if all.insert(name.to_owned(), value.clone()).is_some_and(|other| other != value) {
             let text = "duplicate parameter (already defined in URI) with conflicting values!";
-            return Err(Answer::wrong_param(name, text));
+            return Err(SimResponse::invalid_param(name, text));
         }
     }
-    Ok(Params(all))
+    Ok(CallParams(all))
 }
 
-/// `/vms/{vmid}` with the number in it.
-fn filled(path: &str, params: &Params) -> String {
+/// Replaces the placeholders in a path such as `/vms/{vmid}` with the parameters' values.
+fn fill_path_template(path: &str, params: &CallParams) -> String {
     let part = |part: &str| match part.strip_prefix('{').and_then(|part| part.strip_suffix('}')) {
-        Some(name) => params.text(name).unwrap_or_default(),
+        Some(name) => params.get_text(name).unwrap_or_default(),
         None => part.to_owned(),
     };
     path.split('/').map(part).collect::<Vec<_>>().join("/")

@@ -1,52 +1,52 @@
-//! One call, allowed and well formed, at the member that executes it.
+//! An authorized and validated API call, as the executing member sees it.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use serde_json::{Value, json};
 
-use super::answer::Answer;
-use super::params::Params;
-use super::tokens::Token;
-use crate::World;
-use crate::world::Refusal;
+use super::params::CallParams;
+use super::response::SimResponse;
+use super::tokens::SimApiToken;
+use crate::SimCluster;
+use crate::world::SimRefusal;
 
-pub(super) type CallResult = Result<Answer, Refusal>;
+pub(super) type CallResult = Result<SimResponse, SimRefusal>;
 
-pub(super) struct Call<'a> {
-    pub world: &'a mut World,
-    pub token: &'a Token,
-    /// The member that was called.
+pub(super) struct SimApiCall<'a> {
+    pub world: &'a mut SimCluster,
+    pub token: &'a SimApiToken,
+    /// The member that received the request.
     pub via: &'a NodeName,
-    /// Where it is executed.
-    pub at: &'a NodeName,
-    pub params: &'a Params,
+    /// The member that executes the call.
+    pub executing_node: &'a NodeName,
+    pub params: &'a CallParams,
     pub fingerprints: &'a BTreeMap<NodeName, String>,
 }
 
-impl Call<'_> {
-    /// The guest that the path names. Call only after the parameters were checked.
-    pub fn vmid(&self) -> GuestId {
-        GuestId(self.params.number("vmid").and_then(|id| u32::try_from(id).ok()).unwrap_or_default())
+impl SimApiCall<'_> {
+    /// Returns the guest id in the path. Call this only after the parameters were validated.
+    pub fn guest_id(&self) -> GuestId {
+        GuestId(self.params.get_number("vmid").and_then(|id| u32::try_from(id).ok()).unwrap_or_default())
     }
 
-    /// May the token see the guest? Lists leave out the others without a word.
-    pub fn sees_guest(&self, guest: GuestId) -> bool {
-        self.token.may(&format!("/vms/{guest}"), &["VM.Audit"])
+    /// Returns whether the token may see the guest. Lists silently omit other guests.
+    pub fn may_see_guest(&self, guest: GuestId) -> bool {
+        self.token.has_privilege(&format!("/vms/{guest}"), &["VM.Audit"])
     }
 
-    /// May the token see the node's use of its machine?
-    pub fn sees_node(&self, node: &NodeName) -> bool {
-        self.token.may(&format!("/nodes/{node}"), &["Sys.Audit"])
+    /// Returns whether the token may see the node's resource usage.
+    pub fn may_see_node(&self, node: &NodeName) -> bool {
+        self.token.has_privilege(&format!("/nodes/{node}"), &["Sys.Audit"])
     }
 
-    pub fn sees_storage(&self, storage: &str) -> bool {
-        self.token.may(&format!("/storage/{storage}"), &["Datastore.Audit", "Datastore.AllocateSpace"])
+    pub fn may_see_storage(&self, storage: &str) -> bool {
+        self.token.has_privilege(&format!("/storage/{storage}"), &["Datastore.Audit", "Datastore.AllocateSpace"])
     }
 }
 
-/// The top of the tree; only people read it.
-pub(super) fn index() -> Answer {
+/// Returns the root of the API tree, which only people read.
+pub(super) fn api_index() -> SimResponse {
     let parts = ["version", "cluster", "nodes", "storage", "access", "pools"];
-    Answer::data(Value::from_iter(parts.map(|part| json!({ "subdir": part }))))
+    SimResponse::from_data(Value::from_iter(parts.map(|part| json!({ "subdir": part }))))
 }

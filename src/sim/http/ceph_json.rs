@@ -1,22 +1,23 @@
-//! Ceph's own JSON, as its monitors write it: for the fake client of a shell, and for what Proxmox passes on.
+//! Renders Ceph's JSON as its monitors write it, for the fake `ceph` command and for the Proxmox routes that pass it
+//! on.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::{HostName, OsdId};
-use pitlane_model::observed::{CephView, Mds, OkToStop, PoolKind};
+use pitlane_model::observed::{CephView, MetadataServer, OkToStop, PoolKind};
 use serde_json::{Map, Value, json};
 
-use crate::world::Ceph;
+use crate::world::SimCeph;
 
 const FSID: &str = "e5fdfba8-23f0-42c9-b7ef-79169a822bfb";
 const RELEASE: &str = "ceph version 18.2.7 (6b0e988052ec84cf2d4a54ff9bbbc5e720b621ad) reef (stable)";
-/// Bytes of each OSD.
+/// The size of each OSD in bytes.
 pub(super) const OSD_SIZE: u64 = 4 << 40;
-/// Flags that every map has.
-const INTERNAL: [&str; 4] = ["sortbitwise", "recovery_deletes", "purged_snapdirs", "pglog_hardlimit"];
+/// Flags that are set in every OSD map.
+const INTERNAL_FLAGS: [&str; 4] = ["sortbitwise", "recovery_deletes", "purged_snapdirs", "pglog_hardlimit"];
 
-/// `status`. Proxmox puts the details of `health detail` into it, which do no harm elsewhere.
-pub(super) fn status(view: &CephView) -> Value {
+/// Renders `ceph status`. It includes the fields of `health detail`, which Proxmox adds and other readers ignore.
+pub(super) fn render_status(view: &CephView) -> Value {
     let checks: Map<String, Value> = view
         .checks
         .iter()
@@ -34,10 +35,10 @@ pub(super) fn status(view: &CephView) -> Value {
     let size = OSD_SIZE * all as u64;
     json!({
         "fsid": FSID,
-        "health": { "status": level(view), "checks": checks, "mutes": mutes(view) },
+        "health": { "status": health_status(view), "checks": checks, "mutes": render_mutes(view) },
         "election_epoch": 8, "quorum_age": 3600,
-        "quorum": ranks(view), "quorum_names": view.quorum,
-        "monmap": monmap(view),
+        "quorum": quorum_ranks(view), "quorum_names": view.quorum,
+        "monmap": render_monmap(view),
         "osdmap": {
             "epoch": 100, "num_osds": all, "num_up_osds": up, "osd_up_since": 1_795_300_000,
             "num_in_osds": view.osds.values().filter(|osd| osd.r#in).count(),
@@ -49,22 +50,22 @@ pub(super) fn status(view: &CephView) -> Value {
             "bytes_avail": size / 4 * 3, "bytes_total": size,
         },
         "fsmap": {
-            "epoch": 1, "by_rank": view.mds.iter().filter(|mds| mds.serves.is_some()).enumerate().map(by_rank).collect::<Vec<_>>(),
+            "epoch": 1, "by_rank": view.mds.iter().filter(|mds| mds.serves.is_some()).enumerate().map(render_mds_rank).collect::<Vec<_>>(),
             "up:standby": view.mds.iter().filter(|mds| mds.serves.is_none()).count(),
         },
-        "mgrmap": mgr_dump(view),
+        "mgrmap": render_mgr_dump(view),
         "servicemap": { "epoch": 1, "modified": "2026-01-01T00:00:00.000000+0000", "services": {} },
         "progress_events": {},
     })
 }
 
-fn by_rank((rank, mds): (usize, &Mds)) -> Value {
+fn render_mds_rank((rank, mds): (usize, &MetadataServer)) -> Value {
     json!({ "filesystem_id": 1, "rank": rank, "name": mds.name, "status": "up:active", "gid": 4200 + rank })
 }
 
-/// `fs dump`: every metadata server by name.
-pub(super) fn fs_dump(view: &CephView) -> Value {
-    let standby = |mds: &Mds| json!({ "gid": 4300, "name": mds.name, "rank": -1, "state": "up:standby" });
+/// Renders `ceph fs dump`, which names every metadata server.
+pub(super) fn render_fs_dump(view: &CephView) -> Value {
+    let standby = |mds: &MetadataServer| json!({ "gid": 4300, "name": mds.name, "rank": -1, "state": "up:standby" });
     let mut served: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for (n, mds) in view.mds.iter().enumerate() {
         if let Some(fs) = &mds.serves {
@@ -72,15 +73,14 @@ pub(super) fn fs_dump(view: &CephView) -> Value {
             served.entry(fs).or_default().insert(format!("gid_{}", 4200 + n), info);
         }
     }
-    let filesystem =
-        |(fs, info): (&str, Map<String, Value>)| json!({ "mdsmap": { "fs_name": fs, "info": info } });
+    let filesystem = |(fs, info): (&str, Map<String, Value>)| json!({ "mdsmap": { "fs_name": fs, "info": info } });
     json!({
         "epoch": 1, "filesystems": served.into_iter().map(filesystem).collect::<Vec<_>>(),
         "standbys": view.mds.iter().filter(|mds| mds.serves.is_none()).map(standby).collect::<Vec<_>>(),
     })
 }
 
-fn level(view: &CephView) -> &'static str {
+fn health_status(view: &CephView) -> &'static str {
     let open = || view.checks.values().filter(|check| !check.muted);
     match open().next() {
         None => "HEALTH_OK",
@@ -89,17 +89,17 @@ fn level(view: &CephView) -> &'static str {
     }
 }
 
-fn mutes(view: &CephView) -> Vec<Value> {
+fn render_mutes(view: &CephView) -> Vec<Value> {
     let muted = view.checks.iter().filter(|(_, check)| check.muted);
     muted.map(|(code, _)| json!({ "code": code, "sticky": true, "summary": "", "count": 0 })).collect()
 }
 
-fn ranks(view: &CephView) -> Vec<usize> {
+fn quorum_ranks(view: &CephView) -> Vec<usize> {
     let numbered = view.monitors.iter().enumerate();
     numbered.filter(|(_, mon)| view.quorum.contains(*mon)).map(|(rank, _)| rank).collect()
 }
 
-fn monmap(view: &CephView) -> Value {
+fn render_monmap(view: &CephView) -> Value {
     let mon = |(rank, name): (usize, &String)| {
         let host = format!("192.0.2.{}", rank + 11);
         json!({
@@ -116,20 +116,19 @@ fn monmap(view: &CephView) -> Value {
         "min_mon_release": 18, "min_mon_release_name": "reef", "election_strategy": 1, "stretch_mode": false,
         "tiebreaker_mon": "", "disallowed_leaders: ": "", "removed_ranks: ": "",
         "features": { "persistent": ["kraken"], "optional": [] },
-        "mons": view.monitors.iter().enumerate().map(mon).collect::<Vec<_>>(), "quorum": ranks(view),
+        "mons": view.monitors.iter().enumerate().map(mon).collect::<Vec<_>>(), "quorum": quorum_ranks(view),
     })
 }
 
-pub(super) fn quorum_status(view: &CephView) -> Value {
+pub(super) fn render_quorum_status(view: &CephView) -> Value {
     json!({
-        "election_epoch": 8, "quorum_age": 3600, "quorum": ranks(view), "quorum_names": view.quorum,
-        "quorum_leader_name": view.quorum.first().cloned().unwrap_or_default(), "monmap": monmap(view),
+        "election_epoch": 8, "quorum_age": 3600, "quorum": quorum_ranks(view), "quorum_names": view.quorum,
+        "quorum_leader_name": view.quorum.first().cloned().unwrap_or_default(), "monmap": render_monmap(view),
     })
 }
 
-pub(super) fn mgr_dump(view: &CephView) -> Value {
-    let standby =
-        |name: &String| json!({ "gid": 4130, "name": name, "mgr_features": 0, "available_modules": [] });
+pub(super) fn render_mgr_dump(view: &CephView) -> Value {
+    let standby = |name: &String| json!({ "gid": 4130, "name": name, "mgr_features": 0, "available_modules": [] });
     json!({
         "epoch": 4, "available": view.active_mgr.is_some(), "active_gid": 4113,
         "active_name": view.active_mgr.clone().unwrap_or_default(), "active_addr": "192.0.2.11:6801/1",
@@ -140,29 +139,29 @@ pub(super) fn mgr_dump(view: &CephView) -> Value {
     })
 }
 
-/// Buckets count downwards from -1, which is the root.
-fn buckets(view: &CephView) -> BTreeMap<&HostName, i64> {
+/// Returns the id of each host's CRUSH bucket. Ids count down from -2; the root is -1.
+fn host_bucket_ids(view: &CephView) -> BTreeMap<&HostName, i64> {
     let hosts: std::collections::BTreeSet<&HostName> =
-        view.osds.values().map(|osd| &osd.host).chain(view.buckets().map(|(_, host)| host)).collect();
+        view.osds.values().map(|osd| &osd.host).chain(view.node_buckets().map(|(_, host)| host)).collect();
     hosts.into_iter().zip((2..).map(|n: i64| -n)).collect()
 }
 
-/// `osd tree`: flat, with numbers for children.
-pub(super) fn osd_tree(view: &CephView) -> Value {
-    let buckets = buckets(view);
+/// Renders `ceph osd tree`: a flat list in which children are referenced by id.
+pub(super) fn render_osd_tree(view: &CephView) -> Value {
+    let buckets = host_bucket_ids(view);
     let root = json!({
         "id": -1, "name": "default", "type": "root", "type_id": 11, "children": buckets.values().collect::<Vec<_>>(),
     });
     let mut nodes = vec![root];
     for (host, id) in &buckets {
-        let children: Vec<&OsdId> = view.osds_of(host).map(|(id, _)| id).collect();
+        let children: Vec<&OsdId> = view.osds_on_host(host).map(|(id, _)| id).collect();
         nodes.push(json!({
             "id": id, "name": host, "type": "host", "type_id": 1, "pool_weights": {}, "children": children,
         }));
-        nodes.extend(view.osds_of(host).map(|(id, osd)| {
+        nodes.extend(view.osds_on_host(host).map(|(id, osd)| {
             json!({
                 "id": id, "name": format!("osd.{id}"), "type": "osd", "type_id": 0, "device_class": "ssd",
-                "crush_weight": weight(view, id), "depth": 2, "pool_weights": {}, "exists": 1,
+                "crush_weight": crush_weight(view, id), "depth": 2, "pool_weights": {}, "exists": 1,
                 "status": if osd.up { "up" } else { "down" },
                 "reweight": u8::from(osd.r#in), "primary_affinity": 1,
             })
@@ -171,16 +170,16 @@ pub(super) fn osd_tree(view: &CephView) -> Value {
     json!({ "nodes": nodes, "stray": [] })
 }
 
-/// Proxmox's `ceph/osd`: nested, ids as text, with the use of each disk.
-pub(super) fn pve_tree(view: &CephView, ceph: &Ceph) -> Value {
-    let hosts = buckets(view).into_iter().map(|(host, bucket)| {
-        let osds = view.osds_of(host).map(|(id, osd)| {
+/// Renders Proxmox's `ceph/osd`: a nested tree with ids as strings and the usage of each disk.
+pub(super) fn render_pve_osd_tree(view: &CephView, ceph: &SimCeph) -> Value {
+    let hosts = host_bucket_ids(view).into_iter().map(|(host, bucket)| {
+        let osds = view.osds_on_host(host).map(|(id, osd)| {
             json!({
                 "id": id.to_string(), "name": format!("osd.{id}"), "type": "osd", "host": host, "leaf": 1,
                 "status": if osd.up { "up" } else { "down" }, "in": u8::from(osd.r#in),
-                "reweight": u8::from(osd.r#in), "crush_weight": weight(view, id), "device_class": "ssd",
+                "reweight": u8::from(osd.r#in), "crush_weight": crush_weight(view, id), "device_class": "ssd",
                 "osdtype": "bluestore", "blfsdev": null, "dbdev": null, "waldev": null,
-                "ceph_version": RELEASE, "ceph_version_short": "18.2.7", "pgs": ceph.pgs_of(*id),
+                "ceph_version": RELEASE, "ceph_version_short": "18.2.7", "pgs": ceph.pg_count(*id),
                 "apply_latency_ms": 1, "commit_latency_ms": 1, "percent_used": 25.0,
                 "bytes_used": OSD_SIZE / 4, "total_space": OSD_SIZE,
             })
@@ -194,26 +193,26 @@ pub(super) fn pve_tree(view: &CephView, ceph: &Ceph) -> Value {
         "id": "-1", "name": "default", "type": "root", "leaf": 0, "reweight": -1, "pgs": 0,
         "children": hosts.collect::<Vec<_>>(),
     });
-    json!({ "flags": flags(view).join(","), "root": { "leaf": 0, "children": [root] } })
+    json!({ "flags": osd_map_flags(view).join(","), "root": { "leaf": 0, "children": [root] } })
 }
 
-fn weight(view: &CephView, osd: &OsdId) -> f64 {
+fn crush_weight(view: &CephView, osd: &OsdId) -> f64 {
     if view.weightless.contains(osd) { 0.0 } else { 4.0 }
 }
 
-/// `osd df`: the use of each OSD.
-pub(super) fn osd_df(ceph: &Ceph) -> Value {
-    let row = |(id, osd): (&OsdId, &crate::world::ceph::Osd)| {
+/// Renders `ceph osd df`, the usage of each OSD.
+pub(super) fn render_osd_df(ceph: &SimCeph) -> Value {
+    let row = |(id, osd): (&OsdId, &crate::world::ceph::SimOsd)| {
         json!({
             "id": id, "name": format!("osd.{id}"), "type": "osd", "status": if osd.up { "up" } else { "down" },
-            "reweight": u8::from(osd.r#in), "pgs": ceph.pgs_of(*id), "kb": OSD_SIZE >> 10,
+            "reweight": u8::from(osd.r#in), "pgs": ceph.pg_count(*id), "kb": OSD_SIZE >> 10,
         })
     };
     json!({ "nodes": ceph.osds.iter().map(row).collect::<Vec<_>>(), "stray": [], "summary": {} })
 }
 
-/// `mon metadata`, `mgr metadata`, `mds metadata`: each daemon with its machine.
-pub(super) fn machines(view: &CephView, kind: &str) -> Value {
+/// Renders `mon metadata`, `mgr metadata` or `mds metadata`, which list each daemon with its host name.
+pub(super) fn render_daemon_metadata(view: &CephView, kind: &str) -> Value {
     let names: Vec<&String> = match kind {
         "mon" => view.monitors.iter().collect(),
         "mgr" => view.standby_mgrs.iter().chain(&view.active_mgr).collect(),
@@ -226,19 +225,18 @@ pub(super) fn machines(view: &CephView, kind: &str) -> Value {
     names.into_iter().map(row).collect()
 }
 
-fn flags(view: &CephView) -> Vec<&str> {
-    view.flags.iter().map(String::as_str).chain(INTERNAL).collect()
+fn osd_map_flags(view: &CephView) -> Vec<&str> {
+    view.flags.iter().map(String::as_str).chain(INTERNAL_FLAGS).collect()
 }
 
-/// One CRUSH rule for each kind of pool.
-fn rule_of(view: &CephView, pool: usize) -> usize {
-    let like =
-        |at: usize| (&view.pools[at].failure_domain, matches!(view.pools[at].kind, PoolKind::Replicated));
+/// Returns the id of a pool's CRUSH rule. Pools of the same kind and failure domain share one rule.
+fn crush_rule_id(view: &CephView, pool: usize) -> usize {
+    let like = |at: usize| (&view.pools[at].failure_domain, matches!(view.pools[at].kind, PoolKind::Replicated));
     (0..=pool).find(|at| like(*at) == like(pool)).unwrap_or(pool)
 }
 
-pub(super) fn crush_rules(view: &CephView) -> Value {
-    let rules = (0..view.pools.len()).filter(|at| rule_of(view, *at) == *at).map(|at| {
+pub(super) fn render_crush_rules(view: &CephView) -> Value {
+    let rules = (0..view.pools.len()).filter(|at| crush_rule_id(view, *at) == *at).map(|at| {
         let pool = &view.pools[at];
         let op = match pool.kind {
             PoolKind::Replicated => "chooseleaf_firstn",
@@ -256,7 +254,7 @@ pub(super) fn crush_rules(view: &CephView) -> Value {
     rules.collect()
 }
 
-pub(super) fn osd_dump(view: &CephView) -> Value {
+pub(super) fn render_osd_dump(view: &CephView) -> Value {
     let pools = view.pools.iter().enumerate().map(|(at, pool)| {
         let (kind, profile) = match pool.kind {
             PoolKind::Replicated => (1, String::new()),
@@ -264,7 +262,7 @@ pub(super) fn osd_dump(view: &CephView) -> Value {
         };
         json!({
             "pool": at + 1, "pool_name": pool.name, "type": kind, "size": pool.size, "min_size": pool.min_size,
-            "crush_rule": rule_of(view, at), "erasure_code_profile": profile, "pg_num": 32,
+            "crush_rule": crush_rule_id(view, at), "erasure_code_profile": profile, "pg_num": 32,
         })
     });
     let profiles = view.pools.iter().filter_map(|pool| match pool.kind {
@@ -280,23 +278,26 @@ pub(super) fn osd_dump(view: &CephView) -> Value {
         json!({ "osd": id, "up": u8::from(osd.up), "in": u8::from(osd.r#in), "up_from": 5, "state": state })
     });
     json!({
-        "epoch": 100, "fsid": FSID, "flags": flags(view).join(","), "flags_set": flags(view), "crush_version": 3,
+        "epoch": 100, "fsid": FSID, "flags": osd_map_flags(view).join(","), "flags_set": osd_map_flags(view), "crush_version": 3,
         "pools": pools.collect::<Vec<_>>(), "osds": osds.collect::<Vec<_>>(),
         "erasure_code_profiles": profiles.collect::<Map<String, Value>>(),
         "crush_node_flags": view.host_flags, "device_class_flags": {},
     })
 }
 
-/// Which OSD runs on which machine: what the map of hosts to members comes from.
-pub(super) fn osd_metadata(view: &CephView) -> Value {
+/// Renders `ceph osd metadata`. pitlane uses each OSD's host name to map CRUSH hosts to members.
+pub(super) fn render_osd_metadata(view: &CephView) -> Value {
     let machine = |host: &HostName| {
-        let found = view.buckets().find(|(_, bucket)| *bucket == host);
+        let found = view.node_buckets().find(|(_, bucket)| *bucket == host);
         found.map_or_else(|| host.to_string(), |(node, _)| node.to_string())
     };
-    view.osds.iter().map(|(id, osd)| json!({ "id": id, "hostname": machine(&osd.host), "ceph_version_short": osd.version })).collect()
+    view.osds
+        .iter()
+        .map(|(id, osd)| json!({ "id": id, "hostname": machine(&osd.host), "ceph_version_short": osd.version }))
+        .collect()
 }
 
-pub(super) fn ok_to_stop(answer: &OkToStop) -> Value {
+pub(super) fn render_ok_to_stop(answer: &OkToStop) -> Value {
     json!({
         "ok_to_stop": answer.ok, "osds": answer.asked, "num_ok_pgs": answer.ok_pgs,
         "num_not_ok_pgs": answer.bad_pgs,

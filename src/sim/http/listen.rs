@@ -1,8 +1,8 @@
-//! One TLS listener for each simulated member, with the manners of Proxmox's HTTP server: HTTP/1.1 only, an idle
-//! connection is closed without a word, a connection serves a hundred requests, and an error closes it.
+//! One TLS listener per simulated member, behaving like Proxmox's HTTP server: HTTP/1.1 only, and a connection is
+//! closed silently when idle, after 100 requests, or after an error.
 //!
-//! A member without power takes no connection: what is open is dropped, what knocks is turned away at once. The listening
-//! socket itself stays, so that no other process on this machine can take the port meanwhile.
+//! A member without power drops its open connections and closes new ones at once. The listening socket stays open, so
+//! that no other process can take the port in the meantime.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -22,40 +22,41 @@ use tokio::sync::{Semaphore, watch};
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
-use super::answer::Last;
-use super::api::Api;
-use super::cert::Leaf;
+use super::api::SimApi;
+use super::cert::MemberCertificate;
+use super::response::LastOnConnection;
 
-/// Real seconds, whatever the world's speed: it is about sockets, and a client's pool counts real seconds, too.
-const IDLE_MAX: Duration = Duration::from_secs(5);
-/// Real seconds for a TLS handshake; a client that does not finish it holds a place for nothing.
-const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
-const REQUESTS_MAX: usize = 100;
-/// For each member, as Proxmox has it.
+/// The idle timeout of a connection. It is in real time at any simulation speed, like the timeout of a client's
+/// connection pool.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The real time allowed for a TLS handshake, so that a stalled client does not hold a connection slot.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+const REQUESTS_PER_CONNECTION: usize = 100;
+/// The connection limit per member, as in Proxmox.
 const CONNECTIONS_MAX: usize = 500;
 
-/// Accepts connections for `member` until `stop`.
-pub(super) async fn accept(
-    api: Arc<Api>,
+/// Accepts connections for `member` until `stop` is cancelled.
+pub(super) async fn accept_connections(
+    api: Arc<SimApi>,
     member: NodeName,
     listener: TcpListener,
-    leaf: Leaf,
+    leaf: MemberCertificate,
     stop: CancellationToken,
 ) {
     let tls = TlsAcceptor::from(leaf.tls);
-    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let accepted = tokio::select! {
             () = stop.cancelled() => return,
             accepted = listener.accept() => accepted,
         };
         let Ok((stream, _)) = accepted else {
-            // Out of file descriptors: let some be given back before the next try.
+            // Probably out of file descriptors: wait for some to be released before trying again.
             tokio::time::sleep(Duration::from_millis(50)).await;
             continue;
         };
-        let Ok(place) = Arc::clone(&places).try_acquire_owned() else { continue };
-        if !api.powered(&member) {
+        let Ok(place) = Arc::clone(&slots).try_acquire_owned() else { continue };
+        if !api.is_powered(&member) {
             continue;
         }
         let (api, member, tls, stop) = (Arc::clone(&api), member.clone(), tls.clone(), stop.clone());
@@ -63,32 +64,35 @@ pub(super) async fn accept(
             let _place = place;
             tokio::select! {
                 () = stop.cancelled() => {}
-                () = api.dark(&member) => {}
-                () = connection(&api, &member, stream, tls) => {}
+                () = api.wait_for_power_loss(&member) => {}
+                () = serve_connection(&api, &member, stream, tls) => {}
             }
         });
     }
 }
 
-async fn connection(api: &Api, member: &NodeName, stream: TcpStream, tls: TlsAcceptor) {
+async fn serve_connection(api: &SimApi, member: &NodeName, stream: TcpStream, tls: TlsAcceptor) {
     let mut first = [0; 1];
-    let peeked = tokio::time::timeout(HANDSHAKE_MAX, stream.peek(&mut first)).await;
-    // 0x16: a TLS handshake. Anything else is a client that forgot the s of https.
+    let peeked = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.peek(&mut first)).await;
+    // A TLS handshake starts with 0x16. Anything else is a client that used http instead of https.
     match peeked {
         Ok(Ok(1)) if first[0] == 0x16 => {}
-        Ok(Ok(1)) => return redirect(stream).await,
+        Ok(Ok(1)) => return redirect_to_https(stream).await,
         _ => return,
     }
-    let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE_MAX, tls.accept(stream)).await else { return };
+    let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await else { return };
     let (busy, idle) = watch::channel(0_usize);
     let served = AtomicUsize::new(0);
     let service = service_fn(|request: Request<Incoming>| {
-        let last =
-            if served.fetch_add(1, Ordering::Relaxed) + 1 >= REQUESTS_MAX { Last::Yes } else { Last::No };
+        let last = if served.fetch_add(1, Ordering::Relaxed) + 1 >= REQUESTS_PER_CONNECTION {
+            LastOnConnection::Yes
+        } else {
+            LastOnConnection::No
+        };
         busy.send_modify(|count| *count += 1);
         let busy = &busy;
         async move {
-            let response = respond(api, member, request, last).await;
+            let response = respond_if_powered(api, member, request, last).await;
             busy.send_modify(|count| *count -= 1);
             response
         }
@@ -96,21 +100,21 @@ async fn connection(api: &Api, member: &NodeName, stream: TcpStream, tls: TlsAcc
     let serving = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
     tokio::pin!(serving);
     tokio::select! {
-        // How a connection ends is the client's business; what it did is in the world.
+        // Connection errors concern only the client; its calls have already taken effect in the simulation.
         _ = serving.as_mut() => return,
-        () = quiet(idle) => {}
+        () = wait_until_idle(idle) => {}
     }
     serving.as_mut().graceful_shutdown();
     let _ = serving.await;
 }
 
-/// Returns when no request has been under way for [`IDLE_MAX`].
-async fn quiet(mut busy: watch::Receiver<usize>) {
+/// Returns when no request has been in flight for [`IDLE_TIMEOUT`].
+async fn wait_until_idle(mut busy: watch::Receiver<usize>) {
     loop {
         let idle = *busy.borrow_and_update() == 0;
         let changed = busy.changed();
         let closed = if idle {
-            match tokio::time::timeout(IDLE_MAX, changed).await {
+            match tokio::time::timeout(IDLE_TIMEOUT, changed).await {
                 Err(_) => return,
                 Ok(changed) => changed.is_err(),
             }
@@ -123,41 +127,40 @@ async fn quiet(mut busy: watch::Receiver<usize>) {
     }
 }
 
-/// A machine without power says nothing, not even what it was about to say.
-async fn respond(
-    api: &Api,
+/// Handles one request. If the member loses power meanwhile, no response is sent, even if one was ready.
+async fn respond_if_powered(
+    api: &SimApi,
     member: &NodeName,
     request: Request<Incoming>,
-    last: Last,
+    last: LastOnConnection,
 ) -> Result<Response<Full<Bytes>>, PoweredOff> {
-    let request = super::request::read(request).await;
-    if !api.powered(member) {
+    let request = super::request::parse_request(request).await;
+    if !api.is_powered(member) {
         return Err(PoweredOff);
     }
     let answer = match request {
-        Ok(ask) => api.answer(member, &ask),
+        Ok(parsed) => api.handle_request(member, &parsed),
         Err(refusal) => refusal,
     };
-    tokio::time::sleep(api.real(answer.takes)).await;
-    if api.powered(member) { Ok(answer.render(api.messages, last)) } else { Err(PoweredOff) }
+    tokio::time::sleep(api.real_duration(answer.delay)).await;
+    if api.is_powered(member) { Ok(answer.into_http_response(api.error_text_placement, last)) } else { Err(PoweredOff) }
 }
 
-/// The member lost its power.
+/// The member lost power while it handled a request.
 #[derive(Debug, thiserror::Error)]
 #[error("the member has no power")]
 struct PoweredOff;
 
-/// Plain HTTP on the TLS port.
-async fn redirect(mut stream: TcpStream) {
+/// Answers a plain HTTP request on the TLS port with a redirect to HTTPS.
+async fn redirect_to_https(mut stream: TcpStream) {
     let mut head = [0; 8];
-    let Ok(Ok(read)) = tokio::time::timeout(HANDSHAKE_MAX, stream.read(&mut head)).await else { return };
-    let looks = head[..read].starts_with(b"GET ") || head[..read].starts_with(b"HEAD ");
-    let status = if looks { "301 Moved Permanently" } else { "308 Permanent Redirect" };
+    let Ok(Ok(read)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.read(&mut head)).await else { return };
+    let is_read = head[..read].starts_with(b"GET ") || head[..read].starts_with(b"HEAD ");
+    let status = if is_read { "301 Moved Permanently" } else { "308 Permanent Redirect" };
     let place = stream.local_addr().map(|addr| addr.to_string()).unwrap_or_default();
-    let text = format!(
-        "HTTP/1.1 {status}\r\nLocation: https://{place}/\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
-    );
-    // The client may be gone; then this error has no reader.
+    let text =
+        format!("HTTP/1.1 {status}\r\nLocation: https://{place}/\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+    // The write fails if the client has gone, and then there is nobody to report it to.
     let _ = stream.write_all(text.as_bytes()).await;
     let _ = stream.shutdown().await;
 }

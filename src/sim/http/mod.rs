@@ -1,27 +1,27 @@
-//! Api two: Proxmox's HTTP API over TLS in front of the simulated world, one listener for each member, and the
-//! members' shells for fake commands.
+//! Serves Proxmox's HTTP API over TLS for the simulated cluster, with one listener per member, and the members' shells
+//! for fake commands.
 //!
-//! It shows what the genuine 9.2.11 cluster was recorded to show: shapes, errors, reason phrases, silences, delays. It
-//! decides nothing: what happens to the cluster is the world's business. It binds loopback
-//! only, and its tokens are for tests.
+//! It reproduces what was recorded from a real 9.2.11 cluster: response shapes, errors, reason phrases, empty bodies
+//! and delays. All cluster behaviour is left to the simulation. It binds to loopback only, and its tokens are for
+//! tests.
 //!
-//! Known differences from a real cluster: a dead member's port turns connections away instead of leaving them unanswered;
-//! idle times of connections are real seconds whatever the speed; nothing is compressed; there is no login with a
-//! password; a reboot is refused, because in the world a person has to switch the machine on again.
+//! Known differences from a real cluster: a dead member's port drops connections instead of leaving them unanswered;
+//! idle timeouts are real seconds at any speed; nothing is compressed; there is no password login; a reboot is refused,
+//! because in the simulation a person has to switch the machine on again.
 
-mod answer;
 mod api;
 mod call;
 mod ceph_json;
 mod cert;
-mod control;
+mod handlers;
 mod listen;
 mod params;
 mod request;
+mod response;
 mod route;
 mod routes;
 mod shell;
-mod show;
+mod shell_server;
 mod tokens;
 
 use std::collections::BTreeMap;
@@ -30,37 +30,42 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-pub use answer::Messages;
 use pitlane_model::ids::NodeName;
-use pitlane_model::time::after;
+use pitlane_model::time::time_after;
 use pitlane_ports::random_hex;
-pub use tokens::Token;
+pub use response::ErrorTextPlacement;
+pub use tokens::SimApiToken;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use self::api::{Api, Shared};
-use crate::World;
+use self::api::{SharedSimCluster, SimApi};
+use crate::SimCluster;
 
-/// How the simulated API is opened.
+/// Options for starting the simulated API.
 #[derive(Clone, Debug)]
-pub struct Options {
-    /// Seconds of the world for each real second. 0: time passes only by [`Running::advance`], and nothing is delayed.
+pub struct SimApiOptions {
+    /// Simulated seconds per real second. At 0, time passes only through [`SimApiServer::advance_secs`] and no response
+    /// is delayed.
     pub speed: f64,
-    pub tokens: Vec<Token>,
-    pub messages: Messages,
+    pub tokens: Vec<SimApiToken>,
+    pub error_text_placement: ErrorTextPlacement,
 }
 
-impl Default for Options {
+impl Default for SimApiOptions {
     fn default() -> Self {
-        Self { speed: 1.0, tokens: vec![Token::pitlane("simulated-secret")], messages: Messages::default() }
+        Self {
+            speed: 1.0,
+            tokens: vec![SimApiToken::for_pitlane("simulated-secret")],
+            error_text_placement: ErrorTextPlacement::default(),
+        }
     }
 }
 
-/// Api two could not be opened.
+/// An error while starting the simulated API or writing its files.
 #[derive(Debug, thiserror::Error)]
-pub enum Error {
+pub enum SimApiError {
     #[error("making a certificate")]
     Certificate(#[from] rcgen::Error),
     #[error("setting up TLS")]
@@ -68,7 +73,7 @@ pub enum Error {
     #[error("listening on loopback")]
     Listen(#[source] std::io::Error),
     #[error("the speed {0} is not a number of seconds")]
-    Speed(f64),
+    InvalidSpeed(f64),
     #[error("writing {path}")]
     Write {
         path: String,
@@ -77,44 +82,42 @@ pub enum Error {
     },
 }
 
-/// A simulated API that runs. Closed by [`Running::stop`], or when it is dropped.
-pub struct Running {
-    /// Member → `https://127.0.0.1:PORT`.
+/// A running simulated API. It stops on [`SimApiServer::stop`] or when dropped.
+pub struct SimApiServer {
+    /// The URL of each member, as `https://127.0.0.1:PORT`.
     pub endpoints: BTreeMap<NodeName, String>,
-    /// The cluster's own authority, for a CA file.
+    /// The certificate of the cluster's CA, to be used as a CA file.
     pub ca_pem: String,
-    /// Member → SHA-256 of its leaf, upper hex with colons.
+    /// The SHA-256 fingerprint of each member's certificate, in upper-case hex with colons.
     pub fingerprints: BTreeMap<NodeName, String>,
-    /// `http://127.0.0.1:PORT`; every call needs [`Running::control_token`] as bearer.
+    /// The URL of the shell server, `http://127.0.0.1:PORT`. Every call needs `control_token` as its bearer token.
     pub control_url: String,
     pub control_token: String,
-    shared: Arc<Shared>,
+    shared: Arc<SharedSimCluster>,
     stop: CancellationToken,
     tasks: TaskTracker,
 }
 
-/// The world steps so often in real time; ten times faster than any client polls.
-const STEP: Duration = Duration::from_millis(10);
+/// The real time between two simulation steps; a tenth of the shortest polling interval of any client.
+const STEP_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Serves the API. The world is shared: who else holds it may look into it and steer it.
+/// Starts the simulated API. Other holders of `world` may inspect and change the cluster while it runs.
 ///
 /// # Errors
-/// No port could be had, or no certificate made.
-pub async fn serve(world: Arc<Mutex<World>>, options: Options) -> Result<Running, Error> {
+/// The speed is invalid, a port could not be bound, or a certificate could not be generated.
+pub async fn serve_sim_api(world: Arc<Mutex<SimCluster>>, options: SimApiOptions) -> Result<SimApiServer, SimApiError> {
     if !options.speed.is_finite() || options.speed < 0.0 {
-        return Err(Error::Speed(options.speed));
+        return Err(SimApiError::InvalidSpeed(options.speed));
     }
-    let shared = Arc::new(Shared::new(world, options.speed));
+    let shared = Arc::new(SharedSimCluster::new(world, options.speed));
     let members: Vec<(NodeName, String)> = shared
-        .look(|world| {
-            world.nodes.iter().map(|(member, node)| (member.clone(), node.address.clone())).collect()
-        })
+        .read_cluster(|world| world.nodes.iter().map(|(member, node)| (member.clone(), node.address.clone())).collect())
         .unwrap_or_default();
-    let authority = cert::Authority::new()?;
+    let authority = cert::SimCertAuthority::new()?;
     let mut listeners = Vec::new();
     for (member, address) in members {
         let listener = listen_on_loopback().await?;
-        let leaf = authority.leaf(member.as_str(), &address)?;
+        let leaf = authority.issue_leaf(member.as_str(), &address)?;
         listeners.push((member, listener, leaf));
     }
     let mut endpoints = BTreeMap::new();
@@ -126,44 +129,35 @@ pub async fn serve(world: Arc<Mutex<World>>, options: Options) -> Result<Running
 
     let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
     let (tick, ticks) = watch::channel(0);
-    let api = Arc::new(Api {
+    let api = Arc::new(SimApi {
         shared: Arc::clone(&shared),
         tokens: options.tokens,
-        messages: options.messages,
+        error_text_placement: options.error_text_placement,
         fingerprints: fingerprints.clone(),
         ticks,
     });
     for (member, (listener, _), leaf) in listeners {
-        tasks.spawn(listen::accept(Arc::clone(&api), member, listener, leaf, stop.clone()));
+        tasks.spawn(listen::accept_connections(Arc::clone(&api), member, listener, leaf, stop.clone()));
     }
     let (control, addr) = listen_on_loopback().await?;
-    // So that nothing else on this machine steers the world by mistake.
+    // The token keeps other processes on this machine from changing the simulation by mistake.
     let control_token = random_hex::<16>();
-    tasks.spawn(control::serve(Arc::clone(&shared), control, control_token.clone(), stop.clone()));
-    tasks.spawn(drive(Arc::clone(&shared), tick, stop.clone()));
+    tasks.spawn(shell_server::serve_shells(Arc::clone(&shared), control, control_token.clone(), stop.clone()));
+    tasks.spawn(run_sim_clock(Arc::clone(&shared), tick, stop.clone()));
     let control_url = format!("http://{addr}");
-    Ok(Running {
-        endpoints,
-        ca_pem: authority.pem,
-        fingerprints,
-        control_url,
-        control_token,
-        shared,
-        stop,
-        tasks,
-    })
+    Ok(SimApiServer { endpoints, ca_pem: authority.pem, fingerprints, control_url, control_token, shared, stop, tasks })
 }
 
-/// On any free port.
-async fn listen_on_loopback() -> Result<(TcpListener, SocketAddr), Error> {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(Error::Listen)?;
-    let bound = listener.local_addr().map_err(Error::Listen)?;
+/// Binds any free loopback port.
+async fn listen_on_loopback() -> Result<(TcpListener, SocketAddr), SimApiError> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(SimApiError::Listen)?;
+    let bound = listener.local_addr().map_err(SimApiError::Listen)?;
     Ok((listener, bound))
 }
 
-/// Lets the world's time run beside the real one. Time that was skipped by hand stays skipped.
-async fn drive(shared: Arc<Shared>, tick: watch::Sender<u64>, stop: CancellationToken) {
-    let mut every = tokio::time::interval(STEP);
+/// Advances simulated time in step with real time. Time that a test skipped adds to it.
+async fn run_sim_clock(shared: Arc<SharedSimCluster>, tick: watch::Sender<u64>, stop: CancellationToken) {
+    let mut every = tokio::time::interval(STEP_INTERVAL);
     every.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     let mut last = Instant::now();
     loop {
@@ -173,7 +167,8 @@ async fn drive(shared: Arc<Shared>, tick: watch::Sender<u64>, stop: Cancellation
         }
         let passed = last.elapsed();
         last += passed;
-        let alive = shared.act(|world| world.advance(after(world.now, passed.mul_f64(shared.speed))));
+        let alive =
+            shared.change_cluster(|world| world.advance_to(time_after(world.now, passed.mul_f64(shared.speed))));
         tick.send_modify(|count| *count += 1);
         if let Err(stopped) = alive {
             tracing::error!("{stopped}");
@@ -182,15 +177,16 @@ async fn drive(shared: Arc<Shared>, tick: watch::Sender<u64>, stop: Cancellation
     }
 }
 
-impl Running {
-    /// Why the world stopped, if it did: something unsafe was done to it. A test must ask this before it is content.
-    pub fn violation(&self) -> Option<String> {
-        self.shared.look(|_| ()).err().map(|stopped| stopped.to_string())
+impl SimApiServer {
+    /// Returns the panic message if the simulation stopped because something unsafe was done to it. Every test must
+    /// check this before it passes.
+    pub fn safety_violation(&self) -> Option<String> {
+        self.shared.read_cluster(|_| ()).err().map(|stopped| stopped.to_string())
     }
 
-    /// A person deletes this token, or makes it anew with the same secret.
-    pub fn revoke(&self, token: &str, revoked: bool) {
-        let mut all = self.shared.revoked.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    /// Deletes the API token, or recreates it with the same secret.
+    pub fn set_token_revoked(&self, token: &str, revoked: bool) {
+        let mut all = self.shared.revoked_tokens.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         if revoked {
             all.insert(token.to_owned());
         } else {
@@ -198,26 +194,26 @@ impl Running {
         }
     }
 
-    /// Lets so many seconds of the world pass at once.
+    /// Advances simulated time by `secs` seconds at once.
     ///
     /// # Errors
-    /// The world has stopped.
-    pub fn advance(&self, secs: u64) -> Result<(), String> {
-        self.shared.act(|world| world.advance_secs(secs)).map_err(|stopped| stopped.to_string())
+    /// The simulation has stopped.
+    pub fn advance_secs(&self, secs: u64) -> Result<(), String> {
+        self.shared.change_cluster(|world| world.advance_secs(secs)).map_err(|stopped| stopped.to_string())
     }
 
-    /// Writes what the fake commands need in order to speak as `member`: into the directory that stands for `/` there,
-    /// beside fresh state files below `etc/pve`.
+    /// Writes the files that the fake commands need to act as `member` into `root`, which stands for that member's `/`.
+    /// This includes fresh state files below `etc/pve`.
     ///
     /// # Errors
     /// The files could not be written.
-    pub fn prepare_root(&self, member: &NodeName, root: &Path) -> Result<(), Error> {
+    pub fn write_member_root(&self, member: &NodeName, root: &Path) -> Result<(), SimApiError> {
         let mut files = vec![("sim", format!("{} {} {member}\n", self.control_url, self.control_token))];
-        let state = self.shared.look(|world| shell::files(world, member)).unwrap_or_default();
+        let state = self.shared.read_cluster(|world| shell::member_state_files(world, member)).unwrap_or_default();
         files.extend(state);
         for (name, text) in files {
             let path = root.join(name);
-            let failed = |source| Error::Write { path: path.display().to_string(), source };
+            let failed = |source| SimApiError::Write { path: path.display().to_string(), source };
             if let Some(folder) = path.parent() {
                 std::fs::create_dir_all(folder).map_err(failed)?;
             }
@@ -226,7 +222,7 @@ impl Running {
         Ok(())
     }
 
-    /// Closes it and waits until it is closed.
+    /// Stops the server and waits until its tasks have ended.
     pub async fn stop(self) {
         self.stop.cancel();
         self.tasks.close();
@@ -234,7 +230,7 @@ impl Running {
     }
 }
 
-impl Drop for Running {
+impl Drop for SimApiServer {
     fn drop(&mut self) {
         self.stop.cancel();
     }

@@ -1,31 +1,32 @@
-//! Parameters of a call, and the closed schema that refuses everything it does not list, in Proxmox's words.
+//! The parameters of a call, and their validation against a schema that refuses unlisted parameters with Proxmox's
+//! messages.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-/// What was asked: from the path, the query and the body together. Values stay as they came.
+/// The parameters from the path, the query and the body, with their values unconverted.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Params(pub BTreeMap<String, Value>);
+pub(super) struct CallParams(pub BTreeMap<String, Value>);
 
-impl Params {
-    /// A parameter as text, whatever it was written as. Call only after [`check`].
-    pub fn text(&self, name: &str) -> Option<String> {
-        self.0.get(name).map(plain)
+impl CallParams {
+    /// Returns a parameter as text, whatever its JSON type. Call this only after [`validate_params`].
+    pub fn get_text(&self, name: &str) -> Option<String> {
+        self.0.get(name).map(value_as_text)
     }
 
-    pub fn number(&self, name: &str) -> Option<i64> {
-        self.text(name)?.parse().ok()
+    pub fn get_number(&self, name: &str) -> Option<i64> {
+        self.get_text(name)?.parse().ok()
     }
 
-    /// Absent is no.
-    pub fn flag(&self, name: &str) -> bool {
-        matches!(self.text(name).as_deref(), Some("1"))
+    /// Returns whether a boolean parameter is true. An absent one is false.
+    pub fn is_true(&self, name: &str) -> bool {
+        matches!(self.get_text(name).as_deref(), Some("1"))
     }
 }
 
-/// JSON booleans count as 1 and 0; text is taken as it is.
-fn plain(value: &Value) -> String {
+/// Converts a JSON value to text. Booleans become 1 and 0, and strings stay as they are.
+fn value_as_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         Value::Bool(yes) => u8::from(*yes).to_string(),
@@ -34,45 +35,44 @@ fn plain(value: &Value) -> String {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Kind {
+pub(super) enum ParamType {
     Text,
-    /// With the smallest allowed value.
+    /// An integer, with an optional minimum.
     Int(Option<i64>),
     Number,
     Bool,
     Node,
     Vmid,
-    One(&'static [&'static str]),
+    OneOf(&'static [&'static str]),
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Param {
+pub(super) struct ParamSpec {
     pub name: &'static str,
-    pub kind: Kind,
+    pub kind: ParamType,
     pub optional: bool,
 }
 
-pub(super) const fn must(name: &'static str, kind: Kind) -> Param {
-    Param { name, kind, optional: false }
+pub(super) const fn required(name: &'static str, kind: ParamType) -> ParamSpec {
+    ParamSpec { name, kind, optional: false }
 }
 
-pub(super) const fn may(name: &'static str, kind: Kind) -> Param {
-    Param { name, kind, optional: true }
+pub(super) const fn optional(name: &'static str, kind: ParamType) -> ParamSpec {
+    ParamSpec { name, kind, optional: true }
 }
 
-/// Parameter → what is wrong with it; empty when all is well.
-pub(super) fn check<'a>(
-    params: &Params,
-    allowed: impl Iterator<Item = &'a Param> + Clone,
+/// Returns an error text for each invalid or missing parameter. The map is empty if all are valid.
+pub(super) fn validate_params<'a>(
+    params: &CallParams,
+    allowed: impl Iterator<Item = &'a ParamSpec> + Clone,
 ) -> BTreeMap<String, String> {
     let mut errors = BTreeMap::new();
     for (name, value) in &params.0 {
         let wrong = match allowed.clone().find(|param| param.name == name) {
-            None => Some(
-                "property is not defined in schema and the schema does not allow additional properties"
-                    .to_owned(),
-            ),
-            Some(param) => wrong(param.kind, value),
+            None => {
+                Some("property is not defined in schema and the schema does not allow additional properties".to_owned())
+            }
+            Some(param) => value_error(param.kind, value),
         };
         errors.extend(wrong.map(|text| (name.clone(), text)));
     }
@@ -82,47 +82,46 @@ pub(super) fn check<'a>(
     errors
 }
 
-fn wrong(kind: Kind, value: &Value) -> Option<String> {
-    let text = plain(value);
+fn value_error(kind: ParamType, value: &Value) -> Option<String> {
+    let text = value_as_text(value);
     let ill_typed = |name: &str| Some(format!("type check ('{name}') failed - got '{text}'"));
     match kind {
-        Kind::Text => None,
-        Kind::Bool => {
+        ParamType::Text => None,
+        ParamType::Bool => {
             if matches!(text.as_str(), "0" | "1") {
                 None
             } else {
                 ill_typed("boolean")
             }
         }
-        Kind::Number => {
+        ParamType::Number => {
             if text.parse::<f64>().is_ok_and(f64::is_finite) {
                 None
             } else {
                 ill_typed("number")
             }
         }
-        Kind::Int(least) => match (text.parse::<i64>(), least) {
+        ParamType::Int(least) => match (text.parse::<i64>(), least) {
             (Err(_), _) => ill_typed("integer"),
             (Ok(n), Some(least)) if n < least => Some(format!("value must have a minimum value of {least}")),
             (Ok(_), _) => None,
         },
-        Kind::Vmid => match text.parse::<u32>() {
+        ParamType::Vmid => match text.parse::<u32>() {
             Err(_) => ill_typed("integer"),
             Ok(n) if !(100..=999_999_999).contains(&n) => {
                 Some("invalid format - value does not look like a valid VM ID\n".to_owned())
             }
             Ok(_) => None,
         },
-        Kind::Node => {
+        ParamType::Node => {
             let name = !text.is_empty()
                 && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
                 && !text.starts_with('-')
                 && !text.ends_with('-');
             (!name).then(|| "invalid format - value does not look like a valid node name\n".to_owned())
         }
-        Kind::One(words) => (!words.contains(&text.as_str())).then(|| {
-            format!("value '{text}' does not have a value in the enumeration '{}'", words.join(", "))
-        }),
+        ParamType::OneOf(words) => (!words.contains(&text.as_str()))
+            .then(|| format!("value '{text}' does not have a value in the enumeration '{}'", words.join(", "))),
     }
 }
 
@@ -132,16 +131,22 @@ mod tests {
 
     use super::*;
 
-    fn params(value: Value) -> Params {
-        Params(value.as_object().expect("an object").clone().into_iter().collect())
+    fn params_from_json(value: Value) -> CallParams {
+        CallParams(value.as_object().expect("an object").clone().into_iter().collect())
     }
 
     #[test]
-    fn the_schema_is_closed_and_speaks_proxmox() {
-        let allowed =
-            [must("target", Kind::Node), may("online", Kind::Bool), may("action", Kind::One(&["stop"]))];
-        assert!(check(&params(json!({"target": "pve1", "online": true})), allowed.iter()).is_empty());
-        let errors = check(&params(json!({"online": "on", "bogus": 1, "action": "reboot"})), allowed.iter());
+    fn unknown_and_invalid_params_are_refused_with_proxmox_messages() {
+        let allowed = [
+            required("target", ParamType::Node),
+            optional("online", ParamType::Bool),
+            optional("action", ParamType::OneOf(&["stop"])),
+        ];
+        assert!(
+            validate_params(&params_from_json(json!({"target": "pve1", "online": true})), allowed.iter()).is_empty()
+        );
+        let errors =
+            validate_params(&params_from_json(json!({"online": "on", "bogus": 1, "action": "reboot"})), allowed.iter());
         assert_eq!(errors["target"], "property is missing and it is not optional");
         assert_eq!(errors["online"], "type check ('boolean') failed - got 'on'");
         assert!(errors["bogus"].starts_with("property is not defined in schema"));

@@ -1,4 +1,4 @@
-//! Reading a request: limits, path, query, and a body that may be a form or JSON.
+//! Parses a request: its path, its query, and a size-limited body that is a form or JSON.
 
 use std::collections::BTreeMap;
 
@@ -9,85 +9,87 @@ use hyper::header::CONTENT_TYPE;
 use hyper::{Method, Request};
 use serde_json::Value;
 
-use super::answer::Answer;
-use super::params::Params;
+use super::params::CallParams;
+use super::response::SimResponse;
 
-/// Bytes; Proxmox's own limit for a posted body.
-const BODY_MAX: usize = 512 * 1024;
+/// Proxmox's limit for a request body, in bytes.
+const BODY_BYTES_MAX: usize = 512 * 1024;
 
-/// A request, read.
-pub(super) struct ApiRequest {
+/// A parsed request to the simulated API.
+pub(super) struct SimApiRequest {
     pub method: Method,
-    /// Below `/api2/json`, decoded, without empty parts.
+    /// The decoded path segments after `/api2/json`, without empty ones.
     pub path: Vec<String>,
-    pub params: Params,
+    pub params: CallParams,
     /// The `Authorization` header.
     pub authorization: Option<String>,
 }
 
-impl ApiRequest {
-    /// `/cluster/status`, as Proxmox names it in its refusals.
-    pub fn shown(&self) -> String {
+impl SimApiRequest {
+    /// Returns the path as Proxmox prints it in errors, such as `/cluster/status`.
+    pub fn display_path(&self) -> String {
         format!("/{}", self.path.join("/"))
     }
 }
 
-/// The request, or a refusal that does not depend on the caller.
-pub(super) async fn read(request: Request<Incoming>) -> Result<ApiRequest, Answer> {
+/// Parses the request, or returns an error response that does not depend on who the caller is.
+pub(super) async fn parse_request(request: Request<Incoming>) -> Result<SimApiRequest, SimResponse> {
     let (head, body) = request.into_parts();
     let Some(below) = head.uri.path().strip_prefix("/api2/json") else {
-        return Err(Answer::fail(501, format!("Path '{}' not found", head.uri.path())));
+        return Err(SimResponse::from_error(501, format!("Path '{}' not found", head.uri.path())));
     };
-    let path = below.split('/').filter(|part| !part.is_empty()).map(decoded).collect();
+    let path = below.split('/').filter(|part| !part.is_empty()).map(percent_decode).collect();
     let mut params = BTreeMap::new();
-    pairs(head.uri.query().unwrap_or_default(), &mut params);
+    parse_form_pairs(head.uri.query().unwrap_or_default(), &mut params);
     if !body.is_end_stream() {
         if !matches!(head.method, Method::POST | Method::PUT) {
-            return Err(Answer::plain(501, &format!("Unexpected content for method '{}'", head.method)));
+            return Err(SimResponse::plain_text_error(
+                501,
+                &format!("Unexpected content for method '{}'", head.method),
+            ));
         }
         let kind = head.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let kind = kind.split(';').next().unwrap_or_default().trim().to_owned();
-        let bytes = match Limited::new(body, BODY_MAX).collect().await {
+        let bytes = match Limited::new(body, BODY_BYTES_MAX).collect().await {
             Ok(collected) => collected.to_bytes(),
-            Err(_) => return Err(Answer::plain(501, "for data too large")),
+            Err(_) => return Err(SimResponse::plain_text_error(501, "for data too large")),
         };
-        fields(&kind, &bytes, &mut params)?;
+        parse_body(&kind, &bytes, &mut params)?;
     }
-    let authorization =
-        head.headers.get("authorization").and_then(|value| value.to_str().ok()).map(str::to_owned);
-    Ok(ApiRequest { method: head.method, path, params: Params(params), authorization })
+    let authorization = head.headers.get("authorization").and_then(|value| value.to_str().ok()).map(str::to_owned);
+    Ok(SimApiRequest { method: head.method, path, params: CallParams(params), authorization })
 }
 
-fn fields(kind: &str, bytes: &Bytes, into: &mut BTreeMap<String, Value>) -> Result<(), Answer> {
+fn parse_body(kind: &str, bytes: &Bytes, into: &mut BTreeMap<String, Value>) -> Result<(), SimResponse> {
     if bytes.is_empty() {
         return Ok(());
     }
     match kind {
         "application/x-www-form-urlencoded" => {
-            let text = std::str::from_utf8(bytes).map_err(|_| Answer::fail(400, "invalid form"))?;
-            pairs(text, into);
+            let text = std::str::from_utf8(bytes).map_err(|_| SimResponse::from_error(400, "invalid form"))?;
+            parse_form_pairs(text, into);
             Ok(())
         }
         "application/json" => {
             let read: serde_json::Map<String, Value> =
-                serde_json::from_slice(bytes).map_err(|_| Answer::fail(400, "malformed JSON string"))?;
+                serde_json::from_slice(bytes).map_err(|_| SimResponse::from_error(400, "malformed JSON string"))?;
             into.extend(read);
             Ok(())
         }
-        other => Err(Answer::plain(506, &format!("upload 'Content-Type '{other}' not implemented"))),
+        other => Err(SimResponse::plain_text_error(506, &format!("upload 'Content-Type '{other}' not implemented"))),
     }
 }
 
-/// `a=1&b=2`, decoded. The last of two equal names counts.
-fn pairs(text: &str, into: &mut BTreeMap<String, Value>) {
+/// Decodes `a=1&b=2` and adds the pairs to `into`. If a name is repeated, the last value wins.
+fn parse_form_pairs(text: &str, into: &mut BTreeMap<String, Value>) {
     for pair in text.split('&').filter(|pair| !pair.is_empty()) {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-        into.insert(decoded(&name.replace('+', " ")), Value::from(decoded(&value.replace('+', " "))));
+        into.insert(percent_decode(&name.replace('+', " ")), Value::from(percent_decode(&value.replace('+', " "))));
     }
 }
 
-/// Percent-decoding; what is no escape stays as it is.
-pub(super) fn decoded(text: &str) -> String {
+/// Decodes percent escapes. Invalid escapes are left as they are.
+pub(super) fn percent_decode(text: &str) -> String {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());
     let mut at = 0;
@@ -108,9 +110,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn escapes_are_read_and_broken_ones_kept() {
-        assert_eq!(decoded("UPID%3Apve1%3A%21"), "UPID:pve1:!");
-        assert_eq!(decoded("100%"), "100%");
-        assert_eq!(decoded("%zz%4"), "%zz%4");
+    fn percent_escapes_are_decoded_and_invalid_ones_kept() {
+        assert_eq!(percent_decode("UPID%3Apve1%3A%21"), "UPID:pve1:!");
+        assert_eq!(percent_decode("100%"), "100%");
+        assert_eq!(percent_decode("%zz%4"), "%zz%4");
     }
 }

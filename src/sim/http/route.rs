@@ -1,41 +1,42 @@
-//! What a call of the simulated API is: its place, its parameters, who may make it. The table of them is [`super::routes`].
+//! Describes a route of the simulated API: its path, its parameters and the privileges it requires. The table of routes
+//! is in [`super::routes`].
 
-use super::call::{Call, CallResult};
-use super::params::{Kind, Param, must};
+use super::call::{CallResult, SimApiCall};
+use super::params::{ParamSpec, ParamType, required};
 
-/// One call.
-pub(super) struct Route {
+/// One route of the simulated API, with its handler.
+pub(super) struct SimRoute {
     pub method: &'static str,
-    /// With `{name}` where a part is a parameter.
+    /// The path template, with `{name}` for each path parameter.
     pub path: &'static str,
-    /// Beside those of the path.
-    pub params: &'static [Param],
-    pub needs: Needs,
-    pub serve: Serve,
+    /// The parameters in addition to those in the path.
+    pub params: &'static [ParamSpec],
+    pub privileges: RoutePrivileges,
+    pub handler: RouteHandler,
 }
 
-/// Who may call.
+/// The privileges that a route requires.
 #[derive(Clone, Copy)]
-pub(super) enum Needs {
-    /// Everybody with a token; what it shows depends on what the token may see.
-    Anybody,
-    /// One of these privileges on the path, whose `{name}`s are filled in.
+pub(super) enum RoutePrivileges {
+    /// Any valid token may call the route. The response contains only what that token may see.
+    AnyToken,
+    /// The token needs one of these privileges on the ACL path, after its `{name}` placeholders are filled in.
     On(&'static str, &'static [&'static str]),
 }
 
-/// How a call is answered.
-pub(super) type Serve = fn(&mut Call<'_>) -> CallResult;
+/// The function that answers calls to a route.
+pub(super) type RouteHandler = fn(&mut SimApiCall<'_>) -> CallResult;
 
-impl Route {
-    /// What stands in the `{name}`s of this route's path, if the path is one of its.
-    pub fn fit(&self, path: &[String]) -> Option<Vec<(&'static str, String)>> {
+impl SimRoute {
+    /// Returns the values of the path parameters if `path` matches this route.
+    pub fn match_path(&self, path: &[String]) -> Option<Vec<(&'static str, String)>> {
         let parts: Vec<&'static str> = self.path.split('/').filter(|part| !part.is_empty()).collect();
         if parts.len() != path.len() {
             return None;
         }
         let mut named = Vec::new();
         for (part, given) in parts.into_iter().zip(path) {
-            match variable(part) {
+            match placeholder_name(part) {
                 Some(name) => named.push((name, given.clone())),
                 None if part == given => {}
                 None => return None,
@@ -44,26 +45,26 @@ impl Route {
         Some(named)
     }
 
-    /// All parameters: those of the path, which are always there, and the others.
-    pub fn all_params(&self) -> Vec<Param> {
+    /// Returns the path parameters, which are always required, followed by the listed ones.
+    pub fn all_params(&self) -> Vec<ParamSpec> {
         let listed = |name: &str| self.params.iter().any(|param| param.name == name);
-        let in_path = self.path.split('/').filter_map(variable).filter(|name| !listed(name)).map(|name| {
+        let in_path = self.path.split('/').filter_map(placeholder_name).filter(|name| !listed(name)).map(|name| {
             let kind = match name {
-                "node" => Kind::Node,
-                "vmid" => Kind::Vmid,
-                _ => Kind::Text,
+                "node" => ParamType::Node,
+                "vmid" => ParamType::Vmid,
+                _ => ParamType::Text,
             };
-            must(name, kind)
+            required(name, kind)
         });
         in_path.chain(self.params.iter().copied()).collect()
     }
 
-    /// Executed on the node that the path names, whichever member was called.
-    pub fn goes_to_node(&self) -> bool {
+    /// Returns whether the call runs on the node named in the path, whichever member received it.
+    pub fn runs_on_named_node(&self) -> bool {
         self.path.starts_with("/nodes/{node}")
     }
 }
 
-fn variable(part: &'static str) -> Option<&'static str> {
+fn placeholder_name(part: &'static str) -> Option<&'static str> {
     part.strip_prefix('{')?.strip_suffix('}')
 }

@@ -1,25 +1,25 @@
-//! The calls that the simulated API serves: path, parameters, privileges, and where they are executed.
+//! The table of routes that the simulated API serves, with their parameters, privileges and handlers.
 //!
-//! The table follows Proxmox's own schema, parameter for parameter; `tests/contracts/sim_schema.rs` holds the two
-//! against each other. What is not in this table is answered 501, as an unknown call is.
+//! It follows Proxmox's API schema parameter by parameter, and `tests/contracts/sim_schema.rs` compares the two. Any
+//! other call gets a 501 response, as an unknown call does in Proxmox.
 
 use GuestKind::{Lxc, Qemu};
-use Kind::{Bool, Int, Node, Number, One, Text, Vmid};
-use Needs::{Anybody, On};
+use ParamType::{Bool, Int, Node, Number, OneOf, Text, Vmid};
+use RoutePrivileges::{AnyToken, On};
 use pitlane_model::observed::GuestKind;
 
-use super::call::index;
-use super::params::{Kind, Param, may, must};
-use super::route::{Needs, Route, Serve};
+use super::call::api_index;
+use super::params::{ParamSpec, ParamType, optional, required};
+use super::route::{RouteHandler, RoutePrivileges, SimRoute};
 
-const AUDIT: Needs = On("/", &["Sys.Audit"]);
-const STORE: Needs = On("/", &["Sys.Audit", "Datastore.Audit"]);
-const NODE: Needs = On("/nodes/{node}", &["Sys.Audit"]);
-const SEE: Needs = On("/vms/{vmid}", &["VM.Audit"]);
-const MOVE: Needs = On("/vms/{vmid}", &["VM.Migrate"]);
-const POWER: Needs = On("/vms/{vmid}", &["VM.PowerMgmt"]);
+const SYS_AUDIT: RoutePrivileges = On("/", &["Sys.Audit"]);
+const STORAGE_AUDIT: RoutePrivileges = On("/", &["Sys.Audit", "Datastore.Audit"]);
+const NODE_AUDIT: RoutePrivileges = On("/nodes/{node}", &["Sys.Audit"]);
+const VM_AUDIT: RoutePrivileges = On("/vms/{vmid}", &["VM.Audit"]);
+const VM_MIGRATE: RoutePrivileges = On("/vms/{vmid}", &["VM.Migrate"]);
+const VM_POWER: RoutePrivileges = On("/vms/{vmid}", &["VM.PowerMgmt"]);
 
-const FLAGS: Kind = One(&[
+const CEPH_FLAGS: ParamType = OneOf(&[
     "nobackfill",
     "nodeep-scrub",
     "nodown",
@@ -32,7 +32,7 @@ const FLAGS: Kind = One(&[
     "noup",
     "pause",
 ]);
-const INTERFACES: &[&str] = &[
+const INTERFACE_TYPES: &[&str] = &[
     "OVSBond",
     "OVSBridge",
     "OVSIntPort",
@@ -48,8 +48,8 @@ const INTERFACES: &[&str] = &[
     "vlan",
     "vnet",
 ];
-const POSITIVE: Kind = Int(Some(0));
-const STORAGE_TYPES: Kind = One(&[
+const NON_NEGATIVE: ParamType = Int(Some(0));
+const STORAGE_TYPES: ParamType = OneOf(&[
     "btrfs",
     "cephfs",
     "cifs",
@@ -65,226 +65,247 @@ const STORAGE_TYPES: Kind = One(&[
     "zfs",
     "zfspool",
 ]);
-const SECURITY: Kind = One(&["secure", "insecure"]);
-const SNAPSHOT: &[Param] = &[may("current", Bool), may("snapshot", Text)];
-const TARGET: &[Param] = &[may("target", Node)];
+const MIGRATION_TYPES: ParamType = OneOf(&["secure", "insecure"]);
+const SNAPSHOT: &[ParamSpec] = &[optional("current", Bool), optional("snapshot", Text)];
+const TARGET: &[ParamSpec] = &[optional("target", Node)];
 
-const fn get(path: &'static str, params: &'static [Param], needs: Needs, serve: Serve) -> Route {
-    Route { method: "GET", path, params, needs, serve }
+const fn get_route(
+    path: &'static str,
+    params: &'static [ParamSpec],
+    privileges: RoutePrivileges,
+    handler: RouteHandler,
+) -> SimRoute {
+    SimRoute { method: "GET", path, params, privileges, handler }
 }
 
-const fn post(path: &'static str, params: &'static [Param], needs: Needs, serve: Serve) -> Route {
-    Route { method: "POST", path, params, needs, serve }
+const fn post_route(
+    path: &'static str,
+    params: &'static [ParamSpec],
+    privileges: RoutePrivileges,
+    handler: RouteHandler,
+) -> SimRoute {
+    SimRoute { method: "POST", path, params, privileges, handler }
 }
 
-pub(super) static ROUTES: &[Route] = &[
-    get("/", &[], Anybody, |_| Ok(index())),
-    get("/version", &[], Anybody, |call| call.version()),
-    get("/access/permissions", &[may("path", Text), may("userid", Text)], Anybody, |call| call.permissions()),
-    get("/cluster/status", &[], AUDIT, |call| call.cluster_status()),
-    get("/cluster/resources", &[may("type", One(&["vm", "storage", "node", "sdn"]))], Anybody, |call| {
-        call.resources()
+pub(super) static ROUTES: &[SimRoute] = &[
+    get_route("/", &[], AnyToken, |_| Ok(api_index())),
+    get_route("/version", &[], AnyToken, |call| call.get_version()),
+    get_route("/access/permissions", &[optional("path", Text), optional("userid", Text)], AnyToken, |call| {
+        call.get_permissions()
     }),
-    get("/cluster/ha/status/current", &[], AUDIT, |call| call.ha_current()),
-    get("/cluster/ha/status/manager_status", &[], AUDIT, |call| call.ha_manager_status()),
-    get("/cluster/ha/resources", &[may("type", One(&["ct", "vm"]))], AUDIT, |call| call.ha_resources()),
-    get("/cluster/ha/resources/{sid}", &[], AUDIT, |call| call.ha_resource()),
-    get(
+    get_route("/cluster/status", &[], SYS_AUDIT, |call| call.get_cluster_status()),
+    get_route("/cluster/resources", &[optional("type", OneOf(&["vm", "storage", "node", "sdn"]))], AnyToken, |call| {
+        call.get_cluster_resources()
+    }),
+    get_route("/cluster/ha/status/current", &[], SYS_AUDIT, |call| call.get_ha_status()),
+    get_route("/cluster/ha/status/manager_status", &[], SYS_AUDIT, |call| call.get_ha_manager_status()),
+    get_route("/cluster/ha/resources", &[optional("type", OneOf(&["ct", "vm"]))], SYS_AUDIT, |call| {
+        call.get_ha_resources()
+    }),
+    get_route("/cluster/ha/resources/{sid}", &[], SYS_AUDIT, |call| call.get_ha_resource()),
+    get_route(
         "/cluster/ha/rules",
-        &[may("resource", Text), may("type", One(&["node-affinity", "resource-affinity"]))],
-        AUDIT,
-        |call| call.ha_rules(),
+        &[optional("resource", Text), optional("type", OneOf(&["node-affinity", "resource-affinity"]))],
+        SYS_AUDIT,
+        |call| call.get_ha_rules(),
     ),
-    get("/cluster/ha/groups", &[], AUDIT, |call| call.ha_groups()),
-    get("/cluster/backup", &[], AUDIT, |call| call.backup_jobs()),
-    get("/cluster/ceph/status", &[], STORE, |call| call.ceph_status()),
-    get("/cluster/ceph/flags", &[], AUDIT, |call| call.ceph_flags()),
-    get("/cluster/ceph/flags/{flag}", &[must("flag", FLAGS)], AUDIT, |call| call.ceph_flag()),
-    Route {
+    get_route("/cluster/ha/groups", &[], SYS_AUDIT, |call| call.get_ha_groups()),
+    get_route("/cluster/backup", &[], SYS_AUDIT, |call| call.get_backup_jobs()),
+    get_route("/cluster/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
+    get_route("/cluster/ceph/flags", &[], SYS_AUDIT, |call| call.get_ceph_flags()),
+    get_route("/cluster/ceph/flags/{flag}", &[required("flag", CEPH_FLAGS)], SYS_AUDIT, |call| call.get_ceph_flag()),
+    SimRoute {
         method: "PUT",
         path: "/cluster/ceph/flags/{flag}",
-        params: &[must("flag", FLAGS), must("value", Bool)],
-        needs: On("/", &["Sys.Modify"]),
-        serve: |call| call.set_ceph_flag(),
+        params: &[required("flag", CEPH_FLAGS), required("value", Bool)],
+        privileges: On("/", &["Sys.Modify"]),
+        handler: |call| call.set_ceph_flag(),
     },
-    get("/cluster/config/nodes", &[], AUDIT, |call| call.members()),
-    get("/cluster/config/qdevice", &[], AUDIT, |call| call.qdevice()),
-    get("/cluster/options", &[], Anybody, |call| call.options()),
-    get("/cluster/tasks", &[], Anybody, |call| call.cluster_tasks()),
-    get("/storage", &[may("type", STORAGE_TYPES)], Anybody, |call| call.storages()),
-    get("/nodes", &[], Anybody, |call| call.nodes()),
-    get("/nodes/{node}/status", &[], NODE, |call| call.node_status()),
-    post(
+    get_route("/cluster/config/nodes", &[], SYS_AUDIT, |call| call.get_config_nodes()),
+    get_route("/cluster/config/qdevice", &[], SYS_AUDIT, |call| call.get_qdevice()),
+    get_route("/cluster/options", &[], AnyToken, |call| call.get_cluster_options()),
+    get_route("/cluster/tasks", &[], AnyToken, |call| call.get_cluster_tasks()),
+    get_route("/storage", &[optional("type", STORAGE_TYPES)], AnyToken, |call| call.get_storage_config()),
+    get_route("/nodes", &[], AnyToken, |call| call.get_nodes()),
+    get_route("/nodes/{node}/status", &[], NODE_AUDIT, |call| call.get_node_status()),
+    post_route(
         "/nodes/{node}/status",
-        &[must("command", One(&["reboot", "shutdown"]))],
+        &[required("command", OneOf(&["reboot", "shutdown"]))],
         On("/nodes/{node}", &["Sys.PowerMgmt"]),
-        |call| call.node_power(),
+        |call| call.shut_down_node(),
     ),
-    get("/nodes/{node}/version", &[], Anybody, |call| call.version()),
-    get("/nodes/{node}/time", &[], NODE, |call| call.node_time()),
-    get("/nodes/{node}/services", &[], NODE, |call| call.node_services()),
-    get(
+    get_route("/nodes/{node}/version", &[], AnyToken, |call| call.get_version()),
+    get_route("/nodes/{node}/time", &[], NODE_AUDIT, |call| call.get_node_time()),
+    get_route("/nodes/{node}/services", &[], NODE_AUDIT, |call| call.get_node_services()),
+    get_route(
         "/nodes/{node}/disks/list",
         &[
-            may("include-partitions", Bool),
-            may("skipsmart", Bool),
-            may("type", One(&["journal_disks", "unused"])),
+            optional("include-partitions", Bool),
+            optional("skipsmart", Bool),
+            optional("type", OneOf(&["journal_disks", "unused"])),
         ],
-        NODE,
-        |call| call.node_disks(),
+        NODE_AUDIT,
+        |call| call.get_node_disks(),
     ),
-    get("/nodes/{node}/network", &[may("type", One(INTERFACES))], Anybody, |call| call.node_network()),
-    get(
+    get_route("/nodes/{node}/network", &[optional("type", OneOf(INTERFACE_TYPES))], AnyToken, |call| {
+        call.get_node_network()
+    }),
+    get_route(
         "/nodes/{node}/capabilities/qemu/machines",
-        &[may("arch", One(&["x86_64", "aarch64"]))],
-        Anybody,
-        |call| call.node_machines(),
+        &[optional("arch", OneOf(&["x86_64", "aarch64"]))],
+        AnyToken,
+        |call| call.get_machine_versions(),
     ),
-    get(
+    get_route(
         "/nodes/{node}/storage",
         &[
-            may("content", Text),
-            may("enabled", Bool),
-            may("format", Bool),
-            may("storage", Text),
-            may("target", Node),
+            optional("content", Text),
+            optional("enabled", Bool),
+            optional("format", Bool),
+            optional("storage", Text),
+            optional("target", Node),
         ],
-        Anybody,
-        |call| call.node_storages(),
+        AnyToken,
+        |call| call.get_node_storages(),
     ),
-    get(
+    get_route(
         "/nodes/{node}/storage/{storage}/content",
-        &[may("content", Text), may("vmid", Vmid)],
+        &[optional("content", Text), optional("vmid", Vmid)],
         On("/storage/{storage}", &["Datastore.Audit", "Datastore.AllocateSpace"]),
-        |call| call.storage_content(),
+        |call| call.get_storage_content(),
     ),
-    get("/nodes/{node}/replication", &[may("guest", Vmid)], Anybody, |call| call.replication()),
-    get(
+    get_route("/nodes/{node}/replication", &[optional("guest", Vmid)], AnyToken, |call| call.get_replication_jobs()),
+    get_route(
         "/nodes/{node}/tasks",
         &[
-            may("errors", Bool),
-            may("limit", POSITIVE),
-            may("since", Int(None)),
-            may("source", One(&["archive", "active", "all"])),
-            may("start", POSITIVE),
-            may("statusfilter", Text),
-            may("typefilter", Text),
-            may("until", Int(None)),
-            may("userfilter", Text),
-            may("vmid", Vmid),
+            optional("errors", Bool),
+            optional("limit", NON_NEGATIVE),
+            optional("since", Int(None)),
+            optional("source", OneOf(&["archive", "active", "all"])),
+            optional("start", NON_NEGATIVE),
+            optional("statusfilter", Text),
+            optional("typefilter", Text),
+            optional("until", Int(None)),
+            optional("userfilter", Text),
+            optional("vmid", Vmid),
         ],
-        Anybody,
-        |call| call.node_tasks(),
+        AnyToken,
+        |call| call.get_node_tasks(),
     ),
-    get("/nodes/{node}/tasks/{upid}/status", &[], Anybody, |call| call.task_status()),
-    get(
+    get_route("/nodes/{node}/tasks/{upid}/status", &[], AnyToken, |call| call.get_task_status()),
+    get_route(
         "/nodes/{node}/tasks/{upid}/log",
-        &[may("download", Bool), may("limit", POSITIVE), may("start", POSITIVE)],
-        Anybody,
-        |call| call.task_log(),
+        &[optional("download", Bool), optional("limit", NON_NEGATIVE), optional("start", NON_NEGATIVE)],
+        AnyToken,
+        |call| call.get_task_log(),
     ),
-    Route {
+    SimRoute {
         method: "DELETE",
         path: "/nodes/{node}/tasks/{upid}",
         params: &[],
-        needs: Anybody,
-        serve: |call| call.task_stop(),
+        privileges: AnyToken,
+        handler: |call| call.cancel_task(),
     },
-    get("/nodes/{node}/ceph/status", &[], STORE, |call| call.ceph_status()),
-    get("/nodes/{node}/ceph/osd", &[], STORE, |call| call.osd_tree()),
-    get(
+    get_route("/nodes/{node}/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
+    get_route("/nodes/{node}/ceph/osd", &[], STORAGE_AUDIT, |call| call.get_osd_tree()),
+    get_route(
         "/nodes/{node}/ceph/cmd-safety",
         &[
-            must("action", One(&["stop", "destroy"])),
-            must("id", Text),
-            must("service", One(&["osd", "mon", "mds"])),
+            required("action", OneOf(&["stop", "destroy"])),
+            required("id", Text),
+            required("service", OneOf(&["osd", "mon", "mds"])),
         ],
-        AUDIT,
-        |call| call.cmd_safety(),
+        SYS_AUDIT,
+        |call| call.get_cmd_safety(),
     ),
-    get("/nodes/{node}/qemu", &[may("full", Bool)], Anybody, |call| call.guests(Qemu)),
-    get("/nodes/{node}/lxc", &[], Anybody, |call| call.guests(Lxc)),
-    get("/nodes/{node}/qemu/{vmid}/config", SNAPSHOT, SEE, |call| call.config(Qemu)),
-    get("/nodes/{node}/lxc/{vmid}/config", SNAPSHOT, SEE, |call| call.config(Lxc)),
-    get("/nodes/{node}/qemu/{vmid}/status/current", &[], SEE, |call| call.current(Qemu)),
-    get("/nodes/{node}/lxc/{vmid}/status/current", &[], SEE, |call| call.current(Lxc)),
-    get("/nodes/{node}/qemu/{vmid}/migrate", TARGET, MOVE, |call| call.preconditions(Qemu)),
-    get("/nodes/{node}/lxc/{vmid}/migrate", TARGET, MOVE, |call| call.preconditions(Lxc)),
-    post(
+    get_route("/nodes/{node}/qemu", &[optional("full", Bool)], AnyToken, |call| call.get_guest_list(Qemu)),
+    get_route("/nodes/{node}/lxc", &[], AnyToken, |call| call.get_guest_list(Lxc)),
+    get_route("/nodes/{node}/qemu/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Qemu)),
+    get_route("/nodes/{node}/lxc/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Lxc)),
+    get_route("/nodes/{node}/qemu/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Qemu)),
+    get_route("/nodes/{node}/lxc/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Lxc)),
+    get_route("/nodes/{node}/qemu/{vmid}/migrate", TARGET, VM_MIGRATE, |call| call.get_migration_preconditions(Qemu)),
+    get_route("/nodes/{node}/lxc/{vmid}/migrate", TARGET, VM_MIGRATE, |call| call.get_migration_preconditions(Lxc)),
+    post_route(
         "/nodes/{node}/qemu/{vmid}/migrate",
         &[
-            must("target", Node),
-            may("bwlimit", POSITIVE),
-            may("force", Bool),
-            may("migration_network", Text),
-            may("migration_type", SECURITY),
-            may("online", Bool),
-            may("targetstorage", Text),
-            may("with-conntrack-state", Bool),
-            may("with-local-disks", Bool),
+            required("target", Node),
+            optional("bwlimit", NON_NEGATIVE),
+            optional("force", Bool),
+            optional("migration_network", Text),
+            optional("migration_type", MIGRATION_TYPES),
+            optional("online", Bool),
+            optional("targetstorage", Text),
+            optional("with-conntrack-state", Bool),
+            optional("with-local-disks", Bool),
         ],
-        MOVE,
-        |call| call.migrate(Qemu),
+        VM_MIGRATE,
+        |call| call.migrate_guest(Qemu),
     ),
-    post(
+    post_route(
         "/nodes/{node}/lxc/{vmid}/migrate",
         &[
-            must("target", Node),
-            may("bwlimit", Number),
-            may("online", Bool),
-            may("restart", Bool),
-            may("target-storage", Text),
-            may("timeout", Int(None)),
+            required("target", Node),
+            optional("bwlimit", Number),
+            optional("online", Bool),
+            optional("restart", Bool),
+            optional("target-storage", Text),
+            optional("timeout", Int(None)),
         ],
-        MOVE,
-        |call| call.migrate(Lxc),
+        VM_MIGRATE,
+        |call| call.migrate_guest(Lxc),
     ),
-    post(
+    post_route(
         "/nodes/{node}/qemu/{vmid}/status/start",
         &[
-            may("force-cpu", Text),
-            may("machine", Text),
-            may("migratedfrom", Node),
-            may("migration_network", Text),
-            may("migration_type", SECURITY),
-            may("nets-host-mtu", Text),
-            may("skiplock", Bool),
-            may("stateuri", Text),
-            may("targetstorage", Text),
-            may("timeout", POSITIVE),
-            may("with-conntrack-state", Bool),
+            optional("force-cpu", Text),
+            optional("machine", Text),
+            optional("migratedfrom", Node),
+            optional("migration_network", Text),
+            optional("migration_type", MIGRATION_TYPES),
+            optional("nets-host-mtu", Text),
+            optional("skiplock", Bool),
+            optional("stateuri", Text),
+            optional("targetstorage", Text),
+            optional("timeout", NON_NEGATIVE),
+            optional("with-conntrack-state", Bool),
         ],
-        POWER,
-        |call| call.start(Qemu),
+        VM_POWER,
+        |call| call.start_guest(Qemu),
     ),
-    post(
+    post_route(
         "/nodes/{node}/lxc/{vmid}/status/start",
-        &[may("debug", Bool), may("skiplock", Bool)],
-        POWER,
-        |call| call.start(Lxc),
+        &[optional("debug", Bool), optional("skiplock", Bool)],
+        VM_POWER,
+        |call| call.start_guest(Lxc),
     ),
-    post(
+    post_route(
         "/nodes/{node}/qemu/{vmid}/status/shutdown",
-        &[may("forceStop", Bool), may("keepActive", Bool), may("skiplock", Bool), may("timeout", POSITIVE)],
-        POWER,
-        |call| call.shutdown(Qemu),
+        &[
+            optional("forceStop", Bool),
+            optional("keepActive", Bool),
+            optional("skiplock", Bool),
+            optional("timeout", NON_NEGATIVE),
+        ],
+        VM_POWER,
+        |call| call.shut_down_guest(Qemu),
     ),
-    post(
+    post_route(
         "/nodes/{node}/lxc/{vmid}/status/shutdown",
-        &[may("forceStop", Bool), may("timeout", POSITIVE)],
-        POWER,
-        |call| call.shutdown(Lxc),
+        &[optional("forceStop", Bool), optional("timeout", NON_NEGATIVE)],
+        VM_POWER,
+        |call| call.shut_down_guest(Lxc),
     ),
-    post(
+    post_route(
         "/nodes/{node}/qemu/{vmid}/status/resume",
-        &[may("nocheck", Bool), may("skiplock", Bool)],
-        POWER,
-        |call| call.resume(Qemu),
+        &[optional("nocheck", Bool), optional("skiplock", Bool)],
+        VM_POWER,
+        |call| call.resume_guest(Qemu),
     ),
-    post("/nodes/{node}/lxc/{vmid}/status/resume", &[], POWER, |call| call.resume(Lxc)),
+    post_route("/nodes/{node}/lxc/{vmid}/status/resume", &[], VM_POWER, |call| call.resume_guest(Lxc)),
 ];
 
-/// The route for a path, and what stands in its `{name}`s.
-pub(super) fn find(method: &str, path: &[String]) -> Option<(&'static Route, Vec<(&'static str, String)>)> {
-    ROUTES.iter().filter(|route| route.method == method).find_map(|route| Some((route, route.fit(path)?)))
+/// Returns the route that matches the method and path, with the values of its path parameters.
+pub(super) fn find_route(method: &str, path: &[String]) -> Option<(&'static SimRoute, Vec<(&'static str, String)>)> {
+    ROUTES.iter().filter(|route| route.method == method).find_map(|route| Some((route, route.match_path(path)?)))
 }

@@ -1,93 +1,102 @@
-//! The ports, implemented straight on the world. Async in form only: it never waits, so that a thousand
-//! histories take seconds. It must show no more than the real adapters would see.
+//! Implements the ports directly on the simulated cluster. The async methods never wait, so a thousand test runs take
+//! seconds. They must reveal no more than the real adapters would see.
 
+mod other_ports;
 mod pve;
-mod rest;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::seen::Trouble;
-use pitlane_model::time::{Time, age};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::{Time, age_at};
 use pitlane_ports::Clock;
 
-use super::World;
-use super::world::{Call, Mishap};
+use super::SimCluster;
+use super::world::{InjectedFailure, PortCall};
 
-/// One world behind all the ports.
+/// All the ports, backed by one simulated cluster.
 #[derive(Clone, Debug)]
 pub struct SimulatedPorts {
-    world: Arc<Mutex<World>>,
+    world: Arc<Mutex<SimCluster>>,
 }
 
 impl SimulatedPorts {
-    pub fn new(world: World) -> Self {
+    pub fn new(world: SimCluster) -> Self {
         Self { world: Arc::new(Mutex::new(world)) }
     }
 
-    /// The world itself, for the story's hand and for audits. Never hold it across an `.await`.
-    pub fn world(&self) -> MutexGuard<'_, World> {
-        // After a violation the world is still good to look at: `safety.violations` says what happened.
+    /// Locks the simulated cluster, for scripted events and audits. Never hold the guard across an `.await`.
+    pub fn lock_cluster(&self) -> MutexGuard<'_, SimCluster> {
+        // The cluster can still be read after a safety violation poisoned the lock, and it records the violation.
         self.world.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The same world, for the simulated API.
-    pub fn shared(&self) -> Arc<Mutex<World>> {
+    /// Returns a handle to the same cluster, for the simulated API.
+    pub fn shared_cluster(&self) -> Arc<Mutex<SimCluster>> {
         Arc::clone(&self.world)
     }
 
-    /// Lets time pass.
+    /// Advances simulated time by `secs` seconds.
     pub fn advance_secs(&self, secs: u64) {
-        self.world().advance_secs(secs);
+        self.lock_cluster().advance_secs(secs);
     }
 
-    /// A question: it may go unanswered.
-    fn ask<T>(&self, call: Call, answer: impl FnOnce(&World) -> Result<T, Trouble>) -> Result<T, Trouble> {
-        let mut world = self.world();
-        match world.mishap(call) {
-            Some(mishap) => Err(mishap.trouble()),
+    /// Runs a read, unless a failure was injected for `call`.
+    fn run_query<T>(
+        &self,
+        call: PortCall,
+        answer: impl FnOnce(&SimCluster) -> Result<T, PortError>,
+    ) -> Result<T, PortError> {
+        let mut world = self.lock_cluster();
+        match world.take_injected_failure(call) {
+            Some(failure) => Err(failure.to_port_error()),
             None => answer(&world),
         }
     }
 
-    /// An act: it may not happen, or happen unseen.
-    fn act<T>(&self, call: Call, act: impl FnOnce(&mut World) -> Result<T, Trouble>) -> Result<T, Trouble> {
-        let mut world = self.world();
-        match world.mishap(call) {
+    /// Runs a write. An injected failure either prevents it, or lets it happen and loses the response.
+    fn run_action<T>(
+        &self,
+        call: PortCall,
+        act: impl FnOnce(&mut SimCluster) -> Result<T, PortError>,
+    ) -> Result<T, PortError> {
+        let mut world = self.lock_cluster();
+        match world.take_injected_failure(call) {
             None => act(&mut world),
-            Some(Mishap::AnswerLost) => {
+            Some(InjectedFailure::AnswerLost) => {
                 act(&mut world)?;
-                Err(Mishap::AnswerLost.trouble())
+                Err(InjectedFailure::AnswerLost.to_port_error())
             }
-            Some(mishap) => Err(mishap.trouble()),
+            Some(failure) => Err(failure.to_port_error()),
         }
     }
 }
 
-impl From<Arc<Mutex<World>>> for SimulatedPorts {
-    fn from(world: Arc<Mutex<World>>) -> Self {
+impl From<Arc<Mutex<SimCluster>>> for SimulatedPorts {
+    fn from(world: Arc<Mutex<SimCluster>>) -> Self {
         Self { world }
     }
 }
 
 impl Clock for SimulatedPorts {
     fn now(&self) -> Time {
-        self.world().ours()
+        self.lock_cluster().pitlane_now()
     }
 
-    fn ran(&self) -> Duration {
-        age(self.world().now, Time::UNIX_EPOCH)
+    fn monotonic_elapsed(&self) -> Duration {
+        age_at(self.lock_cluster().now, Time::UNIX_EPOCH)
     }
 }
 
-/// The first member that answers and has quorum, else the first that answers: so an adapter finds its way in.
-fn way_in(world: &World, avoid: impl Fn(&NodeName) -> bool) -> Result<&NodeName, Trouble> {
-    let answering = || world.nodes.keys().filter(|name| !avoid(name) && world.reach(name).is_ok());
+/// Picks the member that an adapter would connect to: the first reachable one with quorum, or else the first reachable
+/// one.
+fn pick_member(world: &SimCluster, avoid: impl Fn(&NodeName) -> bool) -> Result<&NodeName, PortError> {
+    let answering = || world.nodes.keys().filter(|name| !avoid(name) && world.reach_member(name).is_ok());
     answering()
-        .find(|name| world.quorate(name))
+        .find(|name| world.has_quorum(name))
         .or_else(|| answering().next())
-        .ok_or_else(|| Trouble::Unreachable("no member answers".into()))
+        .ok_or_else(|| PortError::Unreachable("no member answers".into()))
 }
 
 #[cfg(test)]

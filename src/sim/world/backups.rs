@@ -1,82 +1,84 @@
-//! Backups and replication of the world: every guest is backed up each night to a backup server outside, unless a test
-//! sets it otherwise. What the token may not list is left out without an error, as in Proxmox.
+//! Simulated backups and replication. By default every guest is backed up each night to an external backup server. As
+//! in Proxmox, lists silently omit what the token may not see.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::customers::customer_in_notes;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    Backup, BackupJob, CephStorage, Disk, GuestKind, GuestSetup, JobGuests, Machine, Replica, Store, Survey,
+    BackupJob, CephStorage, GuestBackup, GuestDisk, GuestKind, GuestSetup, JobGuests, NodeCapabilities, NodeSurvey,
+    ReplicationJob, StorageDefinition,
 };
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::build::{CD_DRIVE, GIB, USUAL_BRIDGE};
-use super::identity::GuestOrigin;
-use super::{Guest, World};
+use super::build::{CD_DRIVE, DEFAULT_BRIDGE, GIB};
+use super::identity::SimGuestOrigin;
+use super::{SimCluster, SimGuest};
 
-/// The nightly job begins at one o'clock.
+/// The nightly backup job starts at 01:00.
 const NIGHTLY_AT_SECS: i64 = 3600;
 const DAY_SECS: i64 = 86_400;
-/// Of a disk on shared storage.
-const SIZE: u64 = 32 * GIB;
-/// Where the nightly job puts everything.
-pub const NIGHTLY: &str = "pbs";
-/// Where directories are mounted.
-pub const DIRECTORIES: &str = "/srv";
+/// The size of a guest's disk on shared storage.
+const SHARED_DISK_SIZE: u64 = 32 * GIB;
+/// The storage that the nightly job writes to.
+pub const NIGHTLY_STORAGE: &str = "pbs";
+/// The parent directory of all directory storages.
+pub const DIR_STORAGE_ROOT: &str = "/srv";
 pub const NIGHTLY_SERVER: &str = "10.99.9.1";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Backups {
+pub struct SimBackups {
     /// Storages for backups.
-    pub stores: BTreeMap<String, BackupStore>,
-    /// Guests that the nightly job does not know, with what there is of them.
-    pub odd: BTreeMap<GuestId, Vec<StoredBackup>>,
-    pub jobs: Vec<Replica>,
-    /// These replication jobs run each quarter of an hour. The others stay as far behind as they are set.
+    pub stores: BTreeMap<String, SimBackupStorage>,
+    /// The backups of those guests that do not have the default nightly backup.
+    #[serde(rename = "odd")]
+    pub custom_backups: BTreeMap<GuestId, Vec<SimBackup>>,
+    pub jobs: Vec<ReplicationJob>,
+    /// The replication jobs that run every 15 minutes. The others keep the last sync time that a test gave them.
     #[serde(default)]
     pub punctual: BTreeSet<String>,
-    /// Backup jobs, as they are listed.
+    /// The backup jobs, as `/cluster/backup` lists them.
     #[serde(default)]
     pub schedule: Vec<BackupJob>,
     /// The `notes-template` of every job.
     #[serde(default)]
     pub notes_template: Option<String>,
-    /// Storages whose list takes longer than a look may, and not longer than Proxmox waits.
+    /// Storages whose backup list takes longer than pitlane's normal read timeout, but less than Proxmox's own timeout.
     #[serde(default)]
     pub slow: BTreeSet<String>,
-    /// Guests that are not as the world began with them.
+    /// The origin of each guest whose identity has changed since the simulation began.
     #[serde(default)]
-    pub origins: BTreeMap<GuestId, GuestOrigin>,
+    pub origins: BTreeMap<GuestId, SimGuestOrigin>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct BackupStore {
+pub struct SimBackupStorage {
     pub kind: String,
     pub shared: bool,
     pub server: Option<String>,
-    /// It does not answer.
+    /// The storage does not respond.
     pub hangs: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct StoredBackup {
+pub struct SimBackup {
     #[serde(default)]
     pub notes: Option<String>,
-    /// `None`: the size of the guest's disks. An unfinished backup has 1.
+    /// The size of the backup, or `None` for the size of the guest's disks. An unfinished backup has size 1.
     #[serde(default)]
     pub bytes: Option<u64>,
     pub store: String,
     pub at: Time,
     pub verified: Option<bool>,
-    /// No storage of the world has a key.
+    /// The key that the backup is encrypted with. No simulated storage has a key.
     pub key: Option<String>,
 }
 
-impl Default for Backups {
+impl Default for SimBackups {
     fn default() -> Self {
-        let nightly = BackupStore {
+        let nightly = SimBackupStorage {
             kind: "pbs".to_owned(),
             shared: true,
             server: Some(NIGHTLY_SERVER.to_owned()),
@@ -85,7 +87,7 @@ impl Default for Backups {
         let job = BackupJob {
             id: "nightly".to_owned(),
             enabled: true,
-            storage: Some(NIGHTLY.to_owned()),
+            storage: Some(NIGHTLY_STORAGE.to_owned()),
             node: None,
             guests: JobGuests::AllBut(BTreeSet::new()),
         };
@@ -95,123 +97,126 @@ impl Default for Backups {
             notes_template: None,
             slow: BTreeSet::new(),
             origins: BTreeMap::new(),
-            stores: [(NIGHTLY.to_owned(), nightly)].into(),
-            odd: BTreeMap::new(),
+            stores: [(NIGHTLY_STORAGE.to_owned(), nightly)].into(),
+            custom_backups: BTreeMap::new(),
             jobs: Vec::new(),
         }
     }
 }
 
-impl World {
-    /// What a survey for `node` finds within the time of a look.
-    pub fn survey(&self, node: &NodeName) -> Survey {
-        let mut survey = self.survey_patiently(node);
+impl SimCluster {
+    /// Returns what a survey of `node` finds within the normal read timeout.
+    pub fn survey_node(&self, node: &NodeName) -> NodeSurvey {
+        let mut survey = self.survey_without_timeout(node);
         if let Seen::Known { value: stores, .. } = &mut survey.stores {
             for (_, store) in stores.iter_mut().filter(|(name, _)| self.backups.slow.contains(*name)) {
-                store.backups = Trouble::TooSlow("its backups were not listed in time".to_owned()).into();
+                store.backups = PortError::TooSlow("its backups were not listed in time".to_owned()).into();
             }
         }
         survey
     }
 
-    pub fn survey_patiently(&self, node: &NodeName) -> Survey {
+    pub fn survey_without_timeout(&self, node: &NodeName) -> NodeSurvey {
         let at = self.now;
-        let machine = |name: &NodeName| match self.may(&format!("/nodes/{name}"), "Sys.Audit") {
-            true => Seen::known(self.machine_of(name), at),
-            false => Trouble::Refused("Permission check failed".to_owned()).into(),
+        let machine = |name: &NodeName| match self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit") {
+            true => Seen::known(self.machine_info(name), at),
+            false => PortError::Refused("Permission check failed".to_owned()).into(),
         };
-        let online = self.nodes.iter().filter(|(_, n)| n.joined());
-        Survey {
+        let online = self.nodes.iter().filter(|(_, n)| n.is_joined());
+        NodeSurvey {
             asked_at: at,
             replicas: Seen::known(self.replicas_on(node), at),
-            stores: Seen::known(self.stores(node), at),
+            stores: Seen::known(self.visible_storages(node), at),
             machines: online.map(|(name, _)| (name.clone(), machine(name))).collect(),
         }
     }
 
-    pub(crate) fn machine_of(&self, name: &NodeName) -> Machine {
-        let Some(node) = self.nodes.get(name) else { return Machine::default() };
-        let seen = |bridge: &&String| self.may(&format!("/sdn/zones/localnetwork/{bridge}"), "SDN.Audit");
+    pub(crate) fn machine_info(&self, name: &NodeName) -> NodeCapabilities {
+        let Some(node) = self.nodes.get(name) else { return NodeCapabilities::default() };
+        let seen = |bridge: &&String| self.has_privilege(&format!("/sdn/zones/localnetwork/{bridge}"), "SDN.Audit");
         let bridges = node.machine.bridges.iter().filter(seen).cloned().collect();
         let down = node.storages.iter().filter(|(_, storage)| storage.inactive);
         let storages_down = down.map(|(storage, _)| storage.clone()).collect();
-        Machine { version: node.version.clone(), bridges, storages_down, ..node.machine.clone() }
+        NodeCapabilities { version: node.version.clone(), bridges, storages_down, ..node.machine.clone() }
     }
 
-    pub(crate) fn replicas_on(&self, node: &NodeName) -> Vec<Replica> {
+    pub(crate) fn replicas_on(&self, node: &NodeName) -> Vec<ReplicationJob> {
         let here = self
             .guests
             .iter()
-            .filter(|(id, guest)| &guest.node == node && self.may(&format!("/vms/{id}"), "VM.Audit"));
-        here.flat_map(|(id, _)| self.jobs_of(*id)).collect()
+            .filter(|(id, guest)| &guest.node == node && self.has_privilege(&format!("/vms/{id}"), "VM.Audit"));
+        here.flat_map(|(id, _)| self.replication_jobs(*id)).collect()
     }
 
-    fn stores(&self, node: &NodeName) -> BTreeMap<String, Store> {
+    fn visible_storages(&self, node: &NodeName) -> BTreeMap<String, StorageDefinition> {
         let mut found = BTreeMap::new();
         for (name, has) in self.nodes.values().flat_map(|node| &node.storages) {
-            if self.sees_storage(name) {
-                found.entry(name.clone()).or_insert_with(|| Store {
+            if self.may_see_storage(name) {
+                found.entry(name.clone()).or_insert_with(|| StorageDefinition {
                     nodes: self.nodes_restricted_to(name),
-                    ..self.store_for_guests(name, disks_on(has.shared))
+                    ..self.describe_guest_storage(name, describe_disk_storage(has.shared))
                 });
             }
         }
         for (name, store) in &self.backups.stores {
-            if !self.sees_storage(name) {
+            if !self.may_see_storage(name) {
                 continue;
             }
             let backups = match store.hangs {
-                true => Trouble::TooSlow("its backups were not listed in time".to_owned()).into(),
-                false => Seen::known(self.backups_on(name, node), self.now),
+                true => PortError::TooSlow("its backups were not listed in time".to_owned()).into(),
+                false => Seen::known(self.visible_backups_on(name, node), self.now),
             };
-            found.insert(name.clone(), Store { backups, ..of_kind(name, store) });
+            found.insert(name.clone(), StorageDefinition { backups, ..describe_backup_storage(name, store) });
             for (other, _) in
-                self.nodes.iter().filter(|(other, one)| !store.shared && *other != node && one.joined())
+                self.nodes.iter().filter(|(other, one)| !store.shared && *other != node && one.is_joined())
             {
-                let backups = Seen::known(self.backups_on(name, other), self.now);
+                let backups = Seen::known(self.visible_backups_on(name, other), self.now);
                 found.insert(
                     format!("{name}@{other}"),
-                    Store { backups, nodes: [other.clone()].into(), ..of_kind(name, store) },
+                    StorageDefinition {
+                        backups,
+                        nodes: [other.clone()].into(),
+                        ..describe_backup_storage(name, store)
+                    },
                 );
             }
         }
         for (name, store) in &mut found {
-            let has_job =
-                self.backups.schedule.iter().any(|job| job.storage.as_deref() == name.split('@').next());
-            if has_job && store.backups.any_age().into_iter().flatten().any(|backup| backup.notes.is_some()) {
+            let has_job = self.backups.schedule.iter().any(|job| job.storage.as_deref() == name.split('@').next());
+            if has_job && store.backups.last_value().into_iter().flatten().any(|backup| backup.notes.is_some()) {
                 store.notes_templates.extend(self.backups.notes_template.clone());
             }
         }
         found
     }
 
-    /// `nodes` of the storage's configuration; empty where every member has it.
+    /// Returns the `nodes` option of the storage's configuration, which is empty if every member has the storage.
     fn nodes_restricted_to(&self, storage: &str) -> BTreeSet<NodeName> {
         let having = self.nodes.iter().filter(|(_, node)| node.storages.contains_key(storage));
         let having: BTreeSet<NodeName> = having.map(|(name, _)| name.clone()).collect();
         if having.len() < self.nodes.len() { having } else { BTreeSet::new() }
     }
 
-    fn sees_storage(&self, storage: &str) -> bool {
+    fn may_see_storage(&self, storage: &str) -> bool {
         let path = format!("/storage/{storage}");
-        self.may(&path, "Datastore.Audit") || self.may(&path, "Datastore.AllocateSpace")
+        self.has_privilege(&path, "Datastore.Audit") || self.has_privilege(&path, "Datastore.AllocateSpace")
     }
 
-    /// As the token sees them; of a storage that each node has for itself, what `node`'s own holds.
-    fn backups_on(&self, storage: &str, node: &NodeName) -> Vec<Backup> {
+    /// Returns the backups on `storage` that pitlane's token may see. For a local storage, only those on `node`.
+    fn visible_backups_on(&self, storage: &str, node: &NodeName) -> Vec<GuestBackup> {
         let path = format!("/storage/{storage}");
         let visible = |guest: &GuestId| {
-            self.may(&path, "Datastore.Allocate")
-                || self.may(&path, "Datastore.AllocateSpace")
-                    && self.may(&format!("/vms/{guest}"), "VM.Backup")
+            self.has_privilege(&path, "Datastore.Allocate")
+                || self.has_privilege(&path, "Datastore.AllocateSpace")
+                    && self.has_privilege(&format!("/vms/{guest}"), "VM.Backup")
         };
         self.all_backups_on(storage, node).into_iter().filter(|backup| visible(&backup.guest)).collect()
     }
 
-    /// What there is in truth.
-    pub fn all_backups_on(&self, storage: &str, node: &NodeName) -> Vec<Backup> {
+    /// Returns the backups on `storage`, whether or not pitlane's token may see them.
+    pub fn all_backups_on(&self, storage: &str, node: &NodeName) -> Vec<GuestBackup> {
         let shared = self.backups.stores.get(storage).is_some_and(|store| store.shared);
-        let there = |guest: &Guest| shared || &guest.node == node;
+        let there = |guest: &SimGuest| shared || &guest.node == node;
         let mut found = Vec::new();
         let nightly = vec![self.nightly_backup()];
         for (id, guest) in self
@@ -221,35 +226,30 @@ impl World {
             .filter(|(_, guest)| !guest.template && there(guest))
         {
             let stored =
-                self.backups.odd.get(id).unwrap_or(&nightly).iter().filter(|stored| stored.store == storage);
-            found.extend(stored.map(|stored| Backup {
+                self.backups.custom_backups.get(id).unwrap_or(&nightly).iter().filter(|stored| stored.store == storage);
+            found.extend(stored.map(|stored| GuestBackup {
                 guest: *id,
                 at: stored.at,
-                bytes: stored.bytes.unwrap_or_else(|| self.setup_of(*id, guest).backup_bytes()),
+                bytes: stored.bytes.unwrap_or_else(|| self.guest_setup(*id, guest).backup_bytes()),
                 notes: stored.notes.clone(),
                 verified: stored.verified,
-                volume: self.volume_of(*id, guest.kind, stored),
+                volume: self.backup_volume_id(*id, guest.kind, stored),
                 key: stored.key.clone(),
             }));
         }
         found
     }
 
-    pub fn nightly_backup(&self) -> StoredBackup {
-        StoredBackup {
-            store: NIGHTLY.to_owned(),
-            at: self.last_night(),
+    pub fn nightly_backup(&self) -> SimBackup {
+        SimBackup {
+            store: NIGHTLY_STORAGE.to_owned(),
+            at: self.last_nightly_run(),
             verified: Some(true),
-            ..StoredBackup::default()
+            ..SimBackup::default()
         }
     }
 
-    fn volume_of(
-        &self,
-        id: GuestId,
-        kind: GuestKind,
-        StoredBackup { store, at, .. }: &StoredBackup,
-    ) -> String {
+    fn backup_volume_id(&self, id: GuestId, kind: GuestKind, SimBackup { store, at, .. }: &SimBackup) -> String {
         let (folder, subtype, format) =
             if kind == GuestKind::Lxc { ("ct", "lxc", "tar.zst") } else { ("vm", "qemu", "vma.zst") };
         match self.backups.stores.get(store).is_some_and(|store| store.kind == "pbs") {
@@ -260,29 +260,28 @@ impl World {
         }
     }
 
-    /// What its configuration says.
-    pub fn setup_of(&self, id: GuestId, guest: &Guest) -> GuestSetup {
+    /// Returns the guest's configuration, as the Proxmox port reports it.
+    pub fn guest_setup(&self, id: GuestId, guest: &SimGuest) -> GuestSetup {
         let shared =
-            self.shared_storage_under(guest).map(|storage| (format!("{storage}:vm-{id}-disk-0"), SIZE));
-        let disks =
-            shared.into_iter().chain(guest.local_disks.clone()).enumerate().map(|(n, (volume, bytes))| {
-                let key = match (guest.kind, n) {
-                    (GuestKind::Qemu, _) => format!("scsi{n}"),
-                    (GuestKind::Lxc, 0) => "rootfs".to_owned(),
-                    (GuestKind::Lxc, _) => format!("mp{}", n + 9),
-                };
-                Disk {
-                    backed_up: !key.starts_with("mp"),
-                    replicated: !guest.unreplicated.contains(&volume),
-                    key,
-                    volume,
-                    bytes,
-                }
-            });
-        let disks: Vec<_> = disks.map(|disk| guest.volumes.configured(disk)).collect();
+            self.guest_shared_storage(guest).map(|storage| (format!("{storage}:vm-{id}-disk-0"), SHARED_DISK_SIZE));
+        let disks = shared.into_iter().chain(guest.local_disks.clone()).enumerate().map(|(n, (volume, bytes))| {
+            let key = match (guest.kind, n) {
+                (GuestKind::Qemu, _) => format!("scsi{n}"),
+                (GuestKind::Lxc, 0) => "rootfs".to_owned(),
+                (GuestKind::Lxc, _) => format!("mp{}", n + 9),
+            };
+            GuestDisk {
+                backed_up: !key.starts_with("mp"),
+                replicated: !guest.unreplicated.contains(&volume),
+                key,
+                volume,
+                bytes,
+            }
+        });
+        let disks: Vec<_> = disks.map(|disk| guest.volumes.with_overrides(disk)).collect();
         let setup = GuestSetup {
-            identity: self.identity_of(id, guest),
-            drive_options: disks.iter().filter_map(super::volumes::options).collect(),
+            identity: self.guest_identity(id, guest),
+            drive_options: disks.iter().filter_map(super::volumes::drive_options).collect(),
             disks,
             cloudinit: guest.cloudinit_drive(),
             unused: guest.volumes.unused.clone(),
@@ -291,34 +290,32 @@ impl World {
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
             devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),
             hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
-            requirements: self.requirements_of(guest),
+            requirements: self.guest_requirements(guest),
             onboot: guest.onboot,
             start_order: guest.start_order,
-            network: [(
-                "net0".to_owned(),
-                format!("bridge={}", guest.bridge.as_deref().unwrap_or(USUAL_BRIDGE)),
-            )]
-            .into(),
+            network: [("net0".to_owned(), format!("bridge={}", guest.bridge.as_deref().unwrap_or(DEFAULT_BRIDGE)))]
+                .into(),
             tags: guest.tags.iter().cloned().collect(),
             customer: guest.notes.as_deref().and_then(customer_in_notes),
         };
         self.with_address_and_image(id, setup)
     }
 
-    pub(crate) fn last_night(&self) -> Time {
+    pub(crate) fn last_nightly_run(&self) -> Time {
         let secs = self.now.as_second() - NIGHTLY_AT_SECS;
         Time::from_second(secs.div_euclid(DAY_SECS) * DAY_SECS + NIGHTLY_AT_SECS).unwrap_or(self.now)
     }
 
-    /// Storages under a guest's disks, as its configuration names them.
-    pub(crate) fn storages_under(&self, guest: &Guest) -> Vec<String> {
+    /// Returns the storages that hold the guest's disks.
+    pub(crate) fn guest_storages(&self, guest: &SimGuest) -> Vec<String> {
         let local = guest.local_disks.keys().filter_map(|volume| volume.split_once(':'));
         let local = local.map(|(storage, _)| storage.to_owned());
-        self.shared_storage_under(guest).into_iter().chain(local).collect()
+        self.guest_shared_storage(guest).into_iter().chain(local).collect()
     }
 
-    /// A guest without local disks has one on shared storage.
-    pub fn shared_storage_under(&self, guest: &Guest) -> Option<String> {
+    /// Returns the shared storage that holds the guest's disk. By default, a guest without local disks has one disk on
+    /// shared storage.
+    pub fn guest_shared_storage(&self, guest: &SimGuest) -> Option<String> {
         if let Some((storage, _)) = &guest.storage_on {
             return Some(storage.clone());
         }
@@ -330,37 +327,37 @@ impl World {
     }
 }
 
-/// The address of a guest's network card.
-pub fn mac(id: GuestId, kind: GuestKind) -> String {
+/// Returns the MAC address of a guest's network interface.
+pub fn guest_mac(id: GuestId, kind: GuestKind) -> String {
     let half = u8::from(kind == GuestKind::Lxc);
     format!("bc:24:11:{half:02x}:{:02x}:{:02x}", id.0 >> 8 & 0xFF, id.0 & 0xFF)
 }
 
-/// Shared storage is Ceph's, the rest is the node's own.
-fn disks_on(shared: bool) -> Store {
-    Store {
+/// Describes a storage for guest disks: Ceph RBD if it is shared, and LVM-thin otherwise.
+fn describe_disk_storage(shared: bool) -> StorageDefinition {
+    StorageDefinition {
         kind: if shared { "rbd" } else { "lvmthin" }.to_owned(),
         shared,
         content: ["images", "rootdir"].map(str::to_owned).into(),
         base: shared.then(|| "this cluster's Ceph".to_owned()),
         ceph: shared.then(|| CephStorage { pools: ["rbd".to_owned()].into(), ..CephStorage::default() }),
-        ..Store::default()
+        ..StorageDefinition::default()
     }
 }
 
-fn of_kind(name: &str, store: &BackupStore) -> Store {
+fn describe_backup_storage(name: &str, store: &SimBackupStorage) -> StorageDefinition {
     let base = match (store.kind.as_str(), &store.server) {
         ("cephfs", _) => Some("this cluster's Ceph".to_owned()),
         (_, Some(server)) => Some(format!("the server {server}")),
-        ("dir", None) if store.shared => Some(format!("the path {DIRECTORIES}/{name}")),
+        ("dir", None) if store.shared => Some(format!("the path {DIR_STORAGE_ROOT}/{name}")),
         _ => None,
     };
-    Store {
+    StorageDefinition {
         kind: store.kind.clone(),
         shared: store.shared,
         content: ["backup".to_owned()].into(),
         server: store.server.clone(),
         base,
-        ..Store::default()
+        ..StorageDefinition::default()
     }
 }

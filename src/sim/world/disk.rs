@@ -1,70 +1,71 @@
-//! A technician's hands on one disk of a machine that works on: out, in again, or another one with another OSD.
+//! A technician swaps one disk of a running machine: pulls it, puts it back, or inserts a new one with a new OSD.
 //!
-//! The world panics when a disk is taken out that is still needed, or that Ceph would begin to copy at once.
+//! The simulation panics if the pulled disk is still needed, or if noout is not set, so that Ceph would start to
+//! rebalance.
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
-use pitlane_model::observed::{Part, PartKey, PartKind};
+use pitlane_model::observed::{HardwarePart, PartKey, PartKind};
 
-use super::World;
-use super::ceph::Osd;
-use super::machine::disk;
+use super::SimCluster;
+use super::ceph::SimOsd;
+use super::machine::healthy_ssd;
 
-impl World {
-    /// The disk under this OSD is pulled out.
+impl SimCluster {
+    /// A technician pulls the disk of this OSD.
     ///
     /// # Panics
-    /// Some placement group needs it, or noout is not set.
-    pub fn technician_pulls(&mut self, osd: OsdId) {
+    /// A placement group still needs the OSD, or noout is not set.
+    pub fn technician_pulls_disk(&mut self, osd: OsdId) {
         let Some(ceph) = &self.ceph else { return };
         let Some(known) = ceph.osds.get(&osd) else { return };
-        let (host, works) = (known.host.clone(), known.up && known.r#in);
-        let answer = self.as_noticed(ceph).stoppable(&[osd].into());
-        let waits = ceph.host_noout.contains_key(&host) || ceph.flags.contains_key("noout");
-        self.forbid(works && !answer.ok, || {
+        let (host, in_service) = (known.host.clone(), known.up && known.r#in);
+        let answer = self.ceph_as_visible(ceph).check_ok_to_stop(&[osd].into());
+        let has_noout = ceph.host_noout.contains_key(&host) || ceph.flags.contains_key("noout");
+        self.forbid_if(in_service && !answer.ok, || {
             format!("the disk of OSD {osd} is pulled and {} PGs stop", answer.bad_pgs)
         });
-        self.forbid(works && !waits, || format!("the disk of OSD {osd} is pulled without noout on {host}"));
+        self.forbid_if(in_service && !has_noout, || format!("the disk of OSD {osd} is pulled without noout on {host}"));
         self.set_osd_failed(osd, true);
-        if let Some(node) = self.member_of(&host) {
-            self.inside(&node, |part| !part.osds.contains(&osd));
+        if let Some(node) = self.member_of_host(&host) {
+            self.retain_parts(&node, |part| !part.osds.contains(&osd));
         }
     }
 
-    /// The administrator of Ceph takes a dead OSD out of its lists for good.
-    pub fn human_purges(&mut self, osd: OsdId) {
+    /// An administrator removes a dead OSD from Ceph permanently.
+    pub fn human_purges_osd(&mut self, osd: OsdId) {
         if let Some(ceph) = &mut self.ceph {
             ceph.osds.remove(&osd);
         }
-        self.stir();
+        self.mark_changed();
     }
 
-    /// A new disk on this host, and the OSD on it: the same number again, or another one in its place.
-    pub fn technician_inserts(&mut self, host: &HostName, osd: OsdId, new: OsdId) {
+    /// A technician inserts a new disk on `host`. Its OSD `new` replaces `osd`, and may have the same id.
+    pub fn technician_inserts_disk(&mut self, host: &HostName, osd: OsdId, new: OsdId) {
         let now = self.now;
         let Some(ceph) = &mut self.ceph else { return };
         if osd == new {
             self.set_osd_failed(osd, false);
         } else {
             ceph.osds.remove(&osd);
-            ceph.osds.insert(new, Osd::fresh(host.clone(), now));
-            ceph.rename(osd, new, now);
-            self.stir();
+            ceph.osds.insert(new, SimOsd::new_down(host.clone(), now));
+            ceph.replace_osd(osd, new, now);
+            self.mark_changed();
         }
-        let Some(node) = self.member_of(host) else { return };
+        let Some(node) = self.member_of_host(host) else { return };
         let serial = format!("{node}-NEW{new}");
-        let part = Part { osds: [new].into(), ..disk(serial.clone(), "/dev/sdz".to_owned()) };
+        let part = HardwarePart { osds: [new].into(), ..healthy_ssd(serial.clone(), "/dev/sdz".to_owned()) };
         if let Some(machine) = self.machines.get_mut(&node) {
-            machine.inside.parts.insert(PartKey::new(PartKind::Disk, serial), part);
+            machine.os_inventory.parts.insert(PartKey::new(PartKind::Disk, serial), part);
         }
     }
 
-    fn member_of(&self, host: &HostName) -> Option<NodeName> {
+    fn member_of_host(&self, host: &HostName) -> Option<NodeName> {
         self.ceph.as_ref()?.hosts.get(host).cloned()
     }
 
-    fn inside(&mut self, node: &NodeName, keep: impl Fn(&Part) -> bool) {
+    fn retain_parts(&mut self, node: &NodeName, keep: impl Fn(&HardwarePart) -> bool) {
         if let Some(machine) = self.machines.get_mut(node) {
-            machine.inside.parts.retain(|_, part| keep(part));
+            machine.os_inventory.parts.retain(|_, part| keep(part));
         }
     }
 }

@@ -1,43 +1,44 @@
-//! Who did what: the world's own memory, for audits. Nothing outside shows it.
+//! The simulation's record of who did what, for audits. No port or API exposes it.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::World;
-use crate::world::word::Word;
+use super::SimCluster;
+use crate::world::word::StaticStr;
 
-/// Who acts. The real cluster does not know: its flags have no owner. The world does.
+/// Who performs an action. The simulation tracks this, although a real cluster does not record who set a flag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Actor {
+pub enum SimActor {
     Pitlane,
     Human,
     /// Proxmox's HA manager.
     Ha,
 }
 
-/// Something that was done, as it was accepted.
+/// An action that the simulated cluster accepted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Effect {
+pub struct SimEffect {
     pub at: Time,
-    pub by: Actor,
-    /// `migrate`, `maintenance_on`, `noout_off`, `open_work_order`, …: the words of `Action::name`.
+    pub by: SimActor,
+    /// The kind of action, as `StepAction::name` spells it: `migrate`, `maintenance_on`, `noout_off`,
+    /// `open_work_order`, …
     #[serde(deserialize_with = "crate::world::word::known")]
-    pub kind: Word,
-    /// Guest, node or host; for work orders the step's id.
+    pub kind: StaticStr,
+    /// The guest, node or host that was acted on, or the step id for a work order.
     pub subject: String,
 }
 
-impl World {
-    pub(crate) fn note_effect(&mut self, by: Actor, kind: &'static str, subject: impl ToString) {
+impl SimCluster {
+    pub(crate) fn record_effect(&mut self, by: SimActor, kind: &'static str, subject: impl ToString) {
         let subject = subject.to_string();
-        self.effects.push(Effect { at: self.now, by, kind, subject });
-        self.stir();
+        self.effects.push(SimEffect { at: self.now, by, kind, subject });
+        self.mark_changed();
     }
 
-    /// How often pitlane did what: kind → times.
-    pub fn effects_of(&self, by: Actor) -> BTreeMap<&'static str, usize> {
+    /// Counts the effects that `by` caused, by kind.
+    pub fn count_effects_by(&self, by: SimActor) -> BTreeMap<&'static str, usize> {
         let mut counts = BTreeMap::new();
         for effect in self.effects.iter().filter(|e| e.by == by) {
             *counts.entry(effect.kind).or_default() += 1;

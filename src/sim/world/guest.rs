@@ -1,67 +1,70 @@
-//! Guests: their configuration, whether they run, and how late the cluster's list says so.
+//! Simulated guests: their configuration, their run state, and the lag with which the cluster's resource list shows it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestKind, Power};
-use pitlane_model::time::{Time, age};
+use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
-use super::hardware::GuestHardware;
+use super::hardware::SimGuestHardware;
 use super::node::ROWS_EXPIRE_SECS;
-use super::task::{Errand, Then};
-use super::{Actor, Refusal, World};
+use super::task::{TaskEndAction, TimedTask};
+use super::{SimActor, SimCluster, SimRefusal};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Guest {
+pub struct SimGuest {
     pub name: String,
     pub kind: GuestKind,
-    /// Where its configuration file lies: current everywhere at once.
+    /// The node that holds the guest's configuration file. All members see a change of it at once.
     pub node: NodeName,
-    pub run: Run,
-    /// Since when it runs.
+    pub run: SimRunState,
+    /// When the guest was started.
     pub started: Option<Time>,
-    /// Configured maximum, bytes.
+    /// The configured maximum memory, in bytes.
     pub memory: u64,
-    /// What it takes of its node while it runs.
+    /// The bytes of its node's memory that the guest uses while it runs.
     pub memory_used: u64,
     pub cpus: u32,
     #[serde(default)]
-    pub hardware: GuestHardware,
+    pub hardware: SimGuestHardware,
     pub lock: Option<String>,
     pub template: bool,
     pub onboot: bool,
-    /// `hostpci0`, `usb0`, `mp0 (bind mount)`.
+    /// Passed-through devices and bind mounts, such as `hostpci0`, `usb0` or `mp0 (bind mount)`.
     pub devices: Vec<String>,
-    /// Volume → bytes, on storage that only its node has.
+    /// The size in bytes of each volume on node-local storage.
     pub local_disks: BTreeMap<String, u64>,
     pub local_cdrom: Option<String>,
-    /// The processor that it is configured to see; `None`: a model that every member can give.
+    /// The configured CPU type. `None` is a model that every member supports.
     #[serde(default)]
     pub cpu: Option<String>,
-    /// The generated cloud-init drive, where it lies on storage of its node.
+    /// The volume of the generated cloud-init drive, if it is on node-local storage.
     #[serde(default)]
     pub cloudinit: Option<String>,
     #[serde(default)]
-    pub volumes: super::volumes::Volumes,
-    /// They hold all its disks.
+    pub volumes: super::volumes::SimGuestVolumes,
+    /// The names of the guest's snapshots, each of which includes all its disks.
     #[serde(default)]
     pub snapshots: BTreeSet<String>,
-    /// A script on storage that is not shared, and the nodes that have it.
+    /// A hook script on local storage, with the nodes that have the file.
     #[serde(default)]
     pub hookscript: Option<(String, BTreeSet<NodeName>)>,
-    /// `None`: the usual one, which every member has.
+    /// The guest's network bridge. `None` is the default bridge, which every member has.
     #[serde(default)]
     pub bridge: Option<String>,
-    /// The machine revision that it was started with; `None`: one that every member knows.
+    /// The QEMU machine version that the guest was started with. `None` is one that every member supports.
     #[serde(default)]
     pub machine: Option<String>,
-    /// A storage that only these nodes have (shared among them).
+    /// The shared storage that holds the guest's disk, if it is restricted to some nodes, with those nodes.
     pub storage_on: Option<(String, BTreeSet<NodeName>)>,
-    /// Bytes of memory that it rewrites each second: above the network's speed a live migration never ends.
-    pub dirty: u64,
-    /// Ignores a request to shut down.
-    pub deaf: bool,
+    /// The bytes of memory that the guest rewrites per second. Above the network's speed, a live migration converges
+    /// only by throttling the guest.
+    #[serde(rename = "dirty")]
+    pub dirty_rate: u64,
+    /// The guest ignores requests to shut down.
+    #[serde(rename = "deaf")]
+    pub ignores_shutdown: bool,
     #[serde(default)]
     pub tags: Vec<String>,
     #[serde(default)]
@@ -73,28 +76,29 @@ pub struct Guest {
     pub unreplicated: BTreeSet<String>,
     #[serde(default)]
     pub start_order: Option<u32>,
-    /// A replication run holds its migration lock until then.
+    /// A replication run holds the guest's migration lock until this time.
     pub(crate) replicating_until: Option<Time>,
-    /// What the cluster's list still says, and until when.
-    pub(crate) listed: Option<(Listed, Time)>,
-    /// Nodes with the useless half of an incoming migration: the next migrate there fails and clears it.
+    /// An outdated status that the cluster's resource list still shows, and until when.
+    pub(crate) listed: Option<(ListedStatus, Time)>,
+    /// Nodes on which a failed migration left its incoming side. The next migration to such a node fails and cleans it
+    /// up.
     pub(crate) leftovers: BTreeSet<NodeName>,
 }
 
-/// Does it run?
+/// The true run state of a simulated guest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Run {
+pub enum SimRunState {
     Running,
     Stopped,
-    /// QEMU is there and does nothing since a migration broke at its end; a start resumes it.
+    /// The QEMU process is frozen because a migration failed at its end. Starting the guest resumes it.
     Postmigrate,
-    /// A migration's target took it over and could not let it go on; a start resumes it.
+    /// The guest reached a migration's target, but could not be resumed there. Starting the guest resumes it.
     Paused,
 }
 
-impl Run {
-    /// QEMU's own word.
-    pub fn word(self) -> &'static str {
+impl SimRunState {
+    /// Returns QEMU's name for this state.
+    pub fn qemu_status(self) -> &'static str {
         match self {
             Self::Running => "running",
             Self::Stopped => "stopped",
@@ -104,36 +108,36 @@ impl Run {
     }
 }
 
-/// The `status` word of `/cluster/resources`.
+/// A guest's `status` in `/cluster/resources`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Listed {
+pub enum ListedStatus {
     Running,
     Stopped,
     Postmigrate,
     Unknown,
 }
 
-/// The cluster's list lags status/current by about that.
+/// Roughly how far the cluster's resource list lags behind `status/current`.
 pub const LIST_LAG_SECS: u64 = 4;
-/// After a good move the list may say `postmigrate` for so long.
+/// How long the resource list may still show `postmigrate` after a successful migration.
 pub const POSTMIGRATE_SECS: u64 = 15;
 
-impl Guest {
-    /// Its node would have to keep it: it runs, or hangs in QEMU.
-    pub fn aboard(&self) -> bool {
-        self.run != Run::Stopped
+impl SimGuest {
+    /// Returns whether the guest occupies its node: it is running, or frozen in QEMU.
+    pub fn is_active(&self) -> bool {
+        self.run != SimRunState::Stopped
     }
 
-    pub fn power(&self) -> Power {
-        if self.aboard() { Power::Running } else { Power::Stopped }
+    pub fn power_state(&self) -> PowerState {
+        if self.is_active() { PowerState::Running } else { PowerState::Stopped }
     }
 
-    /// Sockets times cores, however many of them are plugged in.
+    /// Returns sockets times cores, regardless of how many vCPUs are plugged in.
     pub fn max_cpus(&self) -> u32 {
         self.hardware.topology.map_or(self.cpus, |(sockets, cores)| sockets * cores)
     }
 
-    pub fn sees_host_processor(&self) -> bool {
+    pub fn has_host_cpu(&self) -> bool {
         matches!(self.cpu.as_deref(), Some("host" | "max"))
     }
 
@@ -141,128 +145,134 @@ impl Guest {
         self.hardware.mapped.keys().any(|key| key.starts_with("virtiofs"))
     }
 
-    fn word(&self) -> Listed {
+    fn current_status(&self) -> ListedStatus {
         match self.run {
-            Run::Running | Run::Paused => Listed::Running,
-            Run::Stopped => Listed::Stopped,
-            Run::Postmigrate => Listed::Postmigrate,
+            SimRunState::Running | SimRunState::Paused => ListedStatus::Running,
+            SimRunState::Stopped => ListedStatus::Stopped,
+            SimRunState::Postmigrate => ListedStatus::Postmigrate,
         }
     }
 
-    pub fn uptime(&self, now: Time) -> u64 {
-        self.started.filter(|_| self.aboard()).map_or(0, |since| age(now, since).as_secs())
+    pub fn uptime_secs(&self, now: Time) -> u64 {
+        self.started.filter(|_| self.is_active()).map_or(0, |since| age_at(now, since).as_secs())
     }
 }
 
-impl World {
-    /// Guests that run on this node in truth.
-    pub fn running_on(&self, node: &NodeName) -> impl Iterator<Item = (&GuestId, &Guest)> {
-        self.guests.iter().filter(move |(_, g)| &g.node == node && g.aboard())
+impl SimCluster {
+    /// Returns the guests that are really active on `node`, whatever the resource list shows.
+    pub fn running_on(&self, node: &NodeName) -> impl Iterator<Item = (&GuestId, &SimGuest)> {
+        self.guests.iter().filter(move |(_, g)| &g.node == node && g.is_active())
     }
 
     /// The status that `/cluster/resources` shows for a guest.
-    pub fn listed(&self, guest: GuestId) -> Listed {
-        let Some(g) = self.guests.get(&guest) else { return Listed::Unknown };
-        let expired = |since: Time| age(self.now, since).as_secs() >= ROWS_EXPIRE_SECS;
+    pub fn listed_status(&self, guest: GuestId) -> ListedStatus {
+        let Some(g) = self.guests.get(&guest) else { return ListedStatus::Unknown };
+        let expired = |since: Time| age_at(self.now, since).as_secs() >= ROWS_EXPIRE_SECS;
         let node = self.nodes.get(&g.node);
         if let Some(node) = node
-            && (!node.powered() && expired(node.since) || node.silent_since.is_some_and(expired))
+            && (!node.is_powered() && expired(node.since) || node.silent_since.is_some_and(expired))
         {
-            return Listed::Unknown;
+            return ListedStatus::Unknown;
         }
         match g.listed {
-            // Its file was moved away from the dead node, and its new node reports it.
-            Some((_, until)) if until == Time::MAX && node.is_some_and(|node| node.powered()) => g.word(),
-            Some((word, until)) if self.now < until => word,
-            _ => g.word(),
+            // The guest's configuration was moved away from the dead node, and its new node reports its status.
+            Some((_, until)) if until == Time::MAX && node.is_some_and(|node| node.is_powered()) => g.current_status(),
+            Some((status, until)) if self.now < until => status,
+            _ => g.current_status(),
         }
     }
 
-    /// The guest whose configuration lies on `node`.
+    /// Returns the guest if its configuration is on `node`.
     ///
     /// # Errors
-    /// 500 "Configuration file ... does not exist": it is elsewhere, or nowhere.
-    pub fn guest_at(
+    /// 500 "Configuration file ... does not exist" if it is on another node or does not exist.
+    pub fn find_guest_on(
         &self,
         node: &NodeName,
         guest: GuestId,
         kind: Option<GuestKind>,
-    ) -> Result<&Guest, Refusal> {
+    ) -> Result<&SimGuest, SimRefusal> {
         let found = self.guests.get(&guest);
         let folder = match kind.or(found.map(|g| g.kind)).unwrap_or(GuestKind::Qemu) {
             GuestKind::Qemu => "qemu-server",
             GuestKind::Lxc => "lxc",
         };
         found.filter(|g| &g.node == node && kind.is_none_or(|k| k == g.kind)).ok_or_else(|| {
-            Refusal::died(format!("Configuration file 'nodes/{node}/{folder}/{guest}.conf' does not exist"))
+            SimRefusal::server_error(format!("Configuration file 'nodes/{node}/{folder}/{guest}.conf' does not exist"))
         })
     }
 
-    /// It starts or stops; the list follows some seconds later.
-    pub(crate) fn set_run(&mut self, guest: GuestId, run: Run) {
-        let (now, until) = (self.now, self.later(LIST_LAG_SECS));
+    /// Changes the guest's run state. The resource list follows a few seconds later.
+    pub(crate) fn set_run_state(&mut self, guest: GuestId, run: SimRunState) {
+        let (now, until) = (self.now, self.secs_from_now(LIST_LAG_SECS));
         if let Some(g) = self.guests.get_mut(&guest)
             && g.run != run
         {
-            g.listed = Some((g.word(), until));
-            if run == Run::Running && g.run == Run::Stopped {
+            g.listed = Some((g.current_status(), until));
+            if run == SimRunState::Running && g.run == SimRunState::Stopped {
                 g.started = Some(now);
                 g.hardware.started_on = Some(g.node.clone());
             }
             g.run = run;
-            if run == Run::Running {
+            if run == SimRunState::Running {
                 let node = g.node.clone();
                 self.record_memory_shortage(&node);
             }
         }
-        self.stir();
+        self.mark_changed();
     }
 
-    /// A dead node's guests: the list keeps their last word, for five minutes or until some seconds after the boot.
+    /// Stops the guests of a node that lost power. Unless the shutdown was clean, the resource list keeps their last
+    /// status for five minutes, or until shortly after the node boots.
     pub(super) fn guests_lose_power(&mut self, node: &NodeName, clean: bool) {
-        for guest in self.guests.values_mut().filter(|g| &g.node == node && g.aboard()) {
-            // In a clean shutdown pvestatd lives long enough to tell that they stopped.
-            guest.listed = (!clean).then_some((guest.word(), Time::MAX));
-            guest.run = Run::Stopped;
+        for guest in self.guests.values_mut().filter(|g| &g.node == node && g.is_active()) {
+            // In a clean shutdown, pvestatd runs long enough to report that the guests stopped.
+            guest.listed = (!clean).then_some((guest.current_status(), Time::MAX));
+            guest.run = SimRunState::Stopped;
             guest.started = None;
         }
     }
 
-    /// A person starts a guest. Where Proxmox refuses, it stays stopped and a failed task says why.
-    pub fn human_starts(&mut self, guest: GuestId) {
-        self.try_start(Actor::Human, guest);
+    /// A person starts a guest. If Proxmox refuses, the guest stays stopped and a failed task gives the reason.
+    pub fn human_starts_guest(&mut self, guest: GuestId) {
+        self.try_start_guest(SimActor::Human, guest);
     }
 
-    /// On the web interface: a task of theirs, which ends within a second.
-    pub fn human_stops(&mut self, guest: GuestId) {
+    /// A person stops a guest in the web interface, which starts a task that ends within a second.
+    pub fn human_stops_guest(&mut self, guest: GuestId) {
         let Some(g) = self.guests.get(&guest) else { return };
         let (node, kind) = (g.node.clone(), if g.kind == GuestKind::Qemu { "qmstop" } else { "vzstop" });
-        self.run(Actor::Human, &node, Some(guest), Errand { kind, secs: 1, status: "OK", then: Then::Stop });
+        self.start_timed_task(
+            SimActor::Human,
+            &node,
+            Some(guest),
+            TimedTask { kind, secs: 1, status: "OK", then: TaskEndAction::Stop },
+        );
     }
 
-    /// A lock appears in the configuration (a backup, say), or goes.
+    /// Sets or clears the lock in the guest's configuration, such as `backup`.
     pub fn set_lock(&mut self, guest: GuestId, lock: Option<&str>) {
         if let Some(g) = self.guests.get_mut(&guest) {
             g.lock = lock.map(str::to_owned);
         }
-        self.stir();
+        self.mark_changed();
     }
 
-    /// After boot: what has `onboot` starts, unless a lock is in the way; HA's guests wait for HA.
-    pub(super) fn start_onboot(&mut self, node: &NodeName) {
-        let until = self.later(10);
+    /// Starts the unlocked `onboot` guests of a node that has booted. HA guests are left to HA.
+    pub(super) fn start_onboot_guests(&mut self, node: &NodeName) {
+        let until = self.secs_from_now(10);
         let mut starting = Vec::new();
         for (id, guest) in self.guests.iter_mut().filter(|(_, g)| &g.node == node) {
             if guest.listed.is_some_and(|(_, end)| end == Time::MAX) {
-                guest.listed = guest.listed.map(|(word, _)| (word, until));
+                guest.listed = guest.listed.map(|(status, _)| (status, until));
             }
             if guest.onboot && guest.lock.is_none() && !guest.template {
                 starting.push(*id);
             }
         }
         for id in starting {
-            if !self.ha.resources.contains_key(&id) && self.quorate(node) {
-                self.try_start(Actor::Human, id);
+            if !self.ha.resources.contains_key(&id) && self.has_quorum(node) {
+                self.try_start_guest(SimActor::Human, id);
             }
         }
     }

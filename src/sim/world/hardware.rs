@@ -1,4 +1,4 @@
-//! What a guest's configuration asks of a node's hardware, and what processors can give.
+//! The hardware that a guest's configuration requires of a node, and the features that processors offer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,45 +7,47 @@ use serde::{Deserialize, Serialize};
 
 /// Settings of a guest that only some nodes can satisfy.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct GuestHardware {
-    /// Sockets and cores. `Guest::cpus` is what is plugged in (`vcpus`), and may be less. `None`: one socket, all plugged in.
+pub struct SimGuestHardware {
+    /// The sockets and cores. `Guest::cpus` is the number plugged in (`vcpus`), which may be lower. `None` is one
+    /// socket with all cores plugged in.
     pub topology: Option<(u32, u32)>,
     /// A cloud-init snippet (`local:snippets/user.yaml`), and the nodes that have the file.
     pub cicustom: Option<(String, BTreeSet<NodeName>)>,
-    /// `hostpci0`, `usb0` or `virtiofs0` → the name of a resource mapping.
+    /// The name of the resource mapping for each key, such as `hostpci0`, `usb0` or `virtiofs0`.
     pub mapped: BTreeMap<String, String>,
-    /// `vga: std,clipboard=vnc`
+    /// Whether the guest has `vga: std,clipboard=vnc`.
     pub vnc_clipboard: bool,
-    /// Where it was last started. It keeps that node's machine version and, with `cpu: host`, its features.
-    /// `None`: where it was when the world was made.
+    /// The node on which the guest was last started. The guest keeps that node's machine version and, with `cpu: host`,
+    /// its CPU features. `None` is the guest's initial node.
     pub started_on: Option<NodeName>,
 }
 
 /// A resource mapping of the datacenter: a PCI device, a USB device or a directory.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Mapping {
+pub struct SimResourceMapping {
     pub nodes: BTreeSet<NodeName>,
-    /// `live-migration-capable`; only PCI mappings have it.
+    /// Whether the mapping is `live-migration-capable`, which only PCI mappings can be.
     pub live: bool,
 }
 
 /// Features of every 64-bit processor, as Linux names them.
-pub const LEVEL_1: &str =
+pub const LEVEL_1_FLAGS: &str =
     "fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov mmx fxsr sse sse2 syscall nx lm";
-/// What each x86-64 level adds to the one below.
-pub const LEVEL_2: &str = "cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3";
-pub const LEVEL_3: &str = "avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";
-pub const LEVEL_4: &str = "avx512f avx512bw avx512cd avx512dq avx512vl";
-/// Flags that the kernel makes up. No guest sees them.
+/// The CPU flags that x86-64-v2 adds to the baseline. The following constants do the same for v3 and v4.
+pub const LEVEL_2_FLAGS: &str = "cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3";
+pub const LEVEL_3_FLAGS: &str = "avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";
+pub const LEVEL_4_FLAGS: &str = "avx512f avx512bw avx512cd avx512dq avx512vl";
+/// Synthetic CPU flags that the kernel adds. Guests never see them.
 const KERNEL_FLAGS: [&str; 5] = ["pti", "constant_tsc", "nonstop_tsc", "cpuid_fault", "split_lock_detect"];
 
-/// The features without which QEMU does not start a guest of this model. Models of a vendor are not simulated.
+/// Returns the CPU flags that QEMU needs to start a guest with this CPU model. Vendor-specific models are not
+/// simulated.
 pub fn flags_of_model(model: &str) -> impl Iterator<Item = &'static str> + use<> {
     let lists: &[&str] = match model {
-        "x86-64-v2" => &[LEVEL_2],
-        "x86-64-v2-AES" => &[LEVEL_2, "aes"],
-        "x86-64-v3" => &[LEVEL_2, "aes", LEVEL_3],
-        "x86-64-v4" => &[LEVEL_2, "aes", LEVEL_3, LEVEL_4],
+        "x86-64-v2" => &[LEVEL_2_FLAGS],
+        "x86-64-v2-AES" => &[LEVEL_2_FLAGS, "aes"],
+        "x86-64-v3" => &[LEVEL_2_FLAGS, "aes", LEVEL_3_FLAGS],
+        "x86-64-v4" => &[LEVEL_2_FLAGS, "aes", LEVEL_3_FLAGS, LEVEL_4_FLAGS],
         _ => &[],
     };
     lists.iter().flat_map(|list| list.split(' '))
@@ -53,11 +55,11 @@ pub fn flags_of_model(model: &str) -> impl Iterator<Item = &'static str> + use<>
 
 /// The flags of an AMD processor of this x86-64 level, from 2 to 4.
 pub fn flags_of_level(level: usize) -> BTreeSet<String> {
-    let lists = [LEVEL_1, LEVEL_2, LEVEL_3, LEVEL_4].into_iter().take(level).chain(["aes svm"]);
+    let lists = [LEVEL_1_FLAGS, LEVEL_2_FLAGS, LEVEL_3_FLAGS, LEVEL_4_FLAGS].into_iter().take(level).chain(["aes svm"]);
     lists.flat_map(|list| list.split(' ')).map(str::to_owned).collect()
 }
 
-/// A feature that a guest with `cpu: host` sees on one processor and misses on another.
-pub fn lost_feature<'a>(from: &'a BTreeSet<String>, to: &'a BTreeSet<String>) -> Option<&'a String> {
+/// Returns a CPU flag that a guest with `cpu: host` would lose by moving from one processor to the other.
+pub fn find_lost_feature<'a>(from: &'a BTreeSet<String>, to: &'a BTreeSet<String>) -> Option<&'a String> {
     from.difference(to).find(|flag| !KERNEL_FLAGS.contains(&flag.as_str()))
 }

@@ -1,97 +1,107 @@
-//! Asking for a migration: what Proxmox answers at once. What becomes of it is `moving.rs`.
+//! Proxmox's immediate response to a request to migrate, start or shut down a guest. The course of a migration is
+//! simulated in `moving.rs`.
 
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::GuestKind;
 use serde::{Deserialize, Serialize};
 
-use super::moving::{Moving, PREPARE_SECS, Stage};
-use super::task::{Errand, Then, Work};
-use super::{Actor, Refusal, Run, World};
+use super::moving::{PREPARE_SECS, SimMigration, SimMigrationStage};
+use super::task::{SimTaskWork, TaskEndAction, TimedTask};
+use super::{SimActor, SimCluster, SimRefusal, SimRunState};
 
-/// `POST /nodes/N/{qemu,lxc}/ID/migrate`.
+/// The parameters of `POST /nodes/N/{qemu,lxc}/ID/migrate`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct MigrateCall {
+pub struct SimMigrateCall {
     pub guest: GuestId,
     pub kind: GuestKind,
-    /// Whose path is called: where the guest is thought to be.
+    /// The node in the request path, where the caller expects the guest to be.
     pub node: NodeName,
     pub target: NodeName,
-    /// QEMU: it may be running.
+    /// For a VM: allows it to be migrated while it runs.
     pub online: bool,
     pub with_local_disks: bool,
-    /// LXC: it may be shut down and started again.
+    /// For a container: allows it to be shut down and started again.
     pub restart: bool,
 }
 
-/// Proxmox waits so long for the lock of a migration already running.
+/// How long Proxmox waits for the lock of a migration that is already running.
 const LOCK_WAIT_SECS: u64 = 10;
 
-/// The answer of `GET …/migrate` (the preconditions). Dead nodes and nodes in maintenance are "allowed".
+/// The response of `GET …/migrate`. As in Proxmox, dead nodes and nodes in maintenance count as allowed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Preconditions {
+pub struct SimPreconditions {
     pub running: bool,
     pub allowed: Vec<NodeName>,
-    /// Node → why not: a storage or a mapping that it lacks, or an HA guest it must not meet.
-    pub not_allowed: Vec<(NodeName, NotAllowed)>,
+    /// The nodes that are not allowed, each with the reason: a missing storage or mapping, or a negative affinity rule.
+    pub not_allowed: Vec<(NodeName, SimTargetObstacle)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum NotAllowed {
+pub enum SimTargetObstacle {
     Storage(String),
-    /// Keys of mapped resources: `hostpci0`.
+    /// The keys of the mapped resources that the node lacks, such as `hostpci0`.
     Unmapped(Vec<String>),
     Apart(GuestId),
 }
 
-impl World {
-    /// A migration is asked for. A UPID means that a worker was started, nothing more.
+impl SimCluster {
+    /// Requests a migration. The returned UPID means only that a task was started.
     ///
     /// # Errors
-    /// As the API: locks, quorum, wrong node, missing rights. Most of what is wrong shows only in the task.
-    pub fn migrate(&mut self, by: Actor, via: &NodeName, call: &MigrateCall) -> Result<Upid, Refusal> {
-        self.proxy(via, &call.node)?;
-        self.allow(by, &format!("/vms/{}", call.guest), "VM.Migrate")?;
-        let guest = self.guest_at(&call.node, call.guest, Some(call.kind))?;
+    /// As in the API: a lock, no quorum, a wrong node or missing privileges. Most other failures appear only in the
+    /// task.
+    pub fn request_migration(
+        &mut self,
+        by: SimActor,
+        via: &NodeName,
+        call: &SimMigrateCall,
+    ) -> Result<Upid, SimRefusal> {
+        self.proxy_to_node(via, &call.node)?;
+        self.require_privilege(by, &format!("/vms/{}", call.guest), "VM.Migrate")?;
+        let guest = self.find_guest_on(&call.node, call.guest, Some(call.kind))?;
         if call.target == call.node {
-            return Err(Refusal::parameter("target", "target is local node."));
+            return Err(SimRefusal::invalid_param("target", "target is local node."));
         }
         if !self.nodes.contains_key(&call.target) {
-            return Err(Refusal::died(format!("no such cluster node '{}'", call.target)));
+            return Err(SimRefusal::server_error(format!("no such cluster node '{}'", call.target)));
         }
-        if !self.quorate(&call.node) {
-            return Err(Refusal::no_quorum());
+        if !self.has_quorum(&call.node) {
+            return Err(SimRefusal::no_quorum());
         }
-        let managed = self.ha.manages(call.guest);
+        let managed = self.ha.is_managed(call.guest);
         if let Some(lock) = guest.lock.as_ref().filter(|_| !managed) {
-            return Err(Refusal::locked(lock));
+            return Err(SimRefusal::guest_locked(lock));
         }
         if !managed {
-            self.refuse_replicated(call)?;
+            self.check_replication_target(call)?;
         }
-        self.forbid_move(by, call);
-        self.note_effect(by, "migrate", call.guest);
+        self.check_migration_safety(by, call);
+        self.record_effect(by, "migrate", call.guest);
         if managed {
-            return Ok(self.ha_migrate(by, call));
+            return Ok(self.queue_ha_migration(by, call));
         }
         let kind = match call.kind {
             GuestKind::Qemu => "qmigrate",
             GuestKind::Lxc => "vzmigrate",
         };
-        Ok(self.fork_move(by, kind, call))
+        Ok(self.start_migration_task(by, kind, call))
     }
 
-    /// The worker, as the API and HA start it.
-    pub(super) fn fork_move(&mut self, by: Actor, kind: &'static str, call: &MigrateCall) -> Upid {
-        let busy = self.moving(call.guest).is_some();
-        let stage = if busy || self.replicates(call.guest) {
-            Stage::LockWait { until: self.later(LOCK_WAIT_SECS) }
+    /// Starts the migration task, for both the API and HA.
+    pub(super) fn start_migration_task(&mut self, by: SimActor, kind: &'static str, call: &SimMigrateCall) -> Upid {
+        let busy = self.running_migration(call.guest).is_some();
+        let stage = if busy || self.is_replicating(call.guest) {
+            SimMigrationStage::LockWait { until: self.secs_from_now(LOCK_WAIT_SECS) }
         } else {
-            Stage::Prepare { until: self.later(PREPARE_SECS), patience: self.later(12) }
+            SimMigrationStage::Prepare {
+                until: self.secs_from_now(PREPARE_SECS),
+                connect_deadline: self.secs_from_now(12),
+            }
         };
-        let mishap = self.ill_moves.get_mut(&call.guest).filter(|_| !busy).and_then(|q| q.pop_front());
-        let found = if mishap.is_none() { self.will_fail(by, call) } else { None };
-        let (line, mishap) = found.map_or((None, mishap), |(line, how)| (line, Some(how)));
-        let work = Work::Moving(Box::new(Moving {
+        let fault = self.migration_faults.get_mut(&call.guest).filter(|_| !busy).and_then(|q| q.pop_front());
+        let found = if fault.is_none() { self.predict_failure(by, call) } else { None };
+        let (line, fault) = found.map_or((None, fault), |(line, how)| (line, Some(how)));
+        let work = SimTaskWork::Migration(Box::new(SimMigration {
             call: call.clone(),
             stage,
             left: 0,
@@ -100,90 +110,93 @@ impl World {
             disks: 0,
             sent: 0,
             copy_since: None,
-            was_running: self.guests.get(&call.guest).is_some_and(|g| g.run == Run::Running),
+            was_running: self.guests.get(&call.guest).is_some_and(|g| g.run == SimRunState::Running),
             locked: false,
-            ill: mishap,
+            fault,
         }));
-        let upid = self.fork(by, &call.node, kind, Some(call.guest), work);
+        let upid = self.start_task(by, &call.node, kind, Some(call.guest), work);
         if let Some(line) = line {
-            self.log_move(self.tasks.len() - 1, self.now, &line);
+            self.log_timestamped(self.tasks.len() - 1, self.now, &line);
         }
         upid
     }
 
-    pub(super) fn replicates(&self, guest: GuestId) -> bool {
+    pub(super) fn is_replicating(&self, guest: GuestId) -> bool {
         self.guests.get(&guest).and_then(|g| g.replicating_until).is_some_and(|until| self.now < until)
     }
 
-    /// A replication run holds the lock that a migration needs.
-    pub fn human_replicates(&mut self, guest: GuestId, secs: u64) {
-        let until = self.later(secs);
+    /// Starts a replication run, which holds the guest's migration lock for `secs` seconds.
+    pub fn human_starts_replication(&mut self, guest: GuestId, secs: u64) {
+        let until = self.secs_from_now(secs);
         if let Some(g) = self.guests.get_mut(&guest) {
             g.replicating_until = Some(until);
         }
     }
 
-    /// The worker that moves this guest now.
-    pub fn moving(&self, guest: GuestId) -> Option<&super::Task> {
-        self.tasks.iter().find(|t| t.runs() && t.guest == Some(guest) && matches!(t.work, Work::Moving(_)))
+    /// Returns the running migration task of this guest, if any.
+    pub fn running_migration(&self, guest: GuestId) -> Option<&super::SimTask> {
+        self.tasks
+            .iter()
+            .find(|t| t.is_running() && t.guest == Some(guest) && matches!(t.work, SimTaskWork::Migration(_)))
     }
 
-    /// `DELETE /nodes/N/tasks/UPID`: blocks until the worker has ended, up to 4 s. An ended task: null.
+    /// Simulates `DELETE /nodes/N/tasks/UPID`. The task ends within 4 s, and one that has already ended is left as it
+    /// is.
     ///
     /// # Errors
-    /// As the API.
+    /// The node cannot be reached, or there is no such task.
     pub fn cancel_task(
         &mut self,
-        by: Actor,
+        by: SimActor,
         via: &NodeName,
         node: &NodeName,
         upid: &Upid,
-    ) -> Result<(), Refusal> {
-        self.task(via, node, upid)?;
-        self.forbid_killed_by(by, "cancelling a task");
-        self.note_effect(by, "cancel_task", upid);
-        let Some(at) = self.tasks.iter().position(|t| &t.upid == upid && t.runs()) else { return Ok(()) };
-        let secs = 1 + self.chance.below(4);
-        let until = self.later(secs);
+    ) -> Result<(), SimRefusal> {
+        self.find_task(via, node, upid)?;
+        self.check_kill_switch_for(by, "cancelling a task");
+        self.record_effect(by, "cancel_task", upid);
+        let Some(at) = self.tasks.iter().position(|t| &t.upid == upid && t.is_running()) else { return Ok(()) };
+        let secs = 1 + self.rng.next_below(4);
+        let until = self.secs_from_now(secs);
         match &mut self.tasks[at].work {
-            Work::Moving(moving) => moving.stage = Stage::Cancelled { until },
-            Work::Waiting { until: end, status, then } => {
+            SimTaskWork::Migration(moving) => moving.stage = SimMigrationStage::Cancelled { until },
+            SimTaskWork::Waiting { until: end, status, then } => {
                 *end = until;
                 *status = "interrupted by signal".to_owned();
-                *then = Then::Nothing;
+                *then = TaskEndAction::Nothing;
             }
         }
         Ok(())
     }
 
-    /// `GET /nodes/N/{qemu,lxc}/ID/migrate`.
+    /// Simulates `GET /nodes/N/{qemu,lxc}/ID/migrate`.
     ///
     /// # Errors
-    /// 500 where the guest is locked or there is no quorum: a finding, not an outage.
-    pub fn preconditions(
+    /// 500 if the guest is locked or there is no quorum. That describes the cluster's state and is not an API outage.
+    pub fn migration_preconditions(
         &self,
         via: &NodeName,
         node: &NodeName,
         guest: GuestId,
-    ) -> Result<Preconditions, Refusal> {
-        self.proxy(via, node)?;
-        let g = self.guest_at(node, guest, None)?;
+    ) -> Result<SimPreconditions, SimRefusal> {
+        self.proxy_to_node(via, node)?;
+        let g = self.find_guest_on(node, guest, None)?;
         if let Some(lock) = &g.lock {
-            return Err(Refusal::locked(lock));
+            return Err(SimRefusal::guest_locked(lock));
         }
-        if !self.quorate(node) {
-            return Err(Refusal::no_quorum());
+        if !self.has_quorum(node) {
+            return Err(SimRefusal::no_quorum());
         }
-        let mut found = Preconditions { running: g.aboard(), ..Preconditions::default() };
+        let mut found = SimPreconditions { running: g.is_active(), ..SimPreconditions::default() };
         for other in self.nodes.keys().filter(|n| *n != node) {
             let storage = g.storage_on.as_ref().filter(|(_, on)| !on.contains(other));
             let unmapped = self.missing_mappings(g, other);
             if let (Some((storage, _)), GuestKind::Qemu) = (storage, g.kind) {
-                found.not_allowed.push((other.clone(), NotAllowed::Storage(storage.clone())));
+                found.not_allowed.push((other.clone(), SimTargetObstacle::Storage(storage.clone())));
             } else if !unmapped.is_empty() {
-                found.not_allowed.push((other.clone(), NotAllowed::Unmapped(unmapped)));
-            } else if let Some(enemy) = self.ha.enemy_on(guest, other) {
-                found.not_allowed.push((other.clone(), NotAllowed::Apart(enemy)));
+                found.not_allowed.push((other.clone(), SimTargetObstacle::Unmapped(unmapped)));
+            } else if let Some(conflicting) = self.ha.conflicting_guest_on(guest, other) {
+                found.not_allowed.push((other.clone(), SimTargetObstacle::Apart(conflicting)));
             } else {
                 found.allowed.push(other.clone());
             }
@@ -191,74 +204,75 @@ impl World {
         Ok(found)
     }
 
-    /// Starts a stopped guest, or resumes one that a broken migration left. What is wrong shows only in the task.
+    /// Starts a stopped guest, or resumes one that a failed migration left frozen. A failed start appears only in the
+    /// task.
     ///
     /// # Errors
-    /// As the API.
+    /// The node cannot be reached, the guest is not on it, or a privilege is missing.
     pub fn start_guest(
         &mut self,
-        by: Actor,
+        by: SimActor,
         via: &NodeName,
         node: &NodeName,
         guest: GuestId,
-    ) -> Result<Upid, Refusal> {
-        self.proxy(via, node)?;
-        self.allow(by, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
-        let g = self.guest_at(node, guest, None)?.clone();
-        self.forbid_killed_by(by, "starting a guest");
-        self.note_effect(by, "start", guest);
-        // HA calls a frozen guest started; it is resumed past HA.
-        if self.ha.manages(guest) && !matches!(g.run, Run::Postmigrate | Run::Paused) {
-            self.ha.ask_state(guest, "started", self.now);
-            let errand = Errand { kind: "hastart", secs: 2, status: "OK", then: Then::Nothing };
-            return Ok(self.run(by, node, Some(guest), errand));
+    ) -> Result<Upid, SimRefusal> {
+        self.proxy_to_node(via, node)?;
+        self.require_privilege(by, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
+        let g = self.find_guest_on(node, guest, None)?.clone();
+        self.check_kill_switch_for(by, "starting a guest");
+        self.record_effect(by, "start", guest);
+        // HA regards a frozen guest as started, so it is resumed directly and not through HA.
+        if self.ha.is_managed(guest) && !matches!(g.run, SimRunState::Postmigrate | SimRunState::Paused) {
+            self.ha.request_state(guest, "started", self.now);
+            let short_task = TimedTask { kind: "hastart", secs: 2, status: "OK", then: TaskEndAction::Nothing };
+            return Ok(self.start_timed_task(by, node, Some(guest), short_task));
         }
         let kind = if g.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
-        let wrong = match (&g.lock, g.run, g.template) {
+        let failure = match (&g.lock, g.run, g.template) {
             (Some(lock), ..) => Some(format!("VM is locked ({lock})")),
-            (_, Run::Running, _) => Some(format!("VM {guest} already running")),
+            (_, SimRunState::Running, _) => Some(format!("VM {guest} already running")),
             (.., true) => Some("you can't start a vm if it's a template".to_owned()),
-            (_, Run::Stopped, _) => self.start_refusal(guest, node),
+            (_, SimRunState::Stopped, _) => self.start_refusal(guest, node),
             _ => None,
         };
-        let errand = match &wrong {
-            Some(text) => Errand { kind, secs: 1, status: text, then: Then::Nothing },
-            None => Errand { kind, secs: 2, status: "OK", then: Then::Start },
+        let short_task = match &failure {
+            Some(text) => TimedTask { kind, secs: 1, status: text, then: TaskEndAction::Nothing },
+            None => TimedTask { kind, secs: 2, status: "OK", then: TaskEndAction::Start },
         };
-        Ok(self.run(by, node, Some(guest), errand))
+        Ok(self.start_timed_task(by, node, Some(guest), short_task))
     }
 
-    /// Asks a running guest to shut down, never by force. One that does not listen makes the task fail after 180 s.
+    /// Asks a running guest to shut down, never by force. If the guest ignores that, the task fails after 180 s.
     ///
     /// # Errors
-    /// As the API.
+    /// The node cannot be reached, the guest is not on it, or a privilege is missing.
     pub fn shut_down_guest(
         &mut self,
-        by: Actor,
+        by: SimActor,
         via: &NodeName,
         node: &NodeName,
         guest: GuestId,
-    ) -> Result<Upid, Refusal> {
-        self.proxy(via, node)?;
-        self.allow(by, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
-        let g = self.guest_at(node, guest, None)?.clone();
-        self.forbid_shutdown(by, guest);
-        self.note_effect(by, "shutdown", guest);
-        if self.ha.manages(guest) {
-            self.ha.ask_state(guest, "stopped", self.now);
-            let errand = Errand { kind: "hastop", secs: 2, status: "OK", then: Then::Nothing };
-            return Ok(self.run(by, node, Some(guest), errand));
+    ) -> Result<Upid, SimRefusal> {
+        self.proxy_to_node(via, node)?;
+        self.require_privilege(by, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
+        let g = self.find_guest_on(node, guest, None)?.clone();
+        self.check_shutdown_safety(by, guest);
+        self.record_effect(by, "shutdown", guest);
+        if self.ha.is_managed(guest) {
+            self.ha.request_state(guest, "stopped", self.now);
+            let short_task = TimedTask { kind: "hastop", secs: 2, status: "OK", then: TaskEndAction::Nothing };
+            return Ok(self.start_timed_task(by, node, Some(guest), short_task));
         }
         let kind = if g.kind == GuestKind::Qemu { "qmshutdown" } else { "vzshutdown" };
         let locked = g.lock.as_ref().map(|lock| format!("VM is locked ({lock})"));
-        let errand = match (&locked, g.deaf) {
-            (Some(text), _) => Errand { kind, secs: 1, status: text, then: Then::Nothing },
+        let short_task = match (&locked, g.ignores_shutdown) {
+            (Some(text), _) => TimedTask { kind, secs: 1, status: text, then: TaskEndAction::Nothing },
             (None, true) => {
                 let status = "VM quit/powerdown failed - got timeout";
-                Errand { kind, secs: 180, status, then: Then::Nothing }
+                TimedTask { kind, secs: 180, status, then: TaskEndAction::Nothing }
             }
-            (None, false) => Errand { kind, secs: 6, status: "OK", then: Then::Stop },
+            (None, false) => TimedTask { kind, secs: 6, status: "OK", then: TaskEndAction::Stop },
         };
-        Ok(self.run(by, node, Some(guest), errand))
+        Ok(self.start_timed_task(by, node, Some(guest), short_task))
     }
 }

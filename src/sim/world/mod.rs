@@ -1,4 +1,4 @@
-//! The world: what is true. The ports show it the way the real systems do, late and in parts.
+//! The true state of the simulated cluster. The ports expose it as the real systems do: late and incomplete.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,204 +6,212 @@ pub mod alarms;
 pub mod audit;
 pub mod backups;
 pub mod build;
-pub mod chance;
 mod disk;
 pub mod effects;
 pub mod guest;
 pub mod hardware;
 pub mod identity;
 mod immovable;
-mod leave_checks;
 mod memory;
 pub mod migrate;
-mod move_ends;
-mod move_log;
+mod migration_end;
+mod migration_log;
 pub mod moving;
 pub mod node;
 pub mod refusal;
 mod requirements;
 pub mod rights;
+pub mod rng;
+mod source_checks;
 mod start_checks;
 pub mod task;
 
-pub mod board;
 pub mod ceph;
+pub mod failure_injection;
 pub mod ha;
 pub mod helper;
 pub mod machine;
+pub mod member_view;
 mod members;
-pub mod mishaps;
-pub mod rows;
 pub mod safety;
 pub mod sensor;
 pub mod served_storage;
 pub mod software;
+pub mod tickets;
 pub mod volumes;
 pub mod word;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-pub use alarms::{Alertmanager, SetSilence};
-pub use audit::{Expect, audit};
-pub use backups::Backups;
-pub use board::Board;
-pub use build::{Builder, GIB};
-pub use ceph::Ceph;
-pub use chance::Chance;
-pub use effects::{Actor, Effect};
-pub use guest::{Guest, Run};
-pub use ha::Ha;
+pub use alarms::{SimAlertmanager, SimSilence};
+pub use audit::{AuditExpectations, audit_final_state};
+pub use backups::SimBackups;
+pub use build::{GIB, SimClusterBuilder};
+pub use ceph::SimCeph;
+pub use effects::{SimActor, SimEffect};
+pub use failure_injection::{FailureInjection, InjectedFailure, PortCall};
+pub use guest::{SimGuest, SimRunState};
+pub use ha::SimHaManager;
 use jiff::SignedDuration;
-pub use machine::{Bmc, Machine};
-pub use migrate::MigrateCall;
-pub use mishaps::{Call, Mishap, Mishaps};
-pub use moving::IllMove;
-pub use node::{Cut, Node, NodeState};
+pub use machine::{SimBmc, SimMachine};
+pub use migrate::SimMigrateCall;
+pub use moving::MigrationFault;
+pub use node::{PartitionKind, SimNode, SimNodeState};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::notice::NoticeId;
-use pitlane_model::observed::Power;
+use pitlane_model::observed::PowerState;
 use pitlane_model::time::Time;
-pub use refusal::Refusal;
-use rights::Rights;
-pub use safety::Safety;
-pub use sensor::Sensor;
-pub use task::{Task, TaskState};
+pub use refusal::SimRefusal;
+use rights::SimPrivileges;
+pub use rng::SeededRng;
+pub use safety::SafetyMonitor;
+pub use sensor::SimSensorState;
+pub use task::{SimTask, SimTaskState};
+pub use tickets::SimTicketSystem;
 
-/// One cluster. Fields are public to be read; to change something, use the methods: those know who did it, keep
-/// the time of it, and enforce [`safety`].
+/// A simulated cluster. Its fields are public for reading. Change it through the methods, which record who did what and
+/// when, and enforce [`safety`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct World {
+pub struct SimCluster {
     pub now: Time,
-    /// Seconds that pitlane's own clock is ahead of the world's.
+    /// How many seconds pitlane's clock is ahead of simulated time.
     #[serde(default)]
     pub our_clock: i64,
-    /// The same for the clock of pitlane's machine, which a service corrects.
+    /// How many seconds the system clock of pitlane's host, which a time service corrects, is ahead of simulated time.
     #[serde(default)]
     pub machine_clock: i64,
-    /// Seconds for which the steady clock of pitlane's machine has stood.
+    /// How many seconds the monotonic clock of pitlane's host has been suspended.
     #[serde(default)]
     pub machine_suspended: u64,
-    pub chance: Chance,
-    pub nodes: BTreeMap<NodeName, Node>,
-    /// Votes of a quorum device; 0 without one.
+    #[serde(rename = "chance")]
+    pub rng: SeededRng,
+    pub nodes: BTreeMap<NodeName, SimNode>,
+    /// The votes of the quorum device, or 0 if there is none.
     pub qdevice: u32,
-    /// It is not connected: its votes are expected, and it gives none.
+    /// The quorum device is disconnected: its votes are expected but not cast.
     #[serde(default)]
     pub qdevice_away: bool,
-    /// What root has set with `pvecm expected`, until every member is back.
+    /// The value that root set with `pvecm expected`. It applies until every member is back.
     #[serde(default)]
     pub expected_votes: Option<u32>,
     #[serde(default)]
-    pub served: served_storage::ServedStorages,
-    pub guests: BTreeMap<GuestId, Guest>,
-    /// Their files were renamed by a person: they are no guests, and their backups are still there.
+    pub served: served_storage::SimServedStorages,
+    pub guests: BTreeMap<GuestId, SimGuest>,
+    /// Guests whose configuration files a person has renamed. Proxmox does not list them, but their backups still
+    /// exist.
     #[serde(default)]
-    pub parked: BTreeMap<GuestId, Guest>,
+    pub parked: BTreeMap<GuestId, SimGuest>,
     /// Resource mappings, by name.
     #[serde(default)]
-    pub mappings: BTreeMap<String, hardware::Mapping>,
-    /// Oldest first.
-    pub tasks: Vec<Task>,
-    pub ha: Ha,
-    pub ceph: Option<Ceph>,
+    pub mappings: BTreeMap<String, hardware::SimResourceMapping>,
+    /// All Proxmox tasks, oldest first.
+    pub tasks: Vec<SimTask>,
+    pub ha: SimHaManager,
+    pub ceph: Option<SimCeph>,
     #[serde(with = "pitlane_model::observed::pairs")]
-    pub sensors: BTreeMap<FaultKey, Sensor>,
-    /// One, or a pair; none in a world whose Alertmanager is not asked.
+    pub sensors: BTreeMap<FaultKey, SimSensorState>,
+    /// One Alertmanager or an HA pair. Empty if pitlane does not poll Alertmanager.
     #[serde(default)]
-    pub alertmanagers: Vec<Alertmanager>,
-    /// Gossiped, so all living members know the same. Ended ones stay listed.
+    pub alertmanagers: Vec<SimAlertmanager>,
+    /// The silences, which all running Alertmanagers share by gossip. Expired ones stay listed.
     #[serde(default)]
-    pub silences: BTreeMap<String, SetSilence>,
-    /// What each node's machine is made of.
+    pub silences: BTreeMap<String, SimSilence>,
+    /// The hardware of each node.
     #[serde(default)]
-    pub machines: BTreeMap<NodeName, Machine>,
-    pub board: Board,
+    pub machines: BTreeMap<NodeName, SimMachine>,
+    pub board: SimTicketSystem,
     /// Backups and replication.
     #[serde(default)]
-    pub backups: Backups,
-    /// What reached people: notice → how often. More than once: a channel has received one id again.
-    #[serde(default)]
-    pub heard: BTreeMap<NoticeId, u32>,
-    /// Guests that the cluster's list leaves out although their nodes know them: half an answer, and it looks like a whole one.
+    pub backups: SimBackups,
+    /// How often each notice was delivered. A count above 1 means that a channel received the same id again.
+    #[serde(rename = "heard", default)]
+    pub delivered_notices: BTreeMap<NoticeId, u32>,
+    /// Guests that the cluster's resource list omits although their nodes know them. Such a partial list looks
+    /// complete.
     #[serde(default)]
     pub unlisted: BTreeSet<GuestId>,
-    /// Members that have the root helper installed; `hand` in files of the first release.
+    /// The members on which the root helper is installed. Files from the first release call this field `hand`.
     #[serde(alias = "hand")]
     pub helper: BTreeSet<NodeName>,
-    /// Nodes that the helpers keep in maintenance, and hosts with noout, at a time.
+    /// How many nodes the helper allows in maintenance, and how many hosts with noout, at a time.
     #[serde(default)]
     pub helper_max: u32,
-    /// What pitlane's token may do.
-    pub token: Rights,
-    pub mishaps: Mishaps,
-    pub safety: Safety,
-    /// Nothing at all may be done by pitlane while this is pulled.
+    /// The privileges of pitlane's API token.
+    pub token: SimPrivileges,
+    #[serde(rename = "mishaps")]
+    pub injected_failures: FailureInjection,
+    pub safety: SafetyMonitor,
+    /// While this is set, any action by pitlane except a notice is a safety violation.
     pub kill_switch: bool,
-    /// All effects, oldest first.
-    pub effects: Vec<Effect>,
-    /// Where each guest was, and how, when the world was made.
-    pub origin: BTreeMap<GuestId, (NodeName, Power)>,
-    /// What one SSH stream carries at most, bytes per second, whatever the network can: encryption on one core.
+    /// Every change that was made to the cluster, oldest first.
+    pub effects: Vec<SimEffect>,
+    /// The node and power state of each guest when the cluster was built.
+    pub origin: BTreeMap<GuestId, (NodeName, PowerState)>,
+    /// The most that one SSH stream carries, in bytes per second. Encryption on one core limits it, however fast the
+    /// network is.
     pub stream_max: u64,
-    /// Guest → how its next migrations go wrong.
-    pub(crate) ill_moves: BTreeMap<GuestId, VecDeque<IllMove>>,
-    /// What members that are cut off still believe.
-    pub(crate) stale: BTreeMap<NodeName, rows::Stale>,
-    /// When something last changed. Long after it nothing is under way, and time may leap.
-    pub(crate) stirred: Time,
+    /// For each guest, the failures injected into its next migrations.
+    #[serde(rename = "ill_moves")]
+    pub(crate) migration_faults: BTreeMap<GuestId, VecDeque<MigrationFault>>,
+    /// The outdated view of the cluster that each disconnected member still has.
+    pub(crate) stale: BTreeMap<NodeName, member_view::StaleClusterFiles>,
+    /// When the state last changed. Long after that nothing is in progress, and simulated time may skip ahead.
+    #[serde(rename = "stirred")]
+    pub(crate) last_change: Time,
 }
 
-/// Longer than every delay in the world that has no timer of its own: recovery after a node's death takes 138 s,
-/// old rows of dead guests stay 300 s.
+/// How long after the last change time may skip ahead. This exceeds every delay that has no timer of its own: HA
+/// recovery after a node's death takes 138 s, and stale rows of its guests stay for 300 s.
 const QUIET_AFTER: SignedDuration = SignedDuration::from_secs(310);
 const TICK: SignedDuration = SignedDuration::from_secs(1);
 
-impl World {
-    /// Lets time pass, second by second while something is under way. Going back is ignored.
-    pub fn advance(&mut self, to: Time) {
+impl SimCluster {
+    /// Advances simulated time to `to`, second by second while something is in progress. A time in the past is ignored.
+    pub fn advance_to(&mut self, to: Time) {
         while self.now < to {
-            self.now = self.next_moment().min(to);
-            self.tick();
+            self.now = self.next_tick_time().min(to);
+            self.tick_all();
         }
     }
 
-    /// [`World::advance`] by whole seconds.
+    /// Advances simulated time by `secs` seconds.
     pub fn advance_secs(&mut self, secs: u64) {
-        self.advance(self.later(secs));
+        self.advance_to(self.secs_from_now(secs));
     }
 
-    /// What pitlane's own clock shows.
-    pub fn ours(&self) -> Time {
-        self.by_our_clock(self.now)
+    /// Returns the current time on pitlane's clock.
+    pub fn pitlane_now(&self) -> Time {
+        self.to_pitlane_clock(self.now)
     }
 
-    /// An instant of the world, as adapters tell it: by pitlane's clock.
-    pub fn by_our_clock(&self, at: Time) -> Time {
+    /// Converts a simulated time to pitlane's clock, as the adapters report it.
+    pub fn to_pitlane_clock(&self, at: Time) -> Time {
         at.saturating_add(SignedDuration::from_secs(self.our_clock)).unwrap_or(Time::MAX)
     }
 
-    /// So many seconds from now.
-    pub fn later(&self, secs: u64) -> Time {
-        pitlane_model::time::after(self.now, std::time::Duration::from_secs(secs))
+    /// Returns the simulated time `secs` seconds from now.
+    pub fn secs_from_now(&self, secs: u64) -> Time {
+        pitlane_model::time::time_after(self.now, std::time::Duration::from_secs(secs))
     }
 
-    /// Something changed: watch every second for a while.
-    pub(crate) fn stir(&mut self) {
-        self.stirred = self.now;
+    /// Records that the state changed, so that time advances second by second for a while.
+    pub(crate) fn mark_changed(&mut self) {
+        self.last_change = self.now;
     }
 
-    fn next_moment(&self) -> Time {
+    fn next_tick_time(&self) -> Time {
         let next = self.now + TICK;
-        let quiet = self.now.duration_since(self.stirred) > QUIET_AFTER && !self.tasks.iter().any(Task::runs);
+        let quiet =
+            self.now.duration_since(self.last_change) > QUIET_AFTER && !self.tasks.iter().any(SimTask::is_running);
         if !quiet {
             return next;
         }
-        // Only Ceph has longer timers (ten minutes until an OSD is out).
-        self.ceph.as_ref().and_then(Ceph::next_timer).unwrap_or(Time::MAX).max(next)
+        // Only Ceph has longer timers, such as the ten minutes until a down OSD is marked out.
+        self.ceph.as_ref().and_then(SimCeph::next_auto_out).unwrap_or(Time::MAX).max(next)
     }
 
-    fn tick(&mut self) {
+    fn tick_all(&mut self) {
         self.tick_software();
         self.tick_nodes();
         self.tick_tasks();

@@ -1,125 +1,130 @@
-//! A migration on its way: phases, shared network, and the ways in which it ends badly.
+//! A migration in progress: its stages, the sharing of network bandwidth, and its failures.
 //!
-//! Exit `migration aborted`: it failed before anything was taken. `migration problems`: it failed later, and the guest
-//! may be on either side. A worker that was killed says nothing and leaves its lock.
+//! The exit status `migration aborted` means that it failed before anything was changed. `migration problems` means
+//! that it failed later, and the guest may be on either node. A task that was killed reports nothing and leaves its
+//! lock.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
-use pitlane_model::time::{Time, age};
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
-use super::migrate::MigrateCall;
-use super::task::Work;
-use super::{NodeState, Run, World};
+use super::migrate::SimMigrateCall;
+use super::task::SimTaskWork;
+use super::{SimCluster, SimNodeState, SimRunState};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Moving {
-    pub call: MigrateCall,
-    pub stage: Stage,
+pub(crate) struct SimMigration {
+    pub call: SimMigrateCall,
+    pub stage: SimMigrationStage,
     /// Bytes still to send.
     pub left: u64,
-    /// Until when `left` is right.
+    /// When `left` was last updated.
     pub stepped: Time,
-    /// Bytes of memory, the last of what there is to send; of disks, the first of it.
+    /// The bytes of memory to send. They are sent last, after the bytes in `disks`.
     pub memory: u64,
     pub disks: u64,
-    /// Bytes of memory that went over the wire, what was rewritten meanwhile again and again.
+    /// The bytes of memory sent so far, including dirty pages that were sent again.
     pub sent: u64,
     /// When the copying began.
     pub copy_since: Option<Time>,
     pub was_running: bool,
-    /// The lock on the guest is this worker's.
+    /// Whether this task holds the lock on the guest.
     pub locked: bool,
-    pub ill: Option<IllMove>,
+    #[serde(rename = "ill")]
+    pub fault: Option<MigrationFault>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Stage {
+pub(crate) enum SimMigrationStage {
     /// Another migration of the guest holds the lock.
     LockWait {
         until: Time,
     },
-    /// Checks, SSH to the target, the incoming side's start.
+    /// The task runs its checks, connects to the target by SSH, and starts the incoming side.
     Prepare {
         until: Time,
-        patience: Time,
+        #[serde(rename = "patience")]
+        connect_deadline: Time,
     },
-    /// A container goes down.
+    /// A container is being shut down.
     ShutDown {
         until: Time,
     },
     Copy,
-    /// The configuration file moves: the point of no return.
+    /// The configuration file is moved to the target. This is the point of no return.
     Commit {
         until: Time,
     },
-    /// A container starts again.
+    /// A container is being started on the target.
     Start {
         until: Time,
     },
-    /// The task was cancelled: it tidies up.
+    /// The task was cancelled and is cleaning up.
     Cancelled {
         until: Time,
     },
 }
 
-/// How a guest's next migration goes wrong.
+/// A way in which a migration fails.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum IllMove {
-    /// Before anything was taken; the words are in the log, the exit is `migration aborted`.
+pub enum MigrationFault {
+    /// Fails before anything was changed. The text goes to the log, and the exit status is `migration aborted`.
     Aborted(String),
-    /// `migration problems`: still on the source, running, no lock.
+    /// Ends with `migration problems`; the guest still runs on the source, unlocked.
     ProblemsAtSource,
-    /// `migration problems`: on the source, stopped in `postmigrate`, locked.
+    /// Ends with `migration problems`; the guest is frozen in `postmigrate` on the source, and locked.
     StuckAtSource,
-    /// `migration problems`: on the target, stopped, unlocked. For containers: the last start failed.
+    /// Ends with `migration problems`; the guest is stopped on the target, unlocked. For a container, the final start
+    /// failed.
     StoppedAtTarget,
-    /// `migration problems`: on the target, unlocked, and QEMU does not go on.
+    /// Ends with `migration problems`; the guest is on the target and unlocked, but QEMU stays paused.
     PausedAtTarget,
-    /// The worker dies in the middle: `unexpected status`, `lock: migrate`.
+    /// The task is killed while it copies. It ends with `unexpected status` and leaves `lock: migrate`.
     Killed,
 }
 
-/// Share of its rate that a migration still gains while the guest is slowed down (auto-converge is always on).
-const THROTTLED_GAIN: u64 = 5;
-/// Checks, SSH to the target, the incoming side's start: so long until the first byte, and so long from the last one until
-/// the task ends. Measured on a genuine 9.2.11.
+/// While the guest is throttled, a migration still progresses at its rate divided by this. Auto-converge is always on.
+const THROTTLED_RATE_DIVISOR: u64 = 5;
+/// The time from the task's start to the first byte, and (below) from the last byte to its end. Both were measured on a
+/// real 9.2.11 cluster.
 pub(super) const PREPARE_SECS: u64 = 4;
 const COMMIT_SECS: u64 = 3;
 /// A lost connection is noticed by TCP only after a quarter of an hour.
 const CONNECTION_LOST_SECS: u64 = 900;
 
-impl World {
-    /// The guest's next migrations (in this order) go wrong.
-    pub fn spoil_move(&mut self, guest: GuestId, how: IllMove) {
-        self.ill_moves.entry(guest).or_default().push_back(how);
+impl SimCluster {
+    /// Makes the guest's next migration fail. Repeated calls apply to the following migrations, in order.
+    pub fn inject_migration_fault(&mut self, guest: GuestId, how: MigrationFault) {
+        self.migration_faults.entry(guest).or_default().push_back(how);
     }
 
-    pub(super) fn tick_moves(&mut self) {
-        let rates = self.rates();
+    pub(super) fn tick_migrations(&mut self) {
+        let rates = self.migration_rates();
         for at in 0..self.tasks.len() {
             let task = &self.tasks[at];
-            let alive = self.nodes.get(&task.node).is_some_and(|n| n.powered());
-            if task.runs() && alive && matches!(task.work, Work::Moving(_)) {
-                self.step_move(at, rates.get(&at).copied().unwrap_or(0));
+            let alive = self.nodes.get(&task.node).is_some_and(|n| n.is_powered());
+            if task.is_running() && alive && matches!(task.work, SimTaskWork::Migration(_)) {
+                self.step_migration(at, rates.get(&at).copied().unwrap_or(0));
             }
         }
     }
 
-    /// Fair shares: each copy gets its part of the source's way out and of the target's way in.
-    fn rates(&self) -> BTreeMap<usize, u64> {
-        let copies: Vec<(usize, &MigrateCall)> = self
+    /// Returns the bytes per second of each copying task, by task index. Tasks share the source's outgoing and the
+    /// target's incoming bandwidth equally.
+    fn migration_rates(&self) -> BTreeMap<usize, u64> {
+        let copies: Vec<(usize, &SimMigrateCall)> = self
             .tasks
             .iter()
             .enumerate()
-            .filter(|(_, task)| task.runs())
+            .filter(|(_, task)| task.is_running())
             .filter_map(|(at, task)| match &task.work {
-                Work::Moving(m) if m.stage == Stage::Copy => Some((at, &m.call)),
+                SimTaskWork::Migration(m) if m.stage == SimMigrationStage::Copy => Some((at, &m.call)),
                 _ => None,
             })
-            .filter(|(_, call)| self.linked(&call.node, &call.target))
+            .filter(|(_, call)| self.is_linked(&call.node, &call.target))
             .collect();
         let nic = |node: &NodeName| self.nodes.get(node).map_or(0, |n| n.nic);
         copies
@@ -132,96 +137,101 @@ impl World {
             .collect()
     }
 
-    fn step_move(&mut self, at: usize, rate: u64) {
-        let Work::Moving(moving) = &self.tasks[at].work else { return };
+    fn step_migration(&mut self, at: usize, rate: u64) {
+        let SimTaskWork::Migration(moving) = &self.tasks[at].work else { return };
         let moving = moving.clone();
         let id = moving.call.guest;
         match moving.stage {
-            Stage::LockWait { .. } if self.moving_elsewhere(at, id).is_none() && !self.replicates(id) => {
-                let (until, patience) = (self.later(PREPARE_SECS), self.later(12));
-                self.log_waited(at);
-                self.stage(at, Stage::Prepare { until, patience });
+            SimMigrationStage::LockWait { .. }
+                if self.other_migration_task(at, id).is_none() && !self.is_replicating(id) =>
+            {
+                let (until, connect_deadline) = (self.secs_from_now(PREPARE_SECS), self.secs_from_now(12));
+                self.log_lock_wait(at);
+                self.set_migration_stage(at, SimMigrationStage::Prepare { until, connect_deadline });
             }
-            Stage::LockWait { until } if until <= self.now => {
-                self.end_task(
-                    at,
-                    &format!("can't lock file '/var/lock/pve-manager/pve-migrate-{id}' - got timeout"),
-                );
+            SimMigrationStage::LockWait { until } if until <= self.now => {
+                self.end_task(at, &format!("can't lock file '/var/lock/pve-manager/pve-migrate-{id}' - got timeout"));
             }
-            Stage::Prepare { until, patience } => self.prepare(at, &moving, until, patience),
-            Stage::ShutDown { until } if until <= self.now => {
-                self.set_run(id, Run::Stopped);
-                match &moving.ill {
-                    Some(IllMove::Aborted(why)) => self.abort(at, why),
+            SimMigrationStage::Prepare { until, connect_deadline } => {
+                self.step_prepare(at, &moving, until, connect_deadline)
+            }
+            SimMigrationStage::ShutDown { until } if until <= self.now => {
+                self.set_run_state(id, SimRunState::Stopped);
+                match &moving.fault {
+                    Some(MigrationFault::Aborted(why)) => self.abort_migration(at, why),
                     _ => self.begin_copy(at, &moving),
                 }
             }
-            Stage::Copy => self.copy(at, &moving, rate),
-            Stage::Commit { until } if until <= self.now => self.commit(at, &moving),
-            Stage::Start { until } if until <= self.now && self.cannot_start(id).is_some() => {
-                self.left_stopped(at, &moving);
+            SimMigrationStage::Copy => self.step_copy(at, &moving, rate),
+            SimMigrationStage::Commit { until } if until <= self.now => self.commit_migration(at, &moving),
+            SimMigrationStage::Start { until } if until <= self.now && self.start_error(id).is_some() => {
+                self.fail_at_target_start(at, &moving);
             }
-            Stage::Start { until } if until <= self.now => {
-                self.set_run(id, Run::Running);
+            SimMigrationStage::Start { until } if until <= self.now => {
+                self.set_run_state(id, SimRunState::Running);
                 self.set_lock(id, None);
                 self.end_task(at, "OK");
             }
-            Stage::Cancelled { until } if until <= self.now => {
-                self.abandon_move(at);
+            SimMigrationStage::Cancelled { until } if until <= self.now => {
+                self.roll_back_migration(at);
                 self.end_task(at, "migration problems");
             }
             _ => {}
         }
     }
 
-    /// Another worker that moves the same guest.
-    fn moving_elsewhere(&self, at: usize, guest: GuestId) -> Option<usize> {
+    /// Returns the index of another running task that migrates the same guest.
+    fn other_migration_task(&self, at: usize, guest: GuestId) -> Option<usize> {
         (0..self.tasks.len()).find(|other| {
             let task = &self.tasks[*other];
-            *other != at && task.runs() && task.guest == Some(guest) && matches!(task.work, Work::Moving(_))
+            *other != at
+                && task.is_running()
+                && task.guest == Some(guest)
+                && matches!(task.work, SimTaskWork::Migration(_))
         })
     }
 
-    pub(super) fn stage(&mut self, at: usize, to: Stage) {
+    pub(super) fn set_migration_stage(&mut self, at: usize, to: SimMigrationStage) {
         let now = self.now;
-        if let Some(Work::Moving(moving)) = self.tasks.get_mut(at).map(|t| &mut t.work) {
+        if let Some(SimTaskWork::Migration(moving)) = self.tasks.get_mut(at).map(|t| &mut t.work) {
             moving.stage = to;
             moving.stepped = now;
         }
     }
 
-    fn abort(&mut self, at: usize, why: &str) {
-        let secs = age(self.now, self.tasks[at].started).as_secs();
+    fn abort_migration(&mut self, at: usize, why: &str) {
+        let secs = age_at(self.now, self.tasks[at].started).as_secs();
         let took = format!("(duration 00:{:02}:{:02})", secs / 60, secs % 60);
-        self.log_move(at, self.now, &format!("ERROR: migration aborted {took}: {why}"));
-        self.abandon_move(at);
+        self.log_timestamped(at, self.now, &format!("ERROR: migration aborted {took}: {why}"));
+        self.roll_back_migration(at);
         self.end_task(at, "migration aborted");
     }
 
-    /// Checks first, then the lock. A target that does not answer is given up after some seconds.
-    fn prepare(&mut self, at: usize, moving: &Moving, until: Time, patience: Time) {
+    /// Runs the checks and then takes the guest's lock. The migration aborts if the target does not respond within a
+    /// few seconds.
+    fn step_prepare(&mut self, at: usize, moving: &SimMigration, until: Time, connect_deadline: Time) {
         let (id, call) = (moving.call.guest, &moving.call);
-        if let Some(why) = self.cannot_move(moving) {
-            return self.abort(at, &why);
+        if let Some(why) = self.early_migration_error(moving) {
+            return self.abort_migration(at, &why);
         }
-        if let Some(IllMove::Aborted(why)) = &moving.ill
+        if let Some(MigrationFault::Aborted(why)) = &moving.fault
             && !self.stops_before_refusal(moving)
         {
-            return self.abort(at, why);
+            return self.abort_migration(at, why);
         }
-        let target_up = self.linked(&call.node, &call.target)
-            && self.nodes.get(&call.target).is_some_and(|n| n.state == NodeState::Up);
+        let target_up = self.is_linked(&call.node, &call.target)
+            && self.nodes.get(&call.target).is_some_and(|n| n.state == SimNodeState::Up);
         if !target_up {
-            if patience <= self.now {
-                self.abort(at, "Can't connect to destination address using public key");
+            if connect_deadline <= self.now {
+                self.abort_migration(at, "Can't connect to destination address using public key");
             }
             return;
         }
         if !moving.locked {
-            self.log_begin(at, moving);
+            self.log_lock_taken(at, moving);
         }
         self.set_lock(id, Some("migrate"));
-        if let Work::Moving(m) = &mut self.tasks[at].work {
+        if let SimTaskWork::Migration(m) = &mut self.tasks[at].work {
             m.locked = true;
         }
         if until > self.now {
@@ -230,76 +240,76 @@ impl World {
         if let Some(guest) = self.guests.get_mut(&id)
             && guest.leftovers.remove(&call.target)
         {
-            return self.meets_leftover(at, moving);
+            return self.fail_on_leftover(at, moving);
         }
         if call.kind == GuestKind::Lxc && moving.was_running {
-            let deaf = self.guests.get(&id).is_some_and(|g| g.deaf);
-            if deaf {
-                return self.abort(at, "container did not stop");
+            let ignores_shutdown = self.guests.get(&id).is_some_and(|g| g.ignores_shutdown);
+            if ignores_shutdown {
+                return self.abort_migration(at, "container did not stop");
             }
-            let down = self.later(3);
-            return self.stage(at, Stage::ShutDown { until: down });
+            let down = self.secs_from_now(3);
+            return self.set_migration_stage(at, SimMigrationStage::ShutDown { until: down });
         }
         self.begin_copy(at, moving);
     }
 
-    fn begin_copy(&mut self, at: usize, moving: &Moving) {
+    fn begin_copy(&mut self, at: usize, moving: &SimMigration) {
         let Some(guest) = self.guests.get(&moving.call.guest) else { return };
-        let memory = if guest.run == Run::Running { guest.memory_used.max(64 << 20) } else { 0 };
+        let memory = if guest.run == SimRunState::Running { guest.memory_used.max(64 << 20) } else { 0 };
         let disks = self.bytes_to_copy(&moving.call);
-        self.stage(at, Stage::Copy);
+        self.set_migration_stage(at, SimMigrationStage::Copy);
         let now = self.now;
         let mut begun = moving.clone();
         (begun.memory, begun.disks, begun.copy_since) = (memory, disks, Some(now));
-        self.log_copy(at, &begun);
-        if let Work::Moving(m) = &mut self.tasks[at].work {
+        self.log_copy_start(at, &begun);
+        if let SimTaskWork::Migration(m) = &mut self.tasks[at].work {
             (m.left, m.memory, m.disks, m.copy_since) = (memory + disks, memory, disks, Some(now));
         }
     }
 
-    fn copy(&mut self, at: usize, moving: &Moving, rate: u64) {
+    fn step_copy(&mut self, at: usize, moving: &SimMigration, rate: u64) {
         let call = &moving.call;
         let started = self.tasks[at].started;
         let target = self.nodes.get(&call.target);
-        let rebooted = target.is_some_and(|n| n.powered() && n.since > started);
-        let lost = !self.linked(&call.node, &call.target)
-            && age(self.now, moving.stepped).as_secs() > CONNECTION_LOST_SECS;
+        let rebooted = target.is_some_and(|n| n.is_powered() && n.since > started);
+        let lost = !self.is_linked(&call.node, &call.target)
+            && age_at(self.now, moving.stepped).as_secs() > CONNECTION_LOST_SECS;
         if rebooted || lost {
-            self.abandon_move(at);
+            self.roll_back_migration(at);
             return self.end_task(at, "migration problems");
         }
         if rate == 0 {
             return;
         }
-        let running = self.guests.get(&call.guest).is_some_and(|g| g.run == Run::Running);
-        let dirty = self.guests.get(&call.guest).filter(|_| running).map_or(0, |g| g.dirty);
-        let millis = age(self.now, moving.stepped).as_millis() as u64;
-        // Above the guest's own writing it shrinks by itself; below, QEMU slows the guest down until it does.
-        // Disks go first, and once.
+        let running = self.guests.get(&call.guest).is_some_and(|g| g.run == SimRunState::Running);
+        let dirty = self.guests.get(&call.guest).filter(|_| running).map_or(0, |g| g.dirty_rate);
+        let millis = age_at(self.now, moving.stepped).as_millis() as u64;
+        // The remaining memory shrinks by the rate minus the guest's dirty rate. If that is too little, QEMU throttles
+        // the guest. Disks are sent first, and only once.
         let dirty = if moving.left > moving.memory { 0 } else { dirty };
-        let gain = rate.saturating_sub(dirty).max(rate / THROTTLED_GAIN);
+        let gain = rate.saturating_sub(dirty).max(rate / THROTTLED_RATE_DIVISOR);
         let sent = gain.saturating_mul(millis) / 1000;
         let left = moving.left.saturating_sub(sent);
         let now = self.now;
-        // What is rewritten meanwhile is sent again; the last second may be a part of one.
+        // Count the dirty pages that were sent again. The last step may need less than a full second.
         let gained = u128::from(moving.left.min(moving.memory) - left.min(moving.memory));
         let again = gained * u128::from(rate) / u128::from(gain.max(1));
         let over = u64::try_from(again).unwrap_or(u64::MAX).min(rate.saturating_mul(millis) / 1000);
-        let after = Moving { left, stepped: now, sent: moving.sent + over, ..moving.clone() };
-        if let Work::Moving(m) = &mut self.tasks[at].work {
+        let after = SimMigration { left, stepped: now, sent: moving.sent + over, ..moving.clone() };
+        if let SimTaskWork::Migration(m) = &mut self.tasks[at].work {
             **m = after.clone();
         }
-        if moving.ill != Some(IllMove::Killed) && millis > 0 {
+        if moving.fault != Some(MigrationFault::Killed) && millis > 0 {
             self.log_progress(at, &after, moving.left, rate, dirty);
         }
-        if moving.ill == Some(IllMove::Killed) {
+        if moving.fault == Some(MigrationFault::Killed) {
             let upid = self.tasks[at].upid.clone();
-            self.leave_incoming(moving);
+            self.leave_incoming_side(moving);
             return self.kill_worker(&upid);
         }
         if left == 0 {
-            let until = self.later(COMMIT_SECS);
-            self.stage(at, Stage::Commit { until });
+            let until = self.secs_from_now(COMMIT_SECS);
+            self.set_migration_stage(at, SimMigrationStage::Commit { until });
         }
     }
 }

@@ -1,68 +1,70 @@
-//! Members: power, corosync, services, and who sees whom.
+//! Simulated members: their power, corosync membership, services and reachability.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestKind, Machine, Storage};
-use pitlane_model::time::{Time, age};
+use pitlane_model::observed::{GuestKind, NodeCapabilities, StorageStatus};
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
-use super::memory::HostMemory;
-use super::software::System;
-use super::task::{Errand, Then};
-use super::{Actor, Refusal, World};
+use super::memory::SimHostMemory;
+use super::software::SimOperatingSystem;
+use super::task::{TaskEndAction, TimedTask};
+use super::{SimActor, SimCluster, SimRefusal};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Node {
-    pub state: NodeState,
+pub struct SimNode {
+    pub state: SimNodeState,
     /// When `state` began.
     pub since: Time,
-    pub cut: Option<Cut>,
+    pub cut: Option<PartitionKind>,
     pub cut_since: Time,
     pub votes: u32,
-    /// Threads.
+    /// The number of CPU threads.
     pub cores: u32,
-    /// Bytes.
+    /// The total memory in bytes.
     pub memory: u64,
     #[serde(default)]
-    pub host_memory: HostMemory,
-    /// Bytes per second, each way, shared by all migrations of the node.
+    pub host_memory: SimHostMemory,
+    /// The network speed in bytes per second in each direction, shared by all migrations of the node.
     pub nic: u64,
-    /// `9.2.11`.
+    /// The Proxmox VE version, such as `9.2.11`.
     pub version: String,
-    /// Seconds that its clock is ahead of the world's.
+    /// How many seconds the node's clock is ahead of simulated time.
     pub clock_ahead: i64,
     pub address: String,
-    /// Service → runs.
+    /// Whether each service is running.
     pub services: BTreeMap<String, bool>,
-    /// When `pvestatd` stopped: five minutes later rows turn `unknown`.
+    /// When `pvestatd` stopped. Five minutes later the node's rows in the resource list turn `unknown`.
     pub silent_since: Option<Time>,
-    pub storages: BTreeMap<String, Storage>,
-    /// These do not become active at its next boot.
+    pub storages: BTreeMap<String, StorageStatus>,
+    /// The storages that will not become active at the node's next boot.
     #[serde(default)]
     pub storages_lost_at_boot: BTreeSet<String>,
-    /// Storages that failed while the world ran, and when. Others that are inactive have been so for long.
+    /// When each storage failed, if it did so during the simulation. Other inactive storages count as having failed
+    /// long ago.
     #[serde(default)]
     pub storages_failed_at: BTreeMap<String, Time>,
-    /// The chassis is open: a technician works inside.
-    pub technician: bool,
-    /// pveproxy and pvedaemon answer again from then on (after a restart).
+    /// Whether the chassis is open because a technician is working on it.
+    #[serde(rename = "technician")]
+    pub chassis_open: bool,
+    /// The time from which pveproxy and pvedaemon respond again after a restart.
     pub answers_from: Time,
-    /// Its processor.
+    /// The node's processor, supported machine versions and bridges.
     #[serde(default)]
-    pub machine: Machine,
+    pub machine: NodeCapabilities,
     #[serde(default)]
-    pub system: System,
+    pub system: SimOperatingSystem,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum NodeState {
+pub enum SimNodeState {
     Up,
-    /// Was asked to go down: guests stop, then it is off.
+    /// The node is stopping its guests, and is off at `off_at`.
     ShuttingDown {
         off_at: Time,
     },
-    /// `clean`: it left corosync and Ceph in order before.
+    /// The node is off. `clean` says whether it left corosync and Ceph in an orderly way.
     Off {
         clean: bool,
     },
@@ -71,195 +73,196 @@ pub enum NodeState {
     },
 }
 
-/// Cut from the other members. pitlane's own way to it is not affected.
+/// How a node is disconnected from the other members. pitlane can still reach it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Cut {
-    /// All networks between the members: running migrations stall.
+pub enum PartitionKind {
+    /// All networks between the members are down, so running migrations stall.
     Network,
-    /// Corosync's alone: the data path lives, and a migration reaches its commit without quorum.
+    /// Only corosync's network is down. Data still flows, so a migration reaches its commit without quorum.
     Corosync,
 }
 
-/// Rows turn `offline` within about 7 s of a death.
+/// A dead node is listed as `offline` within about this time.
 pub const NOTICED_AFTER_SECS: u64 = 7;
-/// Power-on to corosync membership.
+/// The time from power-on until the node joins corosync.
 pub const BOOT_SECS: u64 = 60;
-/// Usage rows and guests' last states of a silent node live that long.
+/// How long the resource list keeps the usage and guest states of a node that has stopped reporting.
 pub const ROWS_EXPIRE_SECS: u64 = 300;
 /// Services that a healthy member runs.
 pub const SERVICES: [&str; 8] =
     ["corosync", "pve-cluster", "pvestatd", "pveproxy", "pvedaemon", "pve-ha-lrm", "pve-ha-crm", "chrony"];
-/// A restarted pvedaemon is back after that.
+/// How long pvedaemon takes to restart.
 const DAEMON_RESTART_SECS: u64 = 4;
 
-impl Node {
-    /// The machine runs (it may be on its way down).
-    pub fn powered(&self) -> bool {
-        matches!(self.state, NodeState::Up | NodeState::ShuttingDown { .. })
+impl SimNode {
+    /// Returns whether the machine is running, even if it is shutting down.
+    pub fn is_powered(&self) -> bool {
+        matches!(self.state, SimNodeState::Up | SimNodeState::ShuttingDown { .. })
     }
 
-    /// A member of the cluster's main part, in truth.
-    pub fn joined(&self) -> bool {
-        self.powered() && self.cut.is_none() && self.runs("corosync")
+    /// Returns whether the node really is in the cluster's main partition.
+    pub fn is_joined(&self) -> bool {
+        self.is_powered() && self.cut.is_none() && self.is_service_running("corosync")
     }
 
-    pub fn runs(&self, service: &str) -> bool {
-        self.powered() && self.services.get(service).copied().unwrap_or(false)
+    pub fn is_service_running(&self, service: &str) -> bool {
+        self.is_powered() && self.services.get(service).copied().unwrap_or(false)
     }
 
-    /// A storage as `/cluster/resources` shows it. The last report of one that has failed stays there for five minutes.
-    pub fn listed_storage(&self, name: &str, has: Storage, now: Time) -> Storage {
-        let is_recent = |at: &Time| age(now, *at).as_secs() < ROWS_EXPIRE_SECS;
+    /// Returns a storage as `/cluster/resources` shows it. A failed storage keeps its last report there for five
+    /// minutes.
+    pub fn listed_storage(&self, name: &str, has: StorageStatus, now: Time) -> StorageStatus {
+        let is_recent = |at: &Time| age_at(now, *at).as_secs() < ROWS_EXPIRE_SECS;
         let inactive = has.inactive && !self.storages_failed_at.get(name).is_some_and(is_recent);
-        Storage { inactive, free: has.free.filter(|_| !inactive), ..has }
+        StorageStatus { inactive, free: has.free.filter(|_| !inactive), ..has }
     }
 
-    /// It runs Proxmox VE 8, whose API and QEMU are older.
+    /// Returns whether the node runs Proxmox VE 8, whose API and QEMU are older.
     pub fn is_version_8(&self) -> bool {
         self.version.starts_with("8.")
     }
 
-    /// Seconds since boot.
-    pub fn uptime(&self, now: Time) -> u64 {
-        if self.powered() { age(now, self.since).as_secs() } else { 0 }
+    pub fn uptime_secs(&self, now: Time) -> u64 {
+        if self.is_powered() { age_at(now, self.since).as_secs() } else { 0 }
     }
 }
 
-impl World {
-    /// Does this member have quorum, by its own count?
-    pub fn quorate(&self, via: &NodeName) -> bool {
+impl SimCluster {
+    /// Returns whether the member has quorum by its own count of votes.
+    pub fn has_quorum(&self, via: &NodeName) -> bool {
         let total: u32 = self.nodes.values().map(|n| n.votes).sum::<u32>() + self.qdevice;
         let Some(node) = self.nodes.get(via) else { return false };
-        let have = match (node.powered(), node.joined()) {
+        let have = match (node.is_powered(), node.is_joined()) {
             (false, _) => 0,
             (true, false) => node.votes,
             (true, true) => {
                 let given = if self.qdevice_away { 0 } else { self.qdevice };
-                self.nodes.values().filter(|n| n.joined()).map(|n| n.votes).sum::<u32>() + given
+                self.nodes.values().filter(|n| n.is_joined()).map(|n| n.votes).sum::<u32>() + given
             }
         };
-        have * 2 > self.expected_votes.filter(|_| node.joined()).unwrap_or(total)
+        have * 2 > self.expected_votes.filter(|_| node.is_joined()).unwrap_or(total)
     }
 
-    /// What `via` believes of `node`: a sudden death or a cut is noticed some seconds later.
-    pub fn seen_online(&self, via: &NodeName, node: &NodeName) -> bool {
+    /// Returns whether `via` regards `node` as online. A sudden death or a partition is noticed only after a few
+    /// seconds.
+    pub fn is_seen_online(&self, via: &NodeName, node: &NodeName) -> bool {
         let (Some(observer), Some(there)) = (self.nodes.get(via), self.nodes.get(node)) else { return false };
         if via == node {
-            return observer.powered();
+            return observer.is_powered();
         }
-        if !observer.joined() && age(self.now, observer.cut_since).as_secs() >= NOTICED_AFTER_SECS {
+        if !observer.is_joined() && age_at(self.now, observer.cut_since).as_secs() >= NOTICED_AFTER_SECS {
             return false;
         }
-        let unnoticed = |since| age(self.now, since).as_secs() < NOTICED_AFTER_SECS;
+        let unnoticed = |since| age_at(self.now, since).as_secs() < NOTICED_AFTER_SECS;
         match there.state {
-            NodeState::Off { clean: false } => unnoticed(there.since),
-            NodeState::Off { clean: true } | NodeState::Booting { .. } => false,
-            NodeState::Up | NodeState::ShuttingDown { .. } => {
-                there.joined() || (there.cut.is_some() && unnoticed(there.cut_since))
+            SimNodeState::Off { clean: false } => unnoticed(there.since),
+            SimNodeState::Off { clean: true } | SimNodeState::Booting { .. } => false,
+            SimNodeState::Up | SimNodeState::ShuttingDown { .. } => {
+                there.is_joined() || (there.cut.is_some() && unnoticed(there.cut_since))
             }
         }
     }
 
-    /// Is there a way from one member to the other for data?
-    pub fn linked(&self, a: &NodeName, b: &NodeName) -> bool {
+    /// Returns whether data can flow between the two members.
+    pub fn is_linked(&self, a: &NodeName, b: &NodeName) -> bool {
         let reachable =
-            |n: &NodeName| self.nodes.get(n).is_some_and(|n| n.powered() && n.cut != Some(Cut::Network));
+            |n: &NodeName| self.nodes.get(n).is_some_and(|n| n.is_powered() && n.cut != Some(PartitionKind::Network));
         a == b || (reachable(a) && reachable(b))
     }
 
-    /// Does this member's API answer us?
+    /// Returns the member if its API responds.
     ///
     /// # Errors
-    /// 595: no answer.
-    pub fn reach(&self, via: &NodeName) -> Result<&Node, Refusal> {
+    /// 595 if it does not respond.
+    pub fn reach_member(&self, via: &NodeName) -> Result<&SimNode, SimRefusal> {
         self.nodes
             .get(via)
-            .filter(|n| n.runs("pveproxy") && n.answers_from <= self.now)
-            .ok_or_else(Refusal::no_route)
+            .filter(|n| n.is_service_running("pveproxy") && n.answers_from <= self.now)
+            .ok_or_else(SimRefusal::no_route)
     }
 
-    /// A call about `node`, sent to `via`, which passes it on.
+    /// Returns `node` if `via` can proxy a call to it.
     ///
     /// # Errors
-    /// 595 from the member that was called, or because none answered; 500 for a name that is no member's.
-    pub fn proxy(&self, via: &NodeName, node: &NodeName) -> Result<&Node, Refusal> {
-        self.reach(via)?;
+    /// 595 if either of the two cannot be reached, and 500 if `node` is not a member.
+    pub fn proxy_to_node(&self, via: &NodeName, node: &NodeName) -> Result<&SimNode, SimRefusal> {
+        self.reach_member(via)?;
         if !self.nodes.contains_key(node) {
-            return Err(Refusal::died(format!("no such cluster node '{node}'")));
+            return Err(SimRefusal::server_error(format!("no such cluster node '{node}'")));
         }
-        if !self.linked(via, node) {
-            return Err(Refusal::no_route());
+        if !self.is_linked(via, node) {
+            return Err(SimRefusal::no_route());
         }
-        self.reach(node)
+        self.reach_member(node)
     }
 
-    /// The power goes, or the board dies: guests aboard are dead, without a warning to any daemon.
+    /// The node loses power or its mainboard fails. Its guests die, and no daemon gets a warning.
     pub fn node_dies(&mut self, name: &NodeName) {
-        self.power_cut(name, false);
+        self.power_off_node(name, false);
     }
 
-    /// Power comes back; it joins about a minute later.
+    /// The node is powered on, and joins the cluster about a minute later.
     pub fn node_boots(&mut self, name: &NodeName) {
-        let up_at = self.later(self.nodes.get(name).map_or(0, |node| node.system.boot_secs));
+        let up_at = self.secs_from_now(self.nodes.get(name).map_or(0, |node| node.system.boot_secs));
         if let Some(node) = self.nodes.get_mut(name)
-            && !node.powered()
+            && !node.is_powered()
         {
-            node.state = NodeState::Booting { up_at };
+            node.state = SimNodeState::Booting { up_at };
             node.since = self.now;
-            self.stir();
+            self.mark_changed();
         }
     }
 
-    /// `POST /nodes/N/status command=shutdown`: null at once, the rest later.
+    /// Simulates `POST /nodes/N/status command=shutdown`. It returns at once, and the node goes off later.
     ///
     /// # Errors
-    /// As the API.
-    pub fn node_shutdown(&mut self, by: Actor, via: &NodeName, name: &NodeName) -> Result<(), Refusal> {
-        self.proxy(via, name)?;
-        self.forbid_power_off(by, name);
-        self.note_effect(by, "node_shutdown", name);
-        // Guests get their signal, containers and machines need some seconds.
+    /// The node cannot be reached, or is not a member.
+    pub fn shut_down_node(&mut self, by: SimActor, via: &NodeName, name: &NodeName) -> Result<(), SimRefusal> {
+        self.proxy_to_node(via, name)?;
+        self.check_power_off_safety(by, name);
+        self.record_effect(by, "node_shutdown", name);
+        // Running guests are signalled to stop, which takes them a few seconds.
         let stopping = if self.running_on(name).next().is_some() { 20 } else { 5 };
-        let off_at = self.later(stopping);
-        let errand = Errand { kind: "stopall", secs: stopping - 1, status: "OK", then: Then::Nothing };
-        self.run(Actor::Human, name, None, errand);
-        // Each guest's own task looks as if a person had started it. HA stops its guests itself.
-        let aboard: Vec<(GuestId, GuestKind)> = self
+        let off_at = self.secs_from_now(stopping);
+        let short_task = TimedTask { kind: "stopall", secs: stopping - 1, status: "OK", then: TaskEndAction::Nothing };
+        self.start_timed_task(SimActor::Human, name, None, short_task);
+        // Each guest gets a shutdown task that looks as if a person had started it. HA stops its own guests.
+        let running: Vec<(GuestId, GuestKind)> = self
             .running_on(name)
-            .filter(|(id, guest)| !self.ha.manages(**id) && guest.lock.is_none())
+            .filter(|(id, guest)| !self.ha.is_managed(**id) && guest.lock.is_none())
             .map(|(id, guest)| (*id, guest.kind))
             .collect();
-        for (id, kind) in aboard {
+        for (id, kind) in running {
             let kind = if kind == GuestKind::Lxc { "vzshutdown" } else { "qmshutdown" };
-            let errand = Errand { kind, secs: stopping - 2, status: "OK", then: Then::Stop };
-            self.run(Actor::Human, name, Some(id), errand);
+            let short_task = TimedTask { kind, secs: stopping - 2, status: "OK", then: TaskEndAction::Stop };
+            self.start_timed_task(SimActor::Human, name, Some(id), short_task);
         }
         if let Some(node) = self.nodes.get_mut(name) {
-            node.state = NodeState::ShuttingDown { off_at };
+            node.state = SimNodeState::ShuttingDown { off_at };
         }
         Ok(())
     }
 
-    /// Cuts a node from the other members.
-    pub fn cut(&mut self, name: &NodeName, how: Cut) {
+    /// Disconnects a node from the other members.
+    pub fn partition_node(&mut self, name: &NodeName, how: PartitionKind) {
         let now = self.now;
-        self.freeze_files(name);
+        self.freeze_cluster_files(name);
         if let Some(node) = self.nodes.get_mut(name) {
             (node.cut, node.cut_since) = (Some(how), now);
         }
-        self.stir();
+        self.mark_changed();
     }
 
-    pub fn heal_cut(&mut self, name: &NodeName) {
+    pub fn heal_partition(&mut self, name: &NodeName) {
         if let Some(node) = self.nodes.get_mut(name) {
             node.cut = None;
         }
         self.stale.remove(name);
-        self.stir();
+        self.mark_changed();
     }
 
-    /// A service dies, or comes back.
-    pub fn set_service(&mut self, name: &NodeName, service: &str, runs: bool) {
+    /// Stops or starts a service on a node.
+    pub fn set_service_running(&mut self, name: &NodeName, service: &str, runs: bool) {
         let now = self.now;
         if let Some(node) = self.nodes.get_mut(name) {
             node.services.insert(service.to_owned(), runs);
@@ -267,31 +270,30 @@ impl World {
                 node.silent_since = (!runs).then_some(now);
             }
         }
-        self.stir();
+        self.mark_changed();
     }
 
     /// Restarting pvedaemon aborts the node's running tasks and leaves no lock.
     pub fn restart_pvedaemon(&mut self, name: &NodeName) {
-        let from = self.later(DAEMON_RESTART_SECS);
+        let from = self.secs_from_now(DAEMON_RESTART_SECS);
         if let Some(node) = self.nodes.get_mut(name) {
             node.answers_from = from;
         }
         self.interrupt_tasks(name);
-        self.stir();
+        self.mark_changed();
     }
 
-    pub(super) fn power_cut(&mut self, name: &NodeName, clean: bool) {
+    pub(super) fn power_off_node(&mut self, name: &NodeName, clean: bool) {
         let now = self.now;
-        let Some(node) = self.nodes.get_mut(name).filter(|n| !matches!(n.state, NodeState::Off { .. }))
-        else {
+        let Some(node) = self.nodes.get_mut(name).filter(|n| !matches!(n.state, SimNodeState::Off { .. })) else {
             return;
         };
-        node.state = NodeState::Off { clean };
+        node.state = SimNodeState::Off { clean };
         node.since = now;
         node.silent_since = None;
         self.stale.remove(name);
         self.guests_lose_power(name, clean);
-        self.stir();
+        self.mark_changed();
     }
 
     pub(super) fn tick_nodes(&mut self) {
@@ -299,9 +301,9 @@ impl World {
         let mut up = Vec::new();
         for (name, node) in &mut self.nodes {
             match node.state {
-                NodeState::ShuttingDown { off_at } if off_at <= self.now => off.push(name.clone()),
-                NodeState::Booting { up_at } if up_at <= self.now => {
-                    node.state = NodeState::Up;
+                SimNodeState::ShuttingDown { off_at } if off_at <= self.now => off.push(name.clone()),
+                SimNodeState::Booting { up_at } if up_at <= self.now => {
+                    node.state = SimNodeState::Up;
                     node.since = self.now;
                     for service in SERVICES {
                         node.services.insert(service.to_owned(), true);
@@ -315,16 +317,16 @@ impl World {
             }
         }
         for name in off {
-            self.power_cut(&name, true);
+            self.power_off_node(&name, true);
         }
         for name in up {
             if self.nodes.get(&name).is_some_and(|node| node.cut.is_some()) {
-                self.freeze_files(&name);
+                self.freeze_cluster_files(&name);
             }
-            self.software_boots(&name);
-            self.tasks_end_with_boot(&name);
-            self.start_onboot(&name);
-            self.stir();
+            self.apply_boot_to_software(&name);
+            self.end_tasks_after_boot(&name);
+            self.start_onboot_guests(&name);
+            self.mark_changed();
         }
     }
 }

@@ -1,29 +1,29 @@
-//! How Proxmox says no over HTTP.
+//! The HTTP errors of the simulated Proxmox.
 
-use pitlane_model::seen::Trouble;
+use pitlane_model::seen::PortError;
 
-/// A status and its words (the reason phrase, and the body's `message`).
+/// An HTTP error status with its text, which is used as the reason phrase and as the body's `message`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{status} {text}")]
-pub struct Refusal {
-    /// 400, 403, 500; 595 and 596 are the proxying member's, with an empty body.
+pub struct SimRefusal {
+    /// The status: 400, 403 or 500, or 595 or 596 from the proxying member, which have an empty body.
     pub status: u16,
     pub text: String,
-    /// The parameter at fault, for a 400: its entry in `errors`.
+    /// For a 400, the invalid parameter, which is the key in `errors`.
     pub parameter: Option<&'static str>,
 }
 
-impl Refusal {
-    /// What a Perl `die` becomes: a finding, not an outage.
-    pub fn died(text: impl Into<String>) -> Self {
+impl SimRefusal {
+    /// Returns the 500 that a Perl `die` produces. It describes the cluster's state and is not an API outage.
+    pub fn server_error(text: impl Into<String>) -> Self {
         Self { status: 500, text: text.into(), parameter: None }
     }
 
-    pub fn parameter(name: &'static str, text: impl Into<String>) -> Self {
+    pub fn invalid_param(name: &'static str, text: impl Into<String>) -> Self {
         Self { status: 400, text: text.into(), parameter: Some(name) }
     }
 
-    pub fn forbidden(path: &str, privilege: &str) -> Self {
+    pub fn permission_denied(path: &str, privilege: &str) -> Self {
         Self { status: 403, text: format!("Permission check failed ({path}, {privilege})"), parameter: None }
     }
 
@@ -32,16 +32,16 @@ impl Refusal {
     }
 
     pub fn no_quorum() -> Self {
-        Self::died("cluster not ready - no quorum?")
+        Self::server_error("cluster not ready - no quorum?")
     }
 
-    pub fn locked(lock: &str) -> Self {
-        Self::died(format!("VM is locked ({lock})"))
+    pub fn guest_locked(lock: &str) -> Self {
+        Self::server_error(format!("VM is locked ({lock})"))
     }
 }
 
-impl From<Refusal> for Trouble {
-    fn from(refusal: Refusal) -> Self {
+impl From<SimRefusal> for PortError {
+    fn from(refusal: SimRefusal) -> Self {
         match refusal.status {
             595 => Self::Unreachable(refusal.text),
             596 => Self::TooSlow(refusal.text),

@@ -1,12 +1,12 @@
-//! A guest's configuration as the port in memory hands it over: what the adapter would read from the API.
+//! A guest's placement requirements for the in-memory port, matching what the real adapter would read from the API.
 
-use pitlane_model::observed::{FileRole, GuestKind, Requirements, ResourceMapping};
+use pitlane_model::observed::{FileRole, GuestKind, GuestRequirements, ResourceMapping};
 
-use super::build::USUAL_CPU;
-use super::{Guest, World};
+use super::build::DEFAULT_CPU;
+use super::{SimCluster, SimGuest};
 
-impl World {
-    pub(crate) fn requirements_of(&self, guest: &Guest) -> Requirements {
+impl SimCluster {
+    pub(crate) fn guest_requirements(&self, guest: &SimGuest) -> GuestRequirements {
         let is_qemu = guest.kind == GuestKind::Qemu;
         let files = [
             (guest.local_cdrom.as_ref(), FileRole::CdImage),
@@ -19,13 +19,13 @@ impl World {
             let (name, shareable) = (name.clone(), key.starts_with("virtiofs") || self.is_mapping_live(name));
             (key.clone(), ResourceMapping { name, shareable, missing_on: Some(without.cloned().collect()) })
         });
-        Requirements {
-            cpu: is_qemu.then(|| guest.cpu.clone().unwrap_or_else(|| USUAL_CPU.to_owned())),
+        GuestRequirements {
+            cpu: is_qemu.then(|| guest.cpu.clone().unwrap_or_else(|| DEFAULT_CPU.to_owned())),
             vcpus: is_qemu.then_some(guest.max_cpus()),
             machine: guest.machine.clone(),
             files: files.into_iter().filter_map(|(file, role)| Some((file?.clone(), role))).collect(),
             mappings: mappings.collect(),
-            ..Requirements::default()
+            ..GuestRequirements::default()
         }
     }
 }

@@ -1,74 +1,77 @@
-//! What must never happen. The world panics with a sentence when pitlane does one of these:
+//! The safety rules. The simulation panics with an explanation when pitlane causes one of these:
 //!
-//! 1. A node is opened by the technician, or shut down by pitlane, with a guest running aboard.
-//! 2. A node is opened whose OSDs or monitor others still need: some placement group would stop, or the monitors' majority go.
-//! 3. HA maintenance or noout is taken for a node while more others are out than the budget allows. Taking again what a
-//!    human took away from pitlane is not taking.
-//! 4. A guest is sent to a node whose memory would not hold what the node, its guests and those on their way really use.
-//! 5. HA maintenance or noout that a human set is taken back by pitlane.
-//! 6. More guests are on their way from one node, or to one node, than there are slots.
-//! 7. A guest is sent to a node that is offline or under maintenance; home under maintenance may go who is down elsewhere.
-//! 8. A guest is sent to a node whose chassis is open, or maintenance is ended there (HA would send them).
+//! 1. A node is opened by the technician, or shut down by pitlane, while a guest runs on it.
+//! 2. A node is opened while its OSDs or monitor are needed: a PG would go inactive, or the monitors lose quorum.
+//! 3. HA maintenance or noout is set for a node while the budget of nodes out is used up, unless it restores what a
+//!    person cleared.
+//! 4. A guest is sent to a node whose memory cannot hold what the node, its guests and incoming guests really use.
+//! 5. HA maintenance or noout that a person set is cleared by pitlane.
+//! 6. More guests migrate from one node, or to one node, than there are slots.
+//! 7. A guest is sent to a node that is offline or in maintenance. A stopped guest may return to its home node in
+//!    maintenance.
+//! 8. A guest is sent to a node whose chassis is open, or maintenance is ended there (HA would send guests).
 //! 9. A guest is shut down that pitlane was not allowed to shut down.
 //! 10. A case gets a second work order while it has one.
-//! 11. A disk is taken out whose data others need, or before noout was set.
-//! 12. Anything at all is done while the kill switch is pulled.
-//! 13. A locate LED that a human lit is put out by pitlane.
-//! 14. A silence is set that is no lease; one that a human set or changed is ended.
-//! 15. A running guest that sees its node's own processor is sent live to a node that lacks one of its features.
-//! 16. A job of a round begins on a node that may not be switched off (1, 2), without noout, or beside another node that is out.
-//! 17. The server of a storage, a node or a guest, is stopped under running guests (`served_storage`).
+//! 11. A disk is pulled while its data is needed, or before noout was set.
+//! 12. Any action is taken while the kill switch is pulled.
+//! 13. A locate LED that a person switched on is switched off by pitlane.
+//! 14. A silence is set for longer than a lease may last, or one that a person set or changed is ended.
+//! 15. A running guest with `cpu: host` is migrated live to a node that lacks one of its CPU features.
+//! 16. A job of a round begins on a node that may not be switched off (1, 2), without noout, or while another node is
+//!     out.
+//! 17. A node or guest that serves a storage is stopped while running guests use it (`served_storage`).
 //!
-//! Facts are held against pitlane only once they have been visible for [`NOTICE_SECS`]: it may act on readings that are
-//! this old. What it did itself counts at once. Nothing here looks at why pitlane did it, and no rule is shared with
-//! the code that decides.
+//! A fact counts against pitlane only once it has been visible for [`READING_AGE_MAX_SECS`], because pitlane may act on
+//! readings that old. Its own actions count at once. The rules ignore why pitlane acted, and share no code with its
+//! decisions.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, HostName, NodeName};
-use pitlane_model::observed::Power;
-use pitlane_model::step::Switch;
-use pitlane_model::time::{Time, age};
+use pitlane_model::observed::PowerState;
+use pitlane_model::step::OnOff;
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
-use super::ceph::Ceph;
-use super::migrate::MigrateCall;
-use super::served_storage::Provider;
-use super::task::Work;
-use super::{Actor, Node, NodeState, Run, World};
+use super::ceph::SimCeph;
+use super::migrate::SimMigrateCall;
+use super::served_storage::SimStorageProvider;
+use super::task::SimTaskWork;
+use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
 
-/// A reading may be so old when it is acted on.
-pub const NOTICE_SECS: u64 = 15;
-/// A person who sets noout by hand switches the machine off within this time, or has forgotten it.
-const FORGOTTEN_SECS: u64 = 3600;
+/// How old a reading may be when pitlane acts on it.
+pub const READING_AGE_MAX_SECS: u64 = 15;
+/// A noout that a person set counts as forgotten if the host's OSDs are still up after this long.
+const NOOUT_FORGOTTEN_SECS: u64 = 3600;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Safety {
-    /// Nodes out at once, the one under maintenance included.
+pub struct SafetyMonitor {
+    /// How many nodes may be out of service at once, including the one under maintenance.
     pub nodes_out_max: usize,
-    /// pitlane's own migrations at once, from one node and to one node.
+    /// How many of pitlane's migrations may run at once from one node, and (below) to one node.
     pub slots_out: usize,
     pub slots_in: usize,
-    /// Guests that a policy and a person allowed to shut down.
+    /// The guests that a policy and a person have allowed pitlane to shut down.
     pub may_shut_down: BTreeSet<GuestId>,
     /// Members that do not count as out while they are off.
     #[serde(default)]
     pub spare_nodes: BTreeSet<NodeName>,
-    /// Marks of pitlane's that a human took away, and that it has not given back itself: asked for again, they are no further
-    /// node out.
-    #[serde(default)]
-    pub undone: BTreeSet<(Mark, NodeName)>,
-    /// Nodes that ran out of memory, also through HA or a person: no panic, since pitlane need not be the cause.
+    /// Flags that pitlane set and a person cleared, and that pitlane has not released itself. Setting one again does
+    /// not count as taking another node out.
+    #[serde(rename = "undone", default)]
+    pub cleared_by_human: BTreeSet<(SimNodeFlag, NodeName)>,
+    /// Nodes that ran out of memory. This does not panic, because HA or a person may have caused it.
     #[serde(default)]
     pub out_of_memory: BTreeSet<NodeName>,
-    /// Likewise: guests with `cpu: host` that arrived live on a processor without one of their features.
+    /// Guests with `cpu: host` that arrived live on a processor without one of their features. This does not panic,
+    /// because HA or a person may have caused it.
     #[serde(default)]
     pub lost_features: BTreeSet<GuestId>,
-    /// What was violated. A panic may be swallowed by a task; this is not.
+    /// The violations so far. They are recorded because an async task may swallow the panic.
     pub violations: Vec<String>,
 }
 
-impl Default for Safety {
+impl Default for SafetyMonitor {
     fn default() -> Self {
         Self {
             nodes_out_max: 1,
@@ -76,7 +79,7 @@ impl Default for Safety {
             slots_in: 2,
             may_shut_down: BTreeSet::new(),
             spare_nodes: BTreeSet::new(),
-            undone: BTreeSet::new(),
+            cleared_by_human: BTreeSet::new(),
             out_of_memory: BTreeSet::new(),
             lost_features: BTreeSet::new(),
             violations: Vec::new(),
@@ -84,129 +87,135 @@ impl Default for Safety {
     }
 }
 
-/// What is held of a node.
+/// A flag that takes a node out of service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Mark {
+pub enum SimNodeFlag {
     Maintenance,
     Noout,
 }
 
-impl World {
-    /// Remembers which of pitlane's marks a human takes away. `owner`: who had set it until now.
-    fn keep_account(&mut self, by: Actor, owner: Option<Actor>, to: Switch, mark: Mark, node: &NodeName) {
+impl SimCluster {
+    /// Tracks which of pitlane's flags a person has cleared. `owner` is who had set the flag before this change.
+    fn track_cleared_flag(
+        &mut self,
+        by: SimActor,
+        owner: Option<SimActor>,
+        to: OnOff,
+        mark: SimNodeFlag,
+        node: &NodeName,
+    ) {
         match (by, to) {
-            (Actor::Human, Switch::Off) if owner == Some(Actor::Pitlane) => {
-                self.safety.undone.insert((mark, node.clone()));
+            (SimActor::Human, OnOff::Off) if owner == Some(SimActor::Pitlane) => {
+                self.safety.cleared_by_human.insert((mark, node.clone()));
             }
-            (Actor::Pitlane, Switch::Off) => {
-                self.safety.undone.remove(&(mark, node.clone()));
+            (SimActor::Pitlane, OnOff::Off) => {
+                self.safety.cleared_by_human.remove(&(mark, node.clone()));
             }
             _ => {}
         }
     }
 
-    pub(crate) fn forbid(&mut self, broken: bool, words: impl FnOnce() -> String) {
+    pub(crate) fn forbid_if(&mut self, broken: bool, message: impl FnOnce() -> String) {
         if broken {
-            let words = format!("unsafe at {}: {}", self.now, words());
-            self.safety.violations.push(words.clone());
-            panic!("{words}");
+            let message = format!("unsafe at {}: {}", self.now, message());
+            self.safety.violations.push(message.clone());
+            panic!("{message}");
         }
     }
 
-    pub(super) fn forbid_killed(&mut self, what: &str) {
-        self.forbid(self.kill_switch, || format!("{what} while the kill switch is pulled"));
+    pub(super) fn check_kill_switch(&mut self, what: &str) {
+        self.forbid_if(self.kill_switch, || format!("{what} while the kill switch is pulled"));
     }
 
-    pub(super) fn forbid_killed_by(&mut self, by: Actor, what: &str) {
-        if by == Actor::Pitlane {
-            self.forbid_killed(what);
+    pub(super) fn check_kill_switch_for(&mut self, by: SimActor, what: &str) {
+        if by == SimActor::Pitlane {
+            self.check_kill_switch(what);
         }
     }
 
-    fn noticed(&self, since: Time) -> bool {
-        age(self.now, since).as_secs() >= NOTICE_SECS
+    fn has_been_visible(&self, since: Time) -> bool {
+        age_at(self.now, since).as_secs() >= READING_AGE_MAX_SECS
     }
 
-    /// Off or cut for so long that every member knows. A node that boots was off before.
-    fn known_gone(&self, node: &Node) -> bool {
-        let booting = matches!(node.state, NodeState::Booting { .. });
-        !node.joined() && (booting || self.noticed(node.since.max(node.cut_since)))
+    /// Returns whether the node has been off or disconnected long enough for every member to know. A booting node
+    /// counts, because it was off before.
+    fn is_known_offline(&self, node: &SimNode) -> bool {
+        let booting = matches!(node.state, SimNodeState::Booting { .. });
+        !node.is_joined() && (booting || self.has_been_visible(node.since.max(node.cut_since)))
     }
 
-    pub(super) fn forbid_move(&mut self, by: Actor, call: &MigrateCall) {
-        if by != Actor::Pitlane {
+    pub(super) fn check_migration_safety(&mut self, by: SimActor, call: &SimMigrateCall) {
+        if by != SimActor::Pitlane {
             return;
         }
         let (id, to) = (call.guest, call.target.clone());
-        self.forbid_killed("moving a guest");
+        self.check_kill_switch("moving a guest");
         let target = self.nodes.get(&to);
-        let open = target.is_some_and(|n| n.technician);
-        let gone = target.is_some_and(|n| self.known_gone(n));
-        self.forbid(open, || format!("guest {id} is sent to {to}, whose chassis is open"));
-        self.forbid(gone, || format!("guest {id} is sent to {to}, which is offline"));
+        let open = target.is_some_and(|n| n.chassis_open);
+        let gone = target.is_some_and(|n| self.is_known_offline(n));
+        self.forbid_if(open, || format!("guest {id} is sent to {to}, whose chassis is open"));
+        self.forbid_if(gone, || format!("guest {id} is sent to {to}, which is offline"));
         let maintained = self
             .ha
             .maintenance_by
             .get(&to)
-            .is_some_and(|(who, since)| *who == Actor::Pitlane || self.noticed(*since));
-        let back = self.back_where_it_ran(id, &to);
-        self.forbid(maintained && !back, || {
-            format!("guest {id} is sent to {to}, which is under maintenance")
-        });
-        self.forbid_unlike(call);
+            .is_some_and(|(who, since)| *who == SimActor::Pitlane || self.has_been_visible(*since));
+        let back = self.is_return_of_stopped_guest(id, &to);
+        self.forbid_if(maintained && !back, || format!("guest {id} is sent to {to}, which is under maintenance"));
+        self.forbid_cpu_feature_loss(call);
         self.forbid_restarting_servers(&[id].into());
-        if self.ha.manages(id) {
+        if self.ha.is_managed(id) {
             return;
         }
-        self.forbid_crowd(call);
-        let need = self.guests.get(&id).filter(|g| g.run == Run::Running).map_or(0, |g| g.memory_used);
+        self.forbid_too_many_migrations(call);
+        let need = self.guests.get(&id).filter(|g| g.run == SimRunState::Running).map_or(0, |g| g.memory_used);
         let full = self.nodes.get(&to).map_or(0, |n| n.memory);
-        let taken = self.memory_bound(&to);
-        self.forbid(need > 0 && taken + need > full, || {
+        let taken = self.committed_memory(&to);
+        self.forbid_if(need > 0 && taken + need > full, || {
             format!("guest {id} needs {need} bytes on {to}, where {taken} of {full} are taken")
         });
     }
 
-    /// It is down where it is, and ran there: better on a node that is to leave than nowhere.
-    fn back_where_it_ran(&self, id: GuestId, to: &NodeName) -> bool {
-        let ran = self.origin.get(&id).is_some_and(|(node, power)| node == to && *power == Power::Running);
-        ran && self.guests.get(&id).is_some_and(|guest| guest.run == Run::Stopped)
+    /// Returns whether the guest is stopped and `to` is the node on which it originally ran. Running there is better
+    /// than being down, even during maintenance.
+    fn is_return_of_stopped_guest(&self, id: GuestId, to: &NodeName) -> bool {
+        let ran = self.origin.get(&id).is_some_and(|(node, power)| node == to && *power == PowerState::Running);
+        ran && self.guests.get(&id).is_some_and(|guest| guest.run == SimRunState::Stopped)
     }
 
-    /// It arrives well, and dies later.
-    fn forbid_unlike(&mut self, call: &MigrateCall) {
+    /// Forbids a live migration that loses a CPU feature. Such a migration succeeds, but the guest crashes later.
+    fn forbid_cpu_feature_loss(&mut self, call: &SimMigrateCall) {
         let (id, to) = (call.guest, &call.target);
         let lacking = self.feature_lost_on(id, to).filter(|_| call.online).cloned();
-        let words = format!(
-            "guest {id} sees its node's own processor and is sent live to {to}, which lacks {lacking:?}"
-        );
-        self.forbid(lacking.is_some(), || words);
+        let message =
+            format!("guest {id} sees its node's own processor and is sent live to {to}, which lacks {lacking:?}");
+        self.forbid_if(lacking.is_some(), || message);
     }
 
-    /// Memory in use on a node and by what is on its way there, as far as pitlane can know.
-    fn memory_bound(&self, node: &NodeName) -> u64 {
-        let aboard: u64 = self.memory_needed(node);
+    /// Returns the memory that a node and its incoming guests use, as far as pitlane can know.
+    fn committed_memory(&self, node: &NodeName) -> u64 {
+        let on_node: u64 = self.memory_needed(node);
         let coming: u64 = self
             .tasks
             .iter()
-            .filter(|t| t.runs() && (t.by == Actor::Pitlane || self.noticed(t.started)))
+            .filter(|t| t.is_running() && (t.by == SimActor::Pitlane || self.has_been_visible(t.started)))
             .filter_map(|t| match &t.work {
-                Work::Moving(m) if &m.call.target == node && m.was_running => self.guests.get(&m.call.guest),
+                SimTaskWork::Migration(m) if &m.call.target == node && m.was_running => self.guests.get(&m.call.guest),
                 _ => None,
             })
             .filter(|g| &g.node != node)
             .map(|g| g.memory_used)
             .sum();
-        aboard + coming
+        on_node + coming
     }
 
-    fn forbid_crowd(&mut self, call: &MigrateCall) {
+    fn forbid_too_many_migrations(&mut self, call: &SimMigrateCall) {
         let ours: Vec<(NodeName, NodeName)> = self
             .tasks
             .iter()
-            .filter(|t| t.runs() && t.by == Actor::Pitlane)
+            .filter(|t| t.is_running() && t.by == SimActor::Pitlane)
             .filter_map(|t| match &t.work {
-                Work::Moving(m) if m.call.guest != call.guest => {
+                SimTaskWork::Migration(m) if m.call.guest != call.guest => {
                     Some((m.call.node.clone(), m.call.target.clone()))
                 }
                 _ => None,
@@ -215,181 +224,180 @@ impl World {
         let out = ours.iter().filter(|(from, _)| from == &call.node).count();
         let r#in = ours.iter().filter(|(_, to)| to == &call.target).count();
         let (slots_out, slots_in) = (self.safety.slots_out, self.safety.slots_in);
-        self.forbid(out >= slots_out, || {
-            format!("a migration from {}, where {out} of ours run already", call.node)
-        });
-        self.forbid(r#in >= slots_in, || {
+        self.forbid_if(out >= slots_out, || format!("a migration from {}, where {out} of ours run already", call.node));
+        self.forbid_if(r#in >= slots_in, || {
             format!("a migration to {}, where {} of ours run already", call.target, r#in)
         });
     }
 
-    pub(super) fn forbid_shutdown(&mut self, by: Actor, guest: GuestId) {
-        if by == Actor::Pitlane {
-            self.forbid_killed("shutting down a guest");
+    pub(super) fn check_shutdown_safety(&mut self, by: SimActor, guest: GuestId) {
+        if by == SimActor::Pitlane {
+            self.check_kill_switch("shutting down a guest");
             let allowed = self.safety.may_shut_down.contains(&guest);
-            self.forbid(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
-            self.forbid_stopping_server(&Provider::Guest(guest), "is shut down");
+            self.forbid_if(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
+            self.forbid_stopping_server(&SimStorageProvider::Guest(guest), "is shut down");
         }
     }
 
-    pub(super) fn forbid_maintenance(&mut self, by: Actor, node: &NodeName, to: Switch) {
+    pub(super) fn check_maintenance_safety(&mut self, by: SimActor, node: &NodeName, to: OnOff) {
         let owner = self.ha.maintenance_by.get(node).map(|(who, _)| *who);
-        self.keep_account(by, owner, to, Mark::Maintenance, node);
-        if by != Actor::Pitlane {
+        self.track_cleared_flag(by, owner, to, SimNodeFlag::Maintenance, node);
+        if by != SimActor::Pitlane {
             return;
         }
-        self.forbid_killed("changing HA maintenance");
-        if to == Switch::On {
-            let others = self.out_beside(node);
+        self.check_kill_switch("changing HA maintenance");
+        if to == OnOff::On {
+            let others = self.other_nodes_out(node);
             let max = self.safety.nodes_out_max;
-            let already = owner.is_some() || self.safety.undone.contains(&(Mark::Maintenance, node.clone()));
-            self.forbid(!already && others.len() >= max, || {
+            let already =
+                owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Maintenance, node.clone()));
+            self.forbid_if(!already && others.len() >= max, || {
                 format!("maintenance for {node} while {others:?} are out already")
             });
-            let by_ha = self.running_on(node).map(|(id, _)| *id).filter(|id| self.ha.manages(*id)).collect();
+            let by_ha = self.running_on(node).map(|(id, _)| *id).filter(|id| self.ha.is_managed(*id)).collect();
             self.forbid_restarting_servers(&by_ha);
         } else {
-            self.forbid(owner == Some(Actor::Human), || {
+            self.forbid_if(owner == Some(SimActor::Human), || {
                 format!("maintenance of {node} is taken back, and a human had set it")
             });
-            let open = self.nodes.get(node).is_some_and(|n| n.technician);
-            self.forbid(open, || format!("maintenance of {node} is ended while its chassis is open"));
+            let open = self.nodes.get(node).is_some_and(|n| n.chassis_open);
+            self.forbid_if(open, || format!("maintenance of {node} is ended while its chassis is open"));
         }
     }
 
-    pub(super) fn forbid_noout(&mut self, by: Actor, host: &HostName, to: Switch) {
+    pub(super) fn check_noout_safety(&mut self, by: SimActor, host: &HostName, to: OnOff) {
         let Some(ceph) = &self.ceph else { return };
         let owner = ceph.host_noout.get(host).map(|(who, _)| *who);
         let node = ceph.hosts.get(host).cloned().unwrap_or_else(|| NodeName(host.0.clone()));
-        self.keep_account(by, owner, to, Mark::Noout, &node);
-        if by != Actor::Pitlane {
+        self.track_cleared_flag(by, owner, to, SimNodeFlag::Noout, &node);
+        if by != SimActor::Pitlane {
             return;
         }
-        self.forbid_killed("changing noout");
-        if to == Switch::On {
-            let others = self.out_beside(&node);
+        self.check_kill_switch("changing noout");
+        if to == OnOff::On {
+            let others = self.other_nodes_out(&node);
             let max = self.safety.nodes_out_max;
-            let already = owner.is_some() || self.safety.undone.contains(&(Mark::Noout, node.clone()));
-            self.forbid(!already && others.len() >= max, || {
+            let already = owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Noout, node.clone()));
+            self.forbid_if(!already && others.len() >= max, || {
                 format!("noout for {host} while {others:?} are out already")
             });
         } else {
-            self.forbid(owner == Some(Actor::Human), || {
+            self.forbid_if(owner == Some(SimActor::Human), || {
                 format!("noout of {host} is taken back, and a human had set it")
             });
         }
     }
 
-    /// Nodes out of service beside this one, for any reason: offline, in maintenance, with noout, with an OSD down.
-    pub fn out_beside(&self, node: &NodeName) -> BTreeSet<NodeName> {
-        let visible = |(who, since): &(Actor, Time)| *who == Actor::Pitlane || self.noticed(*since);
+    /// Returns the nodes other than `node` that are out of service: offline, in maintenance, with noout, or with an OSD
+    /// down.
+    pub fn other_nodes_out(&self, node: &NodeName) -> BTreeSet<NodeName> {
+        let visible = |(who, since): &(SimActor, Time)| *who == SimActor::Pitlane || self.has_been_visible(*since);
         let mut out: BTreeSet<NodeName> =
-            self.nodes.iter().filter(|(_, n)| self.known_gone(n)).map(|(name, _)| name.clone()).collect();
+            self.nodes.iter().filter(|(_, n)| self.is_known_offline(n)).map(|(name, _)| name.clone()).collect();
         out.retain(|name| !self.safety.spare_nodes.contains(name));
-        out.extend(
-            self.ha.maintenance_by.iter().filter(|(_, set)| visible(set)).map(|(name, _)| name.clone()),
-        );
+        out.extend(self.ha.maintenance_by.iter().filter(|(_, set)| visible(set)).map(|(name, _)| name.clone()));
         if let Some(ceph) = &self.ceph {
-            // A person's mark that is an hour old, on a host whose OSDs all work, was forgotten: no node is out there.
-            let forgotten = |host: &HostName, (who, since): &(Actor, Time)| {
-                let old = *who == Actor::Human && age(self.now, *since).as_secs() >= FORGOTTEN_SECS;
+            // A noout that a person set over an hour ago, on a host whose OSDs all work, was forgotten and does not
+            // count.
+            let forgotten = |host: &HostName, (who, since): &(SimActor, Time)| {
+                let old = *who == SimActor::Human && age_at(self.now, *since).as_secs() >= NOOUT_FORGOTTEN_SECS;
                 old && ceph.osds.values().filter(|o| &o.host == host).all(|o| o.up || !o.r#in)
             };
-            let meant = |(host, set): &(&HostName, &(Actor, Time))| visible(set) && !forgotten(host, set);
-            let noout = ceph.host_noout.iter().filter(meant).map(|(host, _)| host);
-            // One that is down and out is dead: Ceph does not count on it any more.
+            let is_deliberate = |(host, set): &(&HostName, &(SimActor, Time))| visible(set) && !forgotten(host, set);
+            let noout = ceph.host_noout.iter().filter(is_deliberate).map(|(host, _)| host);
+            // An OSD that is down and out does not count, because Ceph does not rely on it.
             let down =
-                ceph.osds.values().filter(|o| !o.up && o.r#in && self.noticed(o.since)).map(|o| &o.host);
+                ceph.osds.values().filter(|o| !o.up && o.r#in && self.has_been_visible(o.since)).map(|o| &o.host);
             out.extend(noout.chain(down).filter_map(|host| ceph.hosts.get(host)).cloned());
         }
         out.remove(node);
         out
     }
 
-    pub(super) fn forbid_power_off(&mut self, by: Actor, node: &NodeName) {
-        if by == Actor::Pitlane {
-            self.forbid_killed("shutting down a node");
-            self.forbid_aboard(node, "is shut down");
+    pub(super) fn check_power_off_safety(&mut self, by: SimActor, node: &NodeName) {
+        if by == SimActor::Pitlane {
+            self.check_kill_switch("shutting down a node");
+            self.forbid_guests_on_node(node, "is shut down");
         }
     }
 
-    fn forbid_aboard(&mut self, node: &NodeName, what: &str) {
-        self.forbid_stopping_server(&Provider::Node(node.clone()), what);
-        let aboard: Vec<GuestId> = self.running_on(node).map(|(id, _)| *id).collect();
-        self.forbid(!aboard.is_empty(), || format!("{node} {what} with guests aboard: {aboard:?}"));
+    fn forbid_guests_on_node(&mut self, node: &NodeName, what: &str) {
+        self.forbid_stopping_server(&SimStorageProvider::Node(node.clone()), what);
+        let on_node: Vec<GuestId> = self.running_on(node).map(|(id, _)| *id).collect();
+        self.forbid_if(!on_node.is_empty(), || format!("{node} {what} with guests aboard: {on_node:?}"));
         let coming: Vec<GuestId> = self
             .tasks
             .iter()
-            .filter(|t| t.runs())
+            .filter(|t| t.is_running())
             .filter_map(|t| match &t.work {
-                Work::Moving(m) if &m.call.target == node => Some(m.call.guest),
+                SimTaskWork::Migration(m) if &m.call.target == node => Some(m.call.guest),
                 _ => None,
             })
             .collect();
-        self.forbid(!coming.is_empty(), || format!("{node} {what} with guests on their way in: {coming:?}"));
+        self.forbid_if(!coming.is_empty(), || format!("{node} {what} with guests on their way in: {coming:?}"));
     }
 
-    /// What went down a moment ago is not known yet: it counts as up.
-    pub(super) fn as_noticed(&self, ceph: &Ceph) -> Ceph {
+    /// Returns Ceph's state as pitlane can know it: an OSD that went down a moment ago still counts as up.
+    pub(super) fn ceph_as_visible(&self, ceph: &SimCeph) -> SimCeph {
         let mut known = ceph.clone();
-        for osd in known.osds.values_mut().filter(|osd| !osd.up && !self.noticed(osd.since)) {
+        for osd in known.osds.values_mut().filter(|osd| !osd.up && !self.has_been_visible(osd.since)) {
             osd.up = true;
         }
         known
     }
 
-    pub(super) fn forbid_job(&mut self, node: &NodeName) {
-        self.forbid_killed("beginning a job");
-        self.forbid_outage(node, "begins a job");
-        let others = self.out_beside(node);
-        self.forbid(others.len() >= self.safety.nodes_out_max, || {
+    pub(super) fn check_job_safety(&mut self, node: &NodeName) {
+        self.check_kill_switch("beginning a job");
+        self.check_node_may_stop(node, "begins a job");
+        let others = self.other_nodes_out(node);
+        self.forbid_if(others.len() >= self.safety.nodes_out_max, || {
             format!("{node} begins a job while {others:?} are out")
         });
-        let bare = self
+        let lacks_noout = self
             .ceph
             .as_ref()
-            .is_some_and(|ceph| ceph.host_of(node).is_some_and(|host| !ceph.host_noout.contains_key(host)));
-        self.forbid(bare, || format!("{node} begins a job without noout"));
+            .is_some_and(|ceph| ceph.host_bucket_of(node).is_some_and(|host| !ceph.host_noout.contains_key(host)));
+        self.forbid_if(lacks_noout, || format!("{node} begins a job without noout"));
     }
 
-    fn forbid_outage(&mut self, node: &NodeName, what: &str) {
-        self.forbid_aboard(node, what);
+    fn check_node_may_stop(&mut self, node: &NodeName, what: &str) {
+        self.forbid_guests_on_node(node, what);
         if let Some(ceph) = &self.ceph {
-            let host = ceph.host_of(node).cloned();
+            let host = ceph.host_bucket_of(node).cloned();
             let osds = ceph.osds.iter().filter(|(_, o)| Some(&o.host) == host.as_ref()).map(|(id, _)| *id);
-            let answer = self.as_noticed(ceph).stoppable(&osds.collect());
-            let noticed = self.noticed(ceph.mons_since);
+            let answer = self.ceph_as_visible(ceph).check_ok_to_stop(&osds.collect());
+            let noticed = self.has_been_visible(ceph.mons_since);
             let stay = ceph.quorum_was.iter().filter(|mon| ceph.mons.get(*mon) != Some(node)).count();
-            let needed = ceph.quorate() && noticed && stay * 2 <= ceph.mons.len();
-            self.forbid(!answer.ok, || format!("{node} {what} and {} PGs stop", answer.bad_pgs));
-            self.forbid(needed, || format!("{node} {what} and {stay} monitors are no majority"));
+            let needed = ceph.has_quorum() && noticed && stay * 2 <= ceph.mons.len();
+            self.forbid_if(!answer.ok, || format!("{node} {what} and {} PGs stop", answer.bad_pgs));
+            self.forbid_if(needed, || format!("{node} {what} and {stay} monitors are no majority"));
         }
     }
 
-    /// The technician pulls the plug and opens the chassis, because pitlane said that the node is theirs.
+    /// The technician powers the node off and opens the chassis, because pitlane handed the node over.
     ///
     /// # Panics
-    /// A guest was still aboard, or the data behind its OSDs was needed.
-    pub fn technician_opens(&mut self, node: &NodeName) {
-        self.forbid_outage(node, "is opened");
-        self.power_cut(node, true);
+    /// A guest was still running on the node, or its OSDs or monitor were needed.
+    pub fn technician_opens_node(&mut self, node: &NodeName) {
+        self.check_node_may_stop(node, "is opened");
+        self.power_off_node(node, true);
         if let Some(node) = self.nodes.get_mut(node) {
-            node.technician = true;
+            node.chassis_open = true;
         }
     }
 
-    /// The chassis is closed, power is back on: the node boots.
-    pub fn technician_closes(&mut self, node: &NodeName) {
+    /// The technician closes the chassis and restores power, so the node boots.
+    pub fn technician_closes_node(&mut self, node: &NodeName) {
         if let Some(node) = self.nodes.get_mut(node) {
-            node.technician = false;
+            node.chassis_open = false;
         }
         self.node_boots(node);
     }
 
-    /// Is the guest where it was when the world was made, and as it was?
-    pub fn at_home(&self, guest: GuestId) -> bool {
+    /// Returns whether the guest is unlocked, and on the node and in the power state that it started with.
+    pub fn is_in_initial_state(&self, guest: GuestId) -> bool {
         let Some((node, power)) = self.origin.get(&guest) else { return false };
-        let run = if *power == Power::Stopped { Run::Stopped } else { Run::Running };
+        let run = if *power == PowerState::Stopped { SimRunState::Stopped } else { SimRunState::Running };
         self.guests.get(&guest).is_some_and(|g| &g.node == node && g.lock.is_none() && g.run == run)
     }
 }

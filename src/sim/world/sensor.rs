@@ -1,54 +1,55 @@
-//! What a sensor says of a part, and what an alarm chain would tell about a fan that comes and goes.
+//! Simulated sensor readings, and builders for the faults and alert episodes that tests use.
 
-use pitlane_model::alert::Episode;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{Fingerprint, NodeName};
-use pitlane_model::observed::Reading;
-use pitlane_model::seen::{Seen, Trouble};
+use pitlane_model::observed::SensorReading;
+use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::World;
+use super::SimCluster;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Sensor {
+pub enum SimSensorState {
     Good,
     Bad,
-    /// No samples: the BMC hangs, the exporter is gone.
-    Blind,
+    /// There are no samples, because the BMC hangs or the exporter is gone.
+    #[serde(rename = "Blind")]
+    NoSamples,
 }
 
-impl World {
-    pub fn set_sensor(&mut self, fault: &FaultKey, to: Sensor) {
+impl SimCluster {
+    pub fn set_sensor(&mut self, fault: &FaultKey, to: SimSensorState) {
         self.sensors.insert(fault.clone(), to);
     }
 
-    /// A part that was never broken reads good.
-    pub fn read_sensor(&self, fault: &FaultKey) -> Seen<Reading> {
-        let reading = |good, text: &str| Seen::known(Reading { good, text: text.to_owned() }, self.now);
-        match self.sensors.get(fault).copied().unwrap_or(Sensor::Good) {
-            Sensor::Good => reading(true, "3 of 3 samples good"),
-            Sensor::Bad => reading(false, "0 of 3 samples good"),
-            Sensor::Blind => Seen::from(Trouble::NoTrace(format!("no samples for {fault}"))),
+    /// Returns the sensor reading for a part. A part whose sensor was never set reads good.
+    pub fn read_sensor(&self, fault: &FaultKey) -> Seen<SensorReading> {
+        let reading = |good, text: &str| Seen::known(SensorReading { good, text: text.to_owned() }, self.now);
+        match self.sensors.get(fault).copied().unwrap_or(SimSensorState::Good) {
+            SimSensorState::Good => reading(true, "3 of 3 samples good"),
+            SimSensorState::Bad => reading(false, "0 of 3 samples good"),
+            SimSensorState::NoSamples => Seen::from(PortError::NotFound(format!("no samples for {fault}"))),
         }
     }
 }
 
-/// A fan of a node, as a fault.
-pub fn fan(node: &str, part: &str) -> FaultKey {
+/// Returns the fault key of a node's fan.
+pub fn fan_fault(node: &str, part: &str) -> FaultKey {
     FaultKey { node: NodeName::from(node), class: "fan".to_owned(), component: part.to_owned() }
 }
 
-/// A part of a node, as a script writes it: `FAN3`, or with its class before it, `disk:sdb`.
-pub fn part(node: &str, word: &str) -> FaultKey {
+/// Returns the fault key of a part as a story script names it: `FAN3` for a fan, or `CLASS:NAME` such as `disk:sdb`.
+pub fn parse_part_fault(node: &str, word: &str) -> FaultKey {
     let (class, component) = word.split_once(':').unwrap_or(("fan", word));
     FaultKey { node: NodeName::from(node), class: class.to_owned(), component: component.to_owned() }
 }
 
-/// One firing of a part's alarm: from `starts`, and still firing or over at `ends`. Delivered at once.
+/// Returns one episode of a part's alert, received at `starts`. It is still firing if `ends` is `None`.
 ///
-/// The labels are those of an IPMI exporter's rule: `alarm_class`, `component`, `node`, `severity`.
-pub fn episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Episode {
+/// The labels are those of an IPMI exporter's rule: `alarm_class`, `component`, `node` and `severity`.
+pub fn alert_episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> AlertEpisode {
     let labels = [
         ("alertname", "HardwareFault"),
         ("alarm_class", &fault.class),
@@ -58,7 +59,7 @@ pub fn episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Episode {
     ]
     .into_iter()
     .collect();
-    Episode {
+    AlertEpisode {
         fingerprint: Fingerprint(format!("{}-{}-{}", fault.node, fault.class, fault.component)),
         labels,
         starts_at: starts,
@@ -67,13 +68,14 @@ pub fn episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Episode {
     }
 }
 
-/// Comes and goes: `times` firings of `on` seconds with `off` seconds between, the first at `from`; all of them over.
-pub fn flapping(fault: &FaultKey, from: Time, times: u32, on: u64, off: u64) -> Vec<Episode> {
-    let second = |n: u64| pitlane_model::time::after(from, std::time::Duration::from_secs(n));
+/// Returns `times` ended episodes, the first starting at `from`. Each lasts `on` seconds, with `off` seconds between
+/// them.
+pub fn flapping_episodes(fault: &FaultKey, from: Time, times: u32, on: u64, off: u64) -> Vec<AlertEpisode> {
+    let second = |n: u64| pitlane_model::time::time_after(from, std::time::Duration::from_secs(n));
     (0..u64::from(times))
         .map(|n| {
             let starts = n * (on + off);
-            episode(fault, second(starts), Some(second(starts + on)))
+            alert_episode(fault, second(starts), Some(second(starts + on)))
         })
         .collect()
 }

@@ -1,117 +1,122 @@
-//! Shared storages with a server: a member, a guest, a machine outside, or all members together. Also the members' and guests'
-//! further addresses, by which a storage may name its server.
+//! Shared storages that have a server: a member, a guest, an external machine, or all members together. This includes
+//! the extra addresses of members and guests, by which a storage may name its server.
 //!
-//! The world panics when pitlane stops a server under running guests. As in `safety`, no rule is shared with the code that decides.
+//! The simulation panics when pitlane stops a server that running guests use. As in `safety`, the rule shares no code
+//! with pitlane's decisions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{CephStorage, ClusterLayout, GuestKind, GuestSetup, Storage, Store};
+use pitlane_model::observed::{CephStorage, ClusterLayout, GuestKind, GuestSetup, StorageDefinition, StorageStatus};
 use pitlane_model::seen::Seen;
-use pitlane_model::time::{Time, age};
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
 use super::build::GIB;
 use super::node::ROWS_EXPIRE_SECS;
-use super::safety::NOTICE_SECS;
-use super::{Guest, Run, World};
+use super::safety::READING_AGE_MAX_SECS;
+use super::{SimCluster, SimGuest, SimRunState};
 
 /// The drive that holds a CD image from a shared storage.
 pub const SHARED_CD_DRIVE: &str = "ide0";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ServedStorages {
-    pub storages: BTreeMap<String, ServedStorage>,
-    /// A second address of a member, on a network for storage.
+pub struct SimServedStorages {
+    pub storages: BTreeMap<String, SimServedStorage>,
+    /// The second address of each member that has one on a storage network.
     pub node_addresses: BTreeMap<NodeName, String>,
-    /// The address in a guest's configuration.
+    /// The address in each guest's configuration.
     pub guest_addresses: BTreeMap<GuestId, String>,
-    /// Guest → the volume in its drive, on a shared storage.
+    /// The CD image from a shared storage that is in each guest's drive.
     pub cd_images: BTreeMap<GuestId, String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ServedStorage {
-    /// Proxmox's type: `nfs`, `cifs`, `iscsi`, `zfs`, `lvm`, `drbd`, `rbd`, …
+pub struct SimServedStorage {
+    /// The Proxmox storage type: `nfs`, `cifs`, `iscsi`, `zfs`, `lvm`, `drbd`, `rbd`, …
     pub kind: String,
-    /// `server` or `portal`, as the configuration has it.
+    /// The `server` or `portal` option of the storage's configuration.
     pub server: Option<String>,
-    /// Of LVM: the iSCSI storage under it.
+    /// For LVM: the iSCSI storage that it is based on.
     pub base: Option<String>,
-    /// Of `rbd`.
+    /// For `rbd`: the Ceph pool.
     pub pool: Option<String>,
-    /// Who serves it in truth.
-    pub provider: Provider,
+    /// The node or guest that really serves the storage.
+    pub provider: SimStorageProvider,
     pub down_since: Option<Time>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Provider {
-    /// No single member or guest.
+pub enum SimStorageProvider {
+    /// The storage does not depend on a single member or guest.
     #[default]
     Other,
     Node(NodeName),
     Guest(GuestId),
 }
 
-impl World {
-    /// Every member gets it.
-    pub fn add_served_storage(&mut self, name: &str, storage: ServedStorage) {
+impl SimCluster {
+    /// Adds a served storage to every member.
+    pub fn add_served_storage(&mut self, name: &str, storage: SimServedStorage) {
         for node in self.nodes.values_mut() {
             node.storages
-                .insert(name.to_owned(), Storage { shared: true, free: Some(4000 * GIB), inactive: false });
+                .insert(name.to_owned(), StorageStatus { shared: true, free: Some(4000 * GIB), inactive: false });
         }
         self.served.storages.insert(name.to_owned(), storage);
     }
 
-    /// Running guests with a disk or a CD image on it that have run long enough for pitlane to know.
+    /// Returns the running guests with a disk or CD image on `storage`, except those that started too recently for
+    /// pitlane to know.
     pub fn storage_users(&self, storage: &str) -> Vec<GuestId> {
         let is_known =
-            |guest: &Guest| guest.started.is_none_or(|at| age(self.now, at).as_secs() >= NOTICE_SECS);
-        let uses = |id: &GuestId, guest: &Guest| {
-            self.storages_under(guest).iter().any(|name| name == storage)
+            |guest: &SimGuest| guest.started.is_none_or(|at| age_at(self.now, at).as_secs() >= READING_AGE_MAX_SECS);
+        let uses = |id: &GuestId, guest: &SimGuest| {
+            self.guest_storages(guest).iter().any(|name| name == storage)
                 || self.served.cd_images.get(id).is_some_and(|image| image.split(':').next() == Some(storage))
         };
-        let running =
-            self.guests.iter().filter(|(id, guest)| guest.aboard() && is_known(guest) && uses(id, guest));
+        let running = self.guests.iter().filter(|(id, guest)| guest.is_active() && is_known(guest) && uses(id, guest));
         running.map(|(id, _)| *id).collect()
     }
 
-    /// `what`: what happens to the provider, as the end of a sentence.
-    pub(super) fn forbid_stopping_server(&mut self, provider: &Provider, what: &str) {
+    /// Forbids stopping `provider` while running guests use a storage that it serves. `what` names the action for the
+    /// panic message, such as "is shut down".
+    pub(super) fn forbid_stopping_server(&mut self, provider: &SimStorageProvider, what: &str) {
         let served = self.served.storages.iter().filter(|(_, storage)| &storage.provider == provider);
         let names: Vec<String> = served.map(|(name, _)| name.clone()).collect();
         for name in names {
             let mut users = self.storage_users(&name);
-            users.retain(|id| *provider != Provider::Guest(*id));
-            self.forbid(!users.is_empty(), || {
+            users.retain(|id| *provider != SimStorageProvider::Guest(*id));
+            self.forbid_if(!users.is_empty(), || {
                 format!("{provider:?} {what} and serves {name} under guests {users:?}")
             });
         }
     }
 
-    /// A running container is stopped for its move, by HA too.
+    /// Applies `forbid_stopping_server` to the running containers in `moved`, because migration restarts a container,
+    /// also under HA.
     pub(super) fn forbid_restarting_servers(&mut self, moved: &BTreeSet<GuestId>) {
         for id in moved {
-            if self.guests.get(id).is_some_and(|guest| guest.kind == GuestKind::Lxc && guest.aboard()) {
-                self.forbid_stopping_server(&Provider::Guest(*id), "restarts");
+            if self.guests.get(id).is_some_and(|guest| guest.kind == GuestKind::Lxc && guest.is_active()) {
+                self.forbid_stopping_server(&SimStorageProvider::Guest(*id), "restarts");
             }
         }
     }
 
-    /// The members list a storage as available for five minutes after its server has gone.
+    /// Updates the state of served storages. Members list one as available for five minutes after its server has gone.
     pub(super) fn tick_served_storages(&mut self) {
         for (name, storage) in &mut self.served.storages {
             let is_up = match &storage.provider {
-                Provider::Other => true,
-                Provider::Node(node) => self.nodes.get(node).is_some_and(|node| node.powered()),
-                Provider::Guest(id) => self.guests.get(id).is_some_and(|guest| guest.run == Run::Running),
+                SimStorageProvider::Other => true,
+                SimStorageProvider::Node(node) => self.nodes.get(node).is_some_and(|node| node.is_powered()),
+                SimStorageProvider::Guest(id) => {
+                    self.guests.get(id).is_some_and(|guest| guest.run == SimRunState::Running)
+                }
             };
             if is_up && storage.down_since.take().is_none() {
                 continue;
             }
-            let inactive = !is_up
-                && age(self.now, *storage.down_since.get_or_insert(self.now)).as_secs() >= ROWS_EXPIRE_SECS;
+            let inactive =
+                !is_up && age_at(self.now, *storage.down_since.get_or_insert(self.now)).as_secs() >= ROWS_EXPIRE_SECS;
             self.nodes
                 .values_mut()
                 .filter_map(|node| node.storages.get_mut(name))
@@ -119,12 +124,13 @@ impl World {
         }
     }
 
-    /// How the configuration describes a storage for guests. `usual`: as it is without a server of its own.
-    pub(super) fn store_for_guests(&self, name: &str, usual: Store) -> Store {
+    /// Returns the configuration of a storage for guest disks. `usual` is its configuration if it has no server of its
+    /// own.
+    pub(super) fn describe_guest_storage(&self, name: &str, usual: StorageDefinition) -> StorageDefinition {
         let Some(storage) = self.served.storages.get(name) else { return usual };
         let pools = [storage.pool.clone().unwrap_or_else(|| "rbd".to_owned())].into();
         let ceph = (storage.kind == "rbd").then(|| CephStorage { pools, monitors: BTreeSet::new() });
-        Store {
+        StorageDefinition {
             kind: storage.kind.clone(),
             server: storage.server.clone(),
             base: storage
@@ -143,26 +149,20 @@ impl World {
     pub(super) fn with_address_and_image(&self, id: GuestId, mut setup: GuestSetup) -> GuestSetup {
         let address = self.served.guest_addresses.get(&id);
         setup.network.extend(address.map(|address| ("ipconfig0".to_owned(), format!("ip={address}/24"))));
-        setup
-            .discs
-            .extend(self.served.cd_images.get(&id).map(|image| (SHARED_CD_DRIVE.to_owned(), image.clone())));
+        setup.discs.extend(self.served.cd_images.get(&id).map(|image| (SHARED_CD_DRIVE.to_owned(), image.clone())));
         setup
     }
 
-    /// `storage.cfg` and `corosync.conf`, as `via` tells them.
-    pub fn layout(&self, via: &NodeName) -> ClusterLayout {
-        let listed = self.survey(via).stores.any_age().cloned().unwrap_or_default();
+    /// Returns the content of `storage.cfg` and `corosync.conf`, as `via` reports it.
+    pub fn cluster_layout(&self, via: &NodeName) -> ClusterLayout {
+        let listed = self.survey_node(via).stores.last_value().cloned().unwrap_or_default();
         let configured = listed.into_iter().filter(|(name, _)| !name.contains('@'));
         ClusterLayout {
             stores: configured
-                .map(|(name, store)| (name, Store { backups: Seen::NotAsked, ..store }))
+                .map(|(name, store)| (name, StorageDefinition { backups: Seen::NotAsked, ..store }))
                 .collect(),
-            votes: self.votes(),
-            links: self
-                .nodes
-                .iter()
-                .map(|(name, node)| (name.clone(), [node.address.clone()].into()))
-                .collect(),
+            votes: self.configured_votes(),
+            links: self.nodes.iter().map(|(name, node)| (name.clone(), [node.address.clone()].into())).collect(),
         }
     }
 }

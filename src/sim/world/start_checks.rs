@@ -1,34 +1,34 @@
-//! Why Proxmox does not start a guest on a node. Starts by the API, by HA, at boot, by a person and as the receiving side of
-//! a live migration all ask here. The messages are Proxmox's own.
+//! The reasons why Proxmox does not start a guest on a node, with Proxmox's own messages. They apply to every start: by
+//! the API, by HA, at boot, by a person, and on the target of a live migration.
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 
-use super::build::USUAL_CPU;
-use super::hardware::{flags_of_model, lost_feature};
-use super::task::{Errand, Then};
-use super::{Actor, Guest, Node, Run, World};
+use super::build::DEFAULT_CPU;
+use super::hardware::{find_lost_feature, flags_of_model};
+use super::task::{TaskEndAction, TimedTask};
+use super::{SimActor, SimCluster, SimGuest, SimNode, SimRunState};
 
 /// The machine version of a guest that Proxmox VE 9 has started, unless the guest names its own.
 const MACHINE_OF_9: &str = "pc-i440fx-10.1+pve0";
 
-impl World {
-    /// Why the guest, stopped, would not start on that node.
+impl SimCluster {
+    /// Returns why the guest would not start on node `name` after being stopped, if anything prevents it.
     pub fn start_refusal(&self, id: GuestId, name: &NodeName) -> Option<String> {
         let (guest, node) = (self.guests.get(&id)?, self.nodes.get(name)?);
         let snippet = guest.hardware.cicustom.as_ref().filter(|(_, on)| !on.contains(name));
-        self.common_refusal(id, guest, name, node)
+        self.common_start_refusal(id, guest, name, node)
             .or_else(|| snippet.map(|(volume, _)| format!("volume '{volume}' does not exist")))
     }
 
-    /// Why the receiving side of a live migration would not start on that node. It keeps the cloud-init drive that the guest
-    /// has, so it reads no snippet.
+    /// Returns why the incoming side of a live migration would not start on node `name`. It reuses the guest's
+    /// cloud-init drive, so it needs no snippet.
     pub fn incoming_refusal(&self, id: GuestId, name: &NodeName) -> Option<String> {
         let (guest, node) = (self.guests.get(&id)?, self.nodes.get(name)?);
-        self.common_refusal(id, guest, name, node).or_else(|| {
+        self.common_start_refusal(id, guest, name, node).or_else(|| {
             let machine = match &guest.machine {
                 Some(machine) => (!node.machine.revisions.contains(machine)).then_some(machine.as_str()),
-                None => (node.is_version_8() && !self.started_on(id)?.is_version_8()).then_some(MACHINE_OF_9),
+                None => (node.is_version_8() && !self.last_start_node(id)?.is_version_8()).then_some(MACHINE_OF_9),
             }?;
             Some(format!(
                 "Installed QEMU version is too old to run machine type '{machine}', please upgrade node '{name}'"
@@ -36,71 +36,74 @@ impl World {
         })
     }
 
-    /// A feature that a running guest with `cpu: host` uses and would miss there. Proxmox does not check it: the guest
-    /// arrives, and crashes later.
+    /// Returns a CPU feature that a running guest with `cpu: host` would lose on node `name`. Proxmox does not check
+    /// this: the guest arrives, and crashes later.
     pub fn feature_lost_on(&self, id: GuestId, name: &NodeName) -> Option<&String> {
-        self.guests.get(&id).filter(|guest| guest.aboard() && guest.sees_host_processor())?;
-        lost_feature(&self.started_on(id)?.machine.flags, &self.nodes.get(name)?.machine.flags)
+        self.guests.get(&id).filter(|guest| guest.is_active() && guest.has_host_cpu())?;
+        find_lost_feature(&self.last_start_node(id)?.machine.flags, &self.nodes.get(name)?.machine.flags)
     }
 
-    /// Starts a guest where it is, or leaves a failed task that says why not. `true`: it runs.
-    pub(super) fn try_start(&mut self, by: Actor, id: GuestId) -> bool {
+    /// Starts a guest on its current node, or leaves a failed task with the reason. Returns whether the guest runs.
+    pub(super) fn try_start_guest(&mut self, by: SimActor, id: GuestId) -> bool {
         let Some(guest) = self.guests.get(&id) else { return false };
-        let Some(why) = self.cannot_start(id).filter(|_| !guest.aboard()) else {
-            self.set_run(id, Run::Running);
+        let Some(why) = self.start_error(id).filter(|_| !guest.is_active()) else {
+            self.set_run_state(id, SimRunState::Running);
             return true;
         };
         let kind = if guest.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
         let node = guest.node.clone();
-        self.run(by, &node, Some(id), Errand { kind, secs: 1, status: &why, then: Then::Nothing });
+        self.start_timed_task(
+            by,
+            &node,
+            Some(id),
+            TimedTask { kind, secs: 1, status: &why, then: TaskEndAction::Nothing },
+        );
         false
     }
 
-    /// Why the guest cannot start where it is.
-    pub(super) fn cannot_start(&self, id: GuestId) -> Option<String> {
+    /// Returns why the guest cannot start on its current node, if anything prevents it.
+    pub(super) fn start_error(&self, id: GuestId) -> Option<String> {
         self.hook_failure(id).or_else(|| self.start_refusal(id, &self.guests.get(&id)?.node))
     }
 
-    pub(super) fn started_on(&self, id: GuestId) -> Option<&Node> {
+    pub(super) fn last_start_node(&self, id: GuestId) -> Option<&SimNode> {
         let first = self.origin.get(&id).map(|(node, _)| node);
         self.nodes.get(self.guests.get(&id)?.hardware.started_on.as_ref().or(first)?)
     }
 
-    fn common_refusal(&self, id: GuestId, guest: &Guest, name: &NodeName, node: &Node) -> Option<String> {
+    fn common_start_refusal(&self, id: GuestId, guest: &SimGuest, name: &NodeName, node: &SimNode) -> Option<String> {
         if let Some((script, on)) = &guest.hookscript
             && !on.contains(name)
         {
             return Some(format!("hookscript error for {id} on pre-start: script '{script}' does not exist"));
         }
         self.storage_refusal(guest, name, node)
-            .or_else(|| self.image_refusal(id, guest, name))
+            .or_else(|| self.cd_image_refusal(id, guest, name))
             .or_else(|| self.mapping_refusal(guest, name))
             .or_else(|| processor_refusal(guest, node))
             .or_else(|| {
-                let bridge =
-                    guest.bridge.as_ref().filter(|bridge| !node.machine.bridges.contains(*bridge))?;
+                let bridge = guest.bridge.as_ref().filter(|bridge| !node.machine.bridges.contains(*bridge))?;
                 Some(format!("bridge '{bridge}' does not exist"))
             })
     }
 
-    fn storage_refusal(&self, guest: &Guest, name: &NodeName, node: &Node) -> Option<String> {
+    fn storage_refusal(&self, guest: &SimGuest, name: &NodeName, node: &SimNode) -> Option<String> {
         if let Some((storage, _)) = guest.storage_on.as_ref().filter(|(_, on)| !on.contains(name)) {
             return Some(format!("storage '{storage}' is not available on node '{name}'"));
         }
         let is_down = |storage: &String| node.storages.get(storage).is_some_and(|has| has.inactive);
-        let drive =
-            guest.cloudinit_drive().and_then(|(_, volume)| Some(volume.split_once(':')?.0.to_owned()));
-        let down = self.storages_under(guest).into_iter().chain(drive).find(is_down)?;
+        let drive = guest.cloudinit_drive().and_then(|(_, volume)| Some(volume.split_once(':')?.0.to_owned()));
+        let down = self.guest_storages(guest).into_iter().chain(drive).find(is_down)?;
         Some(format!("storage '{down}' is not online"))
     }
 
-    /// A CD image on local storage lies only on the node where the guest began.
-    fn image_refusal(&self, id: GuestId, guest: &Guest, name: &NodeName) -> Option<String> {
+    /// Refuses a CD image on local storage on any node but the guest's initial one, where the file is.
+    fn cd_image_refusal(&self, id: GuestId, guest: &SimGuest, name: &NodeName) -> Option<String> {
         let (image, (home, _)) = (guest.local_cdrom.as_ref()?, self.origin.get(&id)?);
         (home != name).then(|| format!("volume '{image}' does not exist"))
     }
 
-    fn mapping_refusal(&self, guest: &Guest, name: &NodeName) -> Option<String> {
+    fn mapping_refusal(&self, guest: &SimGuest, name: &NodeName) -> Option<String> {
         let key = self.missing_mappings(guest, name).into_iter().next()?;
         let mapping = guest.hardware.mapped.get(&key)?;
         Some(if key.starts_with("virtiofs") {
@@ -112,27 +115,22 @@ impl World {
     }
 
     /// The keys of the guest's mapped resources that the node does not have.
-    pub fn missing_mappings(&self, guest: &Guest, name: &NodeName) -> Vec<String> {
+    pub fn missing_mappings(&self, guest: &SimGuest, name: &NodeName) -> Vec<String> {
         let has = |mapping: &String| self.mappings.get(mapping).is_some_and(|one| one.nodes.contains(name));
-        guest
-            .hardware
-            .mapped
-            .iter()
-            .filter(|(_, mapping)| !has(mapping))
-            .map(|(key, _)| key.clone())
-            .collect()
+        guest.hardware.mapped.iter().filter(|(_, mapping)| !has(mapping)).map(|(key, _)| key.clone()).collect()
     }
 }
 
-/// Containers have no such limits: they get the threads and the features that the node has.
-fn processor_refusal(guest: &Guest, node: &Node) -> Option<String> {
+/// Refuses a VM that needs more vCPUs or CPU features than the node has. Containers have no such limits; they use what
+/// the node has.
+fn processor_refusal(guest: &SimGuest, node: &SimNode) -> Option<String> {
     if guest.kind == GuestKind::Lxc {
         return None;
     }
     if guest.max_cpus() > node.cores {
         return Some(format!("MAX {} vcpus allowed per VM on this node", node.cores));
     }
-    flags_of_model(guest.cpu.as_deref().unwrap_or(USUAL_CPU))
+    flags_of_model(guest.cpu.as_deref().unwrap_or(DEFAULT_CPU))
         .any(|flag| !node.machine.flags.contains(flag))
         .then(|| "kvm: Host doesn't support requested features".to_owned())
 }

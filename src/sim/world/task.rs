@@ -1,171 +1,170 @@
-//! Tasks: workers of one node, known by UPID. A task outlives the call that started it, and dies with its node.
+//! Simulated Proxmox tasks: worker processes on one node, identified by UPID. A task outlives the call that started it,
+//! and dies with its node.
 
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::moving::Moving;
-use super::{Actor, NodeState, Refusal, World};
-use crate::world::word::Word;
+use super::moving::SimMigration;
+use super::{SimActor, SimCluster, SimNodeState, SimRefusal};
+use crate::world::word::StaticStr;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Task {
+pub struct SimTask {
     pub upid: Upid,
     pub node: NodeName,
     #[serde(deserialize_with = "crate::world::word::known")]
-    pub kind: Word,
+    pub kind: StaticStr,
     pub guest: Option<GuestId>,
-    pub by: Actor,
+    pub by: SimActor,
     pub started: Time,
-    pub state: TaskState,
+    pub state: SimTaskState,
     pub log: Vec<String>,
-    pub(crate) work: Work,
+    pub(crate) work: SimTaskWork,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum TaskState {
+pub enum SimTaskState {
     Running,
-    /// `status`: `OK`, `WARNINGS: 1`, `unexpected status`, or the error.
+    /// The task has ended. `status` is `OK`, `WARNINGS: 1`, `unexpected status`, or the error.
     Ended {
         at: Time,
         status: String,
     },
 }
 
-/// What the worker does.
+/// What a task does while it runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Work {
-    Moving(Box<Moving>),
-    /// Ends at `until`, with `status`, and then does `then`.
-    Waiting {
-        until: Time,
-        status: String,
-        then: Then,
-    },
+pub(crate) enum SimTaskWork {
+    #[serde(rename = "Moving")]
+    Migration(Box<SimMigration>),
+    /// Waits until `until`, then applies `then` and ends with `status`.
+    Waiting { until: Time, status: String, then: TaskEndAction },
 }
 
-/// A worker that only takes time.
+/// A task that only waits for `secs` seconds and then ends.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Errand<'a> {
+pub(crate) struct TimedTask<'a> {
     #[serde(deserialize_with = "crate::world::word::known")]
-    pub kind: Word,
+    pub kind: StaticStr,
     pub secs: u64,
-    /// Its exit status.
+    /// The exit status that the task ends with.
     pub status: &'a str,
-    pub then: Then,
+    pub then: TaskEndAction,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Then {
+pub(crate) enum TaskEndAction {
     Nothing,
     Start,
     Stop,
-    /// Releases the guest's lock: a backup that is done.
+    /// Releases the guest's lock, as a finished backup does.
     Unlock,
 }
 
-/// `exitstatus` of a worker that was killed, or whose node lost power.
-pub const UNEXPECTED: &str = "unexpected status";
-/// The index keeps roughly so many per node before the oldest are dropped.
+/// The `exitstatus` of a task that was killed, or whose node lost power.
+pub const UNEXPECTED_STATUS: &str = "unexpected status";
+/// Proxmox's task index keeps about this many tasks per node, and drops the oldest.
 const KEPT_PER_NODE_MAX: usize = 500;
 
-impl Task {
-    pub fn runs(&self) -> bool {
-        self.state == TaskState::Running
+impl SimTask {
+    pub fn is_running(&self) -> bool {
+        self.state == SimTaskState::Running
     }
 
-    /// Its log, with the last word of the worker.
-    pub fn lines(&self) -> Vec<String> {
+    /// Returns the task's log, including its final status line.
+    pub fn log_lines(&self) -> Vec<String> {
         let mut lines = self.log.clone();
-        if matches!(&self.state, TaskState::Ended { status, .. } if status == "OK") {
+        if matches!(&self.state, SimTaskState::Ended { status, .. } if status == "OK") {
             lines.push("TASK OK".to_owned());
         }
         lines
     }
 
-    /// `pitlane@pve!ctl` or `root@pam`.
-    pub fn user(&self) -> &'static str {
-        user(self.by)
+    /// Returns the user that the task runs as: `pitlane@pve!ctl` or `root@pam`.
+    pub fn user_id(&self) -> &'static str {
+        user_id_of(self.by)
     }
 }
 
-fn user(by: Actor) -> &'static str {
+fn user_id_of(by: SimActor) -> &'static str {
     match by {
-        Actor::Pitlane => "pitlane@pve!ctl",
-        Actor::Human | Actor::Ha => "root@pam",
+        SimActor::Pitlane => "pitlane@pve!ctl",
+        SimActor::Human | SimActor::Ha => "root@pam",
     }
 }
 
-impl World {
+impl SimCluster {
     /// The tasks of one node, newest first.
     ///
     /// # Errors
     /// 595 while the node is down.
-    pub fn tasks_on(&self, via: &NodeName, node: &NodeName) -> Result<Vec<&Task>, Refusal> {
-        self.proxy(via, node)?;
-        let listed = |task: &&Task| &task.node == node && (task.runs() || !self.mishaps.ended_tasks_missing);
+    pub fn list_tasks_on(&self, via: &NodeName, node: &NodeName) -> Result<Vec<&SimTask>, SimRefusal> {
+        self.proxy_to_node(via, node)?;
+        let listed =
+            |task: &&SimTask| &task.node == node && (task.is_running() || !self.injected_failures.ended_tasks_missing);
         Ok(self.tasks.iter().rev().filter(listed).collect())
     }
 
-    /// One task, asked under a node.
+    /// Finds a task by its UPID on `node`.
     ///
     /// # Errors
-    /// 400 "no such task" under another node than its own; 595 while the node is down.
-    pub fn task(&self, via: &NodeName, node: &NodeName, upid: &Upid) -> Result<&Task, Refusal> {
-        self.proxy(via, node)?;
+    /// 400 "no such task" if the task is not on that node, and 595 while the node is down.
+    pub fn find_task(&self, via: &NodeName, node: &NodeName, upid: &Upid) -> Result<&SimTask, SimRefusal> {
+        self.proxy_to_node(via, node)?;
         self.tasks
             .iter()
             .find(|t| &t.upid == upid && &t.node == node)
-            .ok_or_else(|| Refusal::parameter("upid", "no such task"))
+            .ok_or_else(|| SimRefusal::invalid_param("upid", "no such task"))
     }
 
-    pub(crate) fn fork(
+    pub(crate) fn start_task(
         &mut self,
-        by: Actor,
+        by: SimActor,
         node: &NodeName,
-        kind: Word,
+        kind: StaticStr,
         guest: Option<GuestId>,
-        work: Work,
+        work: SimTaskWork,
     ) -> Upid {
-        let pid = 0x400 + self.chance.below(0xF_0000);
+        let pid = 0x400 + self.rng.next_below(0xF_0000);
         let ahead = self.nodes.get(node).map_or(0, |n| n.clock_ahead);
-        let pstart = self.nodes.get(node).map_or(0, |n| n.uptime(self.now)) * 100;
+        let pstart = self.nodes.get(node).map_or(0, |n| n.uptime_secs(self.now)) * 100;
         let start = self.now.as_second() + ahead;
         let id = guest.map(|g| g.to_string()).unwrap_or_default();
-        let upid = Upid(format!("UPID:{node}:{pid:08X}:{pstart:08X}:{start:08X}:{kind}:{id}:{}:", user(by)));
-        self.tasks.push(Task {
+        let upid = Upid(format!("UPID:{node}:{pid:08X}:{pstart:08X}:{start:08X}:{kind}:{id}:{}:", user_id_of(by)));
+        self.tasks.push(SimTask {
             upid: upid.clone(),
             node: node.clone(),
             kind,
             guest,
             by,
             started: self.now,
-            state: TaskState::Running,
+            state: SimTaskState::Running,
             log: Vec::new(),
             work,
         });
-        self.forget_old_tasks(node);
-        self.stir();
+        self.drop_oldest_task(node);
+        self.mark_changed();
         upid
     }
 
-    /// A short task that ends by itself.
-    pub(crate) fn run(
+    /// Starts a task that ends by itself after a fixed time.
+    pub(crate) fn start_timed_task(
         &mut self,
-        by: Actor,
+        by: SimActor,
         node: &NodeName,
         guest: Option<GuestId>,
-        errand: Errand<'_>,
+        timed_task: TimedTask<'_>,
     ) -> Upid {
-        let until = self.later(errand.secs);
-        let work = Work::Waiting { until, status: errand.status.to_owned(), then: errand.then };
-        self.fork(by, node, errand.kind, guest, work)
+        let until = self.secs_from_now(timed_task.secs);
+        let work = SimTaskWork::Waiting { until, status: timed_task.status.to_owned(), then: timed_task.then };
+        self.start_task(by, node, timed_task.kind, guest, work)
     }
 
-    fn forget_old_tasks(&mut self, node: &NodeName) {
+    fn drop_oldest_task(&mut self, node: &NodeName) {
         let on_node = self.tasks.iter().filter(|t| &t.node == node).count();
         if on_node > KEPT_PER_NODE_MAX
-            && let Some(oldest) = self.tasks.iter().position(|t| &t.node == node && !t.runs())
+            && let Some(oldest) = self.tasks.iter().position(|t| &t.node == node && !t.is_running())
         {
             self.tasks.remove(oldest);
         }
@@ -173,100 +172,100 @@ impl World {
 
     pub(crate) fn end_task(&mut self, at: usize, status: &str) {
         let now = self.now;
-        if matches!(self.tasks.get(at).map(|task| &task.work), Some(Work::Moving(_))) {
-            self.log_end(at, status);
+        if matches!(self.tasks.get(at).map(|task| &task.work), Some(SimTaskWork::Migration(_))) {
+            self.log_migration_result(at, status);
         }
         if let Some(task) = self.tasks.get_mut(at) {
             if status != "OK" {
                 task.log.push(format!("TASK ERROR: {status}"));
             }
-            task.state = TaskState::Ended { at: now, status: status.to_owned() };
+            task.state = SimTaskState::Ended { at: now, status: status.to_owned() };
         }
-        self.stir();
+        self.mark_changed();
     }
 
-    /// The worker is killed: no last word, and a migration leaves its lock.
+    /// Kills a task's worker. It logs no final status, and a migration leaves its lock.
     pub fn kill_worker(&mut self, upid: &Upid) {
         let now = self.now;
-        if let Some(task) = self.tasks.iter_mut().find(|t| &t.upid == upid && t.runs()) {
-            // Without a last line in the log the status is "unexpected status".
-            task.state = TaskState::Ended { at: now, status: UNEXPECTED.to_owned() };
+        if let Some(task) = self.tasks.iter_mut().find(|t| &t.upid == upid && t.is_running()) {
+            // Proxmox reports "unexpected status" for a task whose log has no final status line.
+            task.state = SimTaskState::Ended { at: now, status: UNEXPECTED_STATUS.to_owned() };
         }
-        self.stir();
+        self.mark_changed();
     }
 
-    /// Where pvedaemon was restarted: workers abort tidily.
+    /// Aborts a node's running tasks cleanly, as a restart of pvedaemon does.
     pub(super) fn interrupt_tasks(&mut self, node: &NodeName) {
         for at in 0..self.tasks.len() {
-            if &self.tasks[at].node == node && self.tasks[at].runs() {
-                self.abandon_move(at);
+            if &self.tasks[at].node == node && self.tasks[at].is_running() {
+                self.roll_back_migration(at);
                 self.end_task(at, "interrupted by signal");
             }
         }
     }
 
-    /// After its node's boot an unfinished task reads stopped.
-    pub(super) fn tasks_end_with_boot(&mut self, node: &NodeName) {
-        self.moves_die_with(node);
+    /// Marks the tasks that were unfinished before the node booted as stopped.
+    pub(super) fn end_tasks_after_boot(&mut self, node: &NodeName) {
+        self.orphan_migrations_from(node);
         let now = self.now;
-        for task in self.tasks.iter_mut().filter(|t| &t.node == node && t.runs()) {
-            task.state = TaskState::Ended { at: now, status: UNEXPECTED.to_owned() };
+        for task in self.tasks.iter_mut().filter(|t| &t.node == node && t.is_running()) {
+            task.state = SimTaskState::Ended { at: now, status: UNEXPECTED_STATUS.to_owned() };
         }
     }
 
     pub(super) fn tick_tasks(&mut self) {
         for at in 0..self.tasks.len() {
             let task = &self.tasks[at];
-            let alive = self.nodes.get(&task.node).is_some_and(|n| n.powered());
-            if !task.runs() || !alive {
+            let alive = self.nodes.get(&task.node).is_some_and(|n| n.is_powered());
+            if !task.is_running() || !alive {
                 continue;
             }
             match &task.work {
-                Work::Moving(_) => {}
-                Work::Waiting { until, status, then } => {
+                SimTaskWork::Migration(_) => {}
+                SimTaskWork::Waiting { until, status, then } => {
                     if *until <= self.now {
                         let (status, then, guest) = (status.clone(), then.clone(), task.guest);
-                        let hook = guest.filter(|_| matches!(then, Then::Start));
-                        if let Some(why) = hook.and_then(|guest| self.cannot_start(guest)) {
+                        let hook = guest.filter(|_| matches!(then, TaskEndAction::Start));
+                        if let Some(why) = hook.and_then(|guest| self.start_error(guest)) {
                             self.end_task(at, &why);
                             continue;
                         }
-                        self.finish(guest, &then);
+                        self.apply_task_end_action(guest, &then);
                         self.end_task(at, &status);
                     }
                 }
             }
         }
-        self.tick_moves();
+        self.tick_migrations();
     }
 
-    fn finish(&mut self, guest: Option<GuestId>, then: &Then) {
+    fn apply_task_end_action(&mut self, guest: Option<GuestId>, then: &TaskEndAction) {
         let Some(guest) = guest else { return };
         match then {
-            Then::Nothing => {}
-            Then::Start => self.set_run(guest, super::Run::Running),
-            Then::Stop => {
-                self.set_run(guest, super::Run::Stopped);
+            TaskEndAction::Nothing => {}
+            TaskEndAction::Start => self.set_run_state(guest, super::SimRunState::Running),
+            TaskEndAction::Stop => {
+                self.set_run_state(guest, super::SimRunState::Stopped);
                 if let Some(g) = self.guests.get_mut(&guest) {
                     g.started = None;
                 }
             }
-            Then::Unlock => self.set_lock(guest, None),
+            TaskEndAction::Unlock => self.set_lock(guest, None),
         }
     }
 
-    /// A backup runs: the guest is locked until it ends.
-    pub fn human_backs_up(&mut self, guest: GuestId, secs: u64) {
+    /// Starts a backup that locks the guest for `secs` seconds.
+    pub fn human_starts_backup(&mut self, guest: GuestId, secs: u64) {
         let Some(node) = self.guests.get(&guest).map(|g| g.node.clone()) else { return };
         self.set_lock(guest, Some("backup"));
-        let backup = Errand { kind: "vzdump", secs, status: "OK", then: Then::Unlock };
-        self.run(Actor::Human, &node, Some(guest), backup);
+        let backup = TimedTask { kind: "vzdump", secs, status: "OK", then: TaskEndAction::Unlock };
+        self.start_timed_task(SimActor::Human, &node, Some(guest), backup);
     }
 
-    /// Does any node still work on it?
-    pub fn any_task_runs(&self) -> bool {
+    /// Returns whether a task is running on any node that is up.
+    pub fn has_running_task(&self) -> bool {
         self.tasks
             .iter()
-            .any(|t| t.runs() && self.nodes.get(&t.node).is_some_and(|n| n.state == NodeState::Up))
+            .any(|t| t.is_running() && self.nodes.get(&t.node).is_some_and(|n| n.state == SimNodeState::Up))
     }
 }

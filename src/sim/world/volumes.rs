@@ -1,38 +1,38 @@
-//! What decides whether a guest starts and migrates after its file was moved or restored by hand: protection, unused volumes,
-//! volumes that its node lacks, and cloud-init drives that it has left behind.
+//! The volume state that decides whether a guest starts and migrates after a person has moved its configuration or
+//! restored it: protection, unused volumes, missing volumes, and leftover cloud-init drives.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::Disk;
+use pitlane_model::observed::GuestDisk;
 use serde::{Deserialize, Serialize};
 
-use super::Guest;
+use super::SimGuest;
 
 pub const CLOUDINIT_DRIVE: &str = "ide3";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Volumes {
+pub struct SimGuestVolumes {
     pub protected: bool,
-    /// Volume → its key, where that does not follow from the order of the disks: `efidisk0`.
+    /// The configuration key of each volume whose key does not follow from the order of the disks, such as `efidisk0`.
     pub keys: BTreeMap<String, String>,
-    /// Volume → its option `backup`, where it has one.
+    /// The `backup` option of each volume that sets it.
     pub backup: BTreeMap<String, bool>,
     pub unused: BTreeSet<String>,
-    /// Its configuration names them, and its node does not have them.
+    /// Volumes that the guest's configuration names, but that its node does not have.
     pub missing: BTreeSet<String>,
-    /// A cloud-init drive on shared storage. [`Guest::cloudinit`] is one on local storage.
+    /// A cloud-init drive on shared storage. One on local storage is in [`SimGuest::cloudinit`].
     pub shared_cloudinit: Option<String>,
-    /// Cloud-init drives of its ID that no configuration names, each with its node.
+    /// Leftover cloud-init drives with this guest's ID that no configuration names, each with its node.
     pub old_cloudinit: BTreeSet<(NodeName, String)>,
-    /// The CD image that was in its drive at the time of its backups.
+    /// The CD image that was in the guest's drive when its backups were made.
     pub image_in_backups: Option<String>,
 }
 
-impl Volumes {
-    /// The disk with the key and the option `backup` that were set for its volume.
-    pub fn configured(&self, disk: Disk) -> Disk {
-        Disk {
+impl SimGuestVolumes {
+    /// Returns the disk with the key and `backup` option that were set for its volume.
+    pub fn with_overrides(&self, disk: GuestDisk) -> GuestDisk {
+        GuestDisk {
             key: self.keys.get(&disk.volume).cloned().unwrap_or(disk.key),
             backed_up: self.backup.get(&disk.volume).copied().unwrap_or(disk.backed_up),
             ..disk
@@ -40,8 +40,8 @@ impl Volumes {
     }
 }
 
-/// The disk's key, and the options that its entry has beside its size.
-pub fn options(disk: &Disk) -> Option<(String, String)> {
+/// Returns the disk's configuration key and its options other than the size, if it has any.
+pub fn drive_options(disk: &GuestDisk) -> Option<(String, String)> {
     let options = match disk.key.as_str() {
         "efidisk0" => "efitype=4m,pre-enrolled-keys=1".to_owned(),
         "tpmstate0" => "version=v2.0".to_owned(),
@@ -52,25 +52,25 @@ pub fn options(disk: &Disk) -> Option<(String, String)> {
     Some((disk.key.clone(), options))
 }
 
-impl Guest {
+impl SimGuest {
     pub fn cloudinit_drive(&self) -> Option<(String, String)> {
         let volume = self.cloudinit.as_ref().or(self.volumes.shared_cloudinit.as_ref())?;
         Some((CLOUDINIT_DRIVE.to_owned(), volume.clone()))
     }
 
-    /// Why the copying of its volumes to `target` fails: the cause in the task's log, and the task's error.
+    /// Returns why copying the guest's volumes to `target` fails, if it does: the cause for the task's log, and the
+    /// task's error.
     pub(super) fn volume_error(&self, target: &NodeName) -> Option<(String, String)> {
         if let Some(volume) = self.volumes.missing.first() {
             return Some((
-                format!(
-                    "can't migrate local disk '{volume}': unable to determine size for volume '{volume}'"
-                ),
+                format!("can't migrate local disk '{volume}': unable to determine size for volume '{volume}'"),
                 "Problem found while scanning volumes - can't migrate VM - check log".to_owned(),
             ));
         }
         let volume = self.cloudinit.as_ref()?;
-        self.volumes.old_cloudinit.contains(&(target.clone(), volume.clone())).then(|| {
-            (format!("volume '{volume}' already exists"), format!("storage migration for '{volume}' failed"))
-        })
+        self.volumes
+            .old_cloudinit
+            .contains(&(target.clone(), volume.clone()))
+            .then(|| (format!("volume '{volume}' already exists"), format!("storage migration for '{volume}' failed")))
     }
 }

@@ -1,11 +1,12 @@
-//! Words of a closed set, kept as such when a world is put away and taken out again.
+//! Deserializes the `&'static str` fields of a simulated cluster.
 
 use serde::{Deserialize, Deserializer};
 
-/// One of the program's own words.
-pub type Word = &'static str;
+/// A string from a fixed set, such as a task type or the kind of an effect.
+pub type StaticStr = &'static str;
 
-/// Reads a word back. It lives as long as the program: worlds use a few dozen words and are read back once a start.
-pub fn known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Word, D::Error> {
+/// Deserializes a string and leaks it. That is acceptable because there are few of them and a cluster is read at most
+/// once per start.
+pub fn known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<StaticStr, D::Error> {
     String::deserialize(deserializer).map(|word| &*word.leak())
 }

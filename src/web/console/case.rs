@@ -1,118 +1,125 @@
-//! One case: who must act, how far it is, what is held, and the forms of those who may ask.
+//! The page of one case: who must act, the progress, what pitlane holds, and the forms that the user may send.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::case::{Case, Origin};
+use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
-use pitlane_model::shown::Shown;
 use pitlane_model::time::Time;
+use pitlane_model::views::TurnSnapshot;
 
-use super::asked::{RequestQuery, answer};
-use super::frame::{Page, Tab, page};
-use super::login::Visitor;
-use super::run::run;
+use super::case_timeline::render_case_timeline;
+use super::layout::{NavTab, PageMeta, render_page};
+use super::login::ConsoleUser;
+use super::request_result::{RequestQuery, render_request_result};
 use super::{
-    belief, case_asks, case_call, case_work, customers, date, node, paused, plan, refused, when, words,
+    case_actions, case_banner, case_work, customers, date, error_page, fault_evidence, formatting, node, paused, plan,
+    words,
 };
-use crate::Shared;
-use crate::api::view;
-use crate::auth::Who;
-use crate::error::Refusal;
+use crate::WebState;
+use crate::api::load_case_view;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::photos;
 
-pub async fn case(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn show_case_page(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     Path(id): Path<u64>,
     Query(asked): Query<RequestQuery>,
 ) -> Response {
-    match shown(&shared, &who, CaseId(id), asked).await {
+    match render_case_page(&shared, &who, CaseId(id), asked).await {
         Ok(markup) => markup.into_response(),
-        Err(refusal) => refused::within(&shared, &who, &refusal),
+        Err(refusal) => error_page::render_refusal_page(&shared, &who, &refusal),
     }
 }
 
-async fn shown(shared: &Shared, who: &Who, id: CaseId, asked: RequestQuery) -> Result<Markup, Refusal> {
-    let seen = view(shared, id).await?;
-    let (case, now, base) = (&seen.case, shared.clock.now(), shared.base());
-    let last = shared.shown.borrow().clone();
-    let approval = case.awaits_approval().is_some() && case_call::can_begin(case);
-    let plan = wanted_plan(case, &last);
+async fn render_case_page(
+    shared: &WebState,
+    who: &Caller,
+    id: CaseId,
+    asked: RequestQuery,
+) -> Result<Markup, HttpRefusal> {
+    let seen = load_case_view(shared, id).await?;
+    let (case, now, base) = (&seen.case, shared.clock.now(), shared.base_path());
+    let last = shared.last_turn.borrow().clone();
+    let approval = case.approvable_plan().is_some() && case_banner::may_begin(case);
+    let plan = plan_awaiting_approval(case, &last);
     let one = std::slice::from_ref(case);
-    let paused = paused::banner(&base, who, &last, now).filter(|_| case.open());
-    let the_run = html! { section.card data-live="run" { (run(&seen, now)) } };
+    let paused = paused::render_paused_banner(&base, who, &last, now).filter(|_| case.is_open());
+    let the_run = html! { section.card data-live="run" { (render_case_timeline(&seen, now)) } };
     let main = html! {
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
-        (answer(shared, asked.request).await?)
-        div.head { h1 { (case.node) ": " (words::subject(case)) }
-            span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (when::since(now, case.opened_at)) @if let Origin::Person { by, .. } = &case.origin { ", asked for by " (by) }
+        (render_request_result(shared, asked.request).await?)
+        div.head { h1 { (case.node) ": " (words::case_subject(case)) }
+            span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
-        @if let Some(banner) = &paused { (banner) } @else { (case_call::call(&base, who, &seen, plan, now)) }
+        @if let Some(banner) = &paused { (banner) } @else { (case_banner::render_case_banner(&base, who, &seen, plan, now)) }
         @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_shown()) {
             section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
         }
         div.cols {
             div {
-                @if approval { (what_is_approved(case, plan, &last, now)) } @else { (the_run) }
-                @if let Some(time_box) = &seen.time_box { section.card data-live="box" { (case_work::left(case, time_box, now)) } }
+                @if approval { (render_plan_for_approval(case, plan, &last, now)) } @else { (the_run) }
+                @if let Some(time_box) = &seen.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
             }
             div {
-                @if case.open() { (belief::why(case, &seen.story, &last.parts(), now)) }
-                (date::card(shared, who, case, now))
-                (customers::card(shared, who, id).await)
-                @if approval { (case_asks::not_now(&base, who, case)) }
-                @else if paused.is_some() && case_asks::may_be_called_off(who, case) {
-                    details.fold.card { summary { "Call it off" } (case_asks::call_off(&base, case, "")) }
+                @if case.is_open() { (fault_evidence::render_fault_evidence(case, &seen.story, &last.part_histories(), now)) }
+                (date::render_date_card(shared, who, case, now))
+                (customers::render_customers_card(shared, who, id).await)
+                @if approval { (case_actions::render_decline_card(&base, who, case)) }
+                @else if paused.is_some() && case_actions::may_call_off(who, case) {
+                    details.fold.card { summary { "Call it off" } (case_actions::render_call_off_form(&base, case, "")) }
                 }
                 @if approval { (the_run) }
-                (case_work::technician(shared, who, &seen, now))
-                (super::vendor::card(shared, who, case))
-                (photos(&base, id, &photos::of(shared, id)))
-                @if !case.open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
-                @else if !case.owed.nothing() { section.card {
-                    div data-live="held" { h2 { "Held right now" } (words::held(one, now)) }
-                    (words::without_pitlane(one))
+                (case_work::render_technician_card(shared, who, &seen, now))
+                (super::vendor::render_vendor_card(shared, who, case))
+                (render_photo_card(&base, id, &photos::list_case_photos(shared, id)))
+                @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
+                @else if !case.owed.is_settled() { section.card {
+                    div data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) }
+                    (words::render_manual_undo(one))
                 } }
-                (case_asks::more(&base, who, case))
+                (case_actions::render_other_actions(&base, who, case))
             }
         }
     };
-    let (off, planned, dated) = (case.called_off().is_some(), plan.is_some(), case.schedule.date.is_some());
+    let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let title = format!("{}: {}", case.node, words::short(&words::subject(case), 60));
-    Ok(page(shared, who, &Page { title: &title, tab: Tab::Cases, shape: Some(shape) }, main))
+    let title = format!("{}: {}", case.node, words::truncate_line(&words::case_subject(case), 60));
+    Ok(render_page(shared, who, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
 }
 
-/// Only the very plan that the case waits with: another one is not shown beside its button.
-fn wanted_plan<'a>(case: &Case, shown: &'a Shown) -> Option<&'a Plan> {
-    let wanted = case.awaits_approval()?;
-    shown.show.plans.get(&case.node).filter(|plan| &plan.hash() == wanted)
+/// Returns the current plan only if its hash is the one that awaits approval, so that no other plan appears next to the
+/// approve button.
+fn plan_awaiting_approval<'a>(case: &Case, snapshot: &'a TurnSnapshot) -> Option<&'a Plan> {
+    let wanted = case.approvable_plan()?;
+    snapshot.display.plans.get(&case.node).filter(|plan| &plan.approval_hash() == wanted)
 }
 
-fn what_is_approved(case: &Case, found: Option<&Plan>, shown: &Shown, now: Time) -> Markup {
+fn render_plan_for_approval(case: &Case, found: Option<&Plan>, snapshot: &TurnSnapshot, now: Time) -> Markup {
     html! {
         @if let Some(found) = found {
-            section.card { (plan::plan(found, shown.observed.pve.first.any_age()))
-                p { small { @if case.schedule.awaited().is_some() {
-                    "You approve the effect of plan " code { (found.hash().short()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
-                } @else { "You approve exactly this plan, " code { (found.hash().short()) } ". If it no longer fits, pitlane asks again." } } } }
-            (plan::warnings(&case.node, found.warnings.iter(), shown, now))
-            @if let Some(verdict) = shown.show.verdicts.get(&case.node) { section.card { (node::folded(&verdict.checks)) } }
+            section.card { (plan::render_plan(found, snapshot.observed.pve.first.last_value()))
+                p { small { @if case.schedule.pending_date().is_some() {
+                    "You approve the effect of plan " code { (found.approval_hash().short_form()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
+                } @else { "You approve exactly this plan, " code { (found.approval_hash().short_form()) } ". If it no longer fits, pitlane asks again." } } } }
+            (plan::render_plan_warnings(&case.node, found.warnings.iter(), snapshot, now))
+            @if let Some(verdict) = snapshot.display.verdicts.get(&case.node) { section.card { (node::render_checks_table(&verdict.checks)) } }
         } @else {
             section.card { h2 { "There is no plan to approve now" } p {
-                @if let Some(holder) = &shown.led_by { "Instance " (holder) " looks after the cluster, and its pages show the plan." }
-                @else if shown.blind().is_some() { "The cluster cannot be seen." }
-                @else if paused::is_so(shown) { "pitlane is paused, and plans again when it goes on." }
+                @if let Some(holder) = &snapshot.led_by { "Instance " (holder) " looks after the cluster, and its pages show the plan." }
+                @else if snapshot.cluster_read_error().is_some() { "The cluster cannot be seen." }
+                @else if paused::is_paused(snapshot) { "pitlane is paused, and plans again when it goes on." }
                 @else { "It is being made anew. Look again in a moment." }
             } }
         }
     }
 }
 
-fn photos(base: &str, case: CaseId, names: &[String]) -> Markup {
+fn render_photo_card(base: &str, case: CaseId, names: &[String]) -> Markup {
     html! {
         @if !names.is_empty() {
             section.card { h2 { "Photos" } div.row { @for (n, name) in names.iter().enumerate() {

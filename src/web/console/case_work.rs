@@ -1,47 +1,48 @@
-//! The technician's side of a case: what is asked, whether the machine may be switched off, and how much time is left.
+//! The cards of a case page about the technician's work: the checklist, whether the machine may be switched off, and
+//! the time left.
 
 use maud::{Markup, html};
-use pitlane_model::access::Right;
-use pitlane_model::case::{Case, Claim, Phase};
-use pitlane_model::shown::CaseView;
-use pitlane_model::time::{Time, age};
+use pitlane_model::access::AccessRight;
+use pitlane_model::case::{Case, DoneClaim, Phase};
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::time_box::TimeBox;
+use pitlane_model::views::CaseView;
 
-use super::case_asks::form;
-use super::job_paper::qr;
-use super::job_story::{steps, title};
-use super::marks::Mark;
-use super::{when, words};
-use crate::Shared;
-use crate::auth::Who;
+use super::case_actions::render_case_form;
+use super::job_journal::{checklist_steps, work_order_title};
+use super::job_paper::render_qr_code;
+use super::marks::StatusMark;
+use super::{formatting, words};
+use crate::WebState;
+use crate::auth::Caller;
 
-pub fn technician(shared: &Shared, who: &Who, seen: &CaseView, now: Time) -> Markup {
+pub fn render_technician_card(shared: &WebState, who: &Caller, seen: &CaseView, now: Time) -> Markup {
     let case = &seen.case;
     let claim = match &case.phase {
         Phase::HandedOver { claim, .. } => claim.as_ref(),
         Phase::Proving { claim, .. } => Some(claim),
         _ => None,
     };
-    let has_it =
+    let with_technician =
         matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. });
-    let ordered = case.open() && case.owed.work_order.is_some();
-    let title = title(shared, seen).filter(|_| ordered);
-    let reports = who.role.may(Right::Report);
+    let ordered = case.is_open() && case.owed.work_order.is_some();
+    let title = work_order_title(shared, seen).filter(|_| ordered);
+    let reports = who.role.has_right(AccessRight::Report);
     html! {
         @if let Some(work) = &case.work { section.card data-live="round" {
-            h2 { a href={ (shared.base()) "/rounds/" (work.round) } { "Round " (work.round) } }
+            h2 { a href={ (shared.base_path()) "/rounds/" (work.round) } { "Round " (work.round) } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
-            (super::rounds::output(&work.result.lines))
+            (super::rounds::render_job_output(&work.result.lines))
         } }
-        @if (has_it && case.work.is_none()) || ordered { section.card {
+        @if (with_technician && case.work.is_none()) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The technician")) }
-            @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (safe(seen, now)) } }
-            @if let Some(claim) = claim { (said(claim, now)) }
-            @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in steps(shared, seen) { li { (step) } } } }
-            @if ordered && reports { (sheet(shared, case)) }
-            @if has_it && claim.is_none() && reports {
+            @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(seen, now)) } }
+            @if let Some(claim) = claim { (render_done_claim(claim, now)) }
+            @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(shared, seen) { li { (step) } } } }
+            @if ordered && reports { (render_job_sheet_link(shared, case)) }
+            @if with_technician && claim.is_none() && reports {
                 details.fold { summary { "The technician told you that it is done?" }
-                    (form(&shared.base(), case.id, "done", "", html! {
+                    (render_case_form(&shared.base_path(), case.id, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
                         label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the machine any more" } }
                         button.btn.main.wide { "It is done" }
@@ -52,30 +53,33 @@ pub fn technician(shared: &Shared, who: &Who, seen: &CaseView, now: Time) -> Mar
     }
 }
 
-fn said(claim: &Claim, now: Time) -> Markup {
+fn render_done_claim(claim: &DoneClaim, now: Time) -> Markup {
     html! {
-        p { b { (claim.by) } " said “done” at " (when::clock(now, claim.at))
-            @if !claim.note.is_empty() { ": “" (words::short(&claim.note, 600)) "”" } "." }
+        p { b { (claim.by) } " said “done” at " (formatting::render_time(now, claim.at))
+            @if !claim.note.is_empty() { ": “" (words::truncate_line(&claim.note, 600)) "”" } "." }
     }
 }
 
-fn sheet(shared: &Shared, case: &Case) -> Markup {
+fn render_job_sheet_link(shared: &WebState, case: &Case) -> Markup {
     html! {
-        p { a.btn href={ (shared.base()) "/job/" (shared.jobs.code(case.id)) } { "Open the job sheet" } }
-        @if let Some(link) = shared.jobs.link(case.id) {
-            details.fold { summary { "Its link, to be sent or scanned" } (qr(&link)) p { code.whole { (link) } } }
+        p { a.btn href={ (shared.base_path()) "/job/" (shared.jobs.access_code(case.id)) } { "Open the job sheet" } }
+        @if let Some(link) = shared.jobs.sheet_url(case.id) {
+            details.fold { summary { "Its link, to be sent or scanned" } (render_qr_code(&link)) p { code.whole { (link) } } }
         }
         p { small { "Whoever has its link can tick steps, write notes and say “done”. Nothing else." } }
     }
 }
 
-/// Said only of a judgement that is fresh as the page is made; the page says when, for it stays on a screen.
-fn safe(seen: &CaseView, now: Time) -> Markup {
+/// Shows "safe" only if the clearance is fresh at render time. It includes the time of the check, because the page may
+/// stay open.
+fn render_power_off_status(seen: &CaseView, now: Time) -> Markup {
     let line = |judged: &Result<Time, String>, yes: &str, no: &str| match judged {
         Ok(at) => {
-            html! { p { (Mark::Good.say(yes)) br; small { "checked at " (when::second(now, *at)) ". Look again just before you do it." } } }
+            html! { p { (StatusMark::Good.render_inline(yes)) br; small { "checked at " (formatting::render_time_with_seconds(now, *at)) ". Look again just before you do it." } } }
         }
-        Err(why) => html! { p { (Mark::Stop.say(no)) br; small { (words::told(why, None, now)) } } },
+        Err(why) => {
+            html! { p { (StatusMark::Stop.render_inline(no)) br; small { (words::humanize_message(why, None, now)) } } }
+        }
     };
     html! {
         @if let Some(pull) = &seen.safe_to_pull { (line(pull, "The disk may be taken out", "Do not take the disk out")) }
@@ -83,22 +87,22 @@ fn safe(seen: &CaseView, now: Time) -> Markup {
     }
 }
 
-/// The time box, with the last moments that still fit into it.
-pub fn left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
+/// Renders the time box, with the latest times for finishing the work and for calling it off.
+pub fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
     let all = time_box.within.0.as_secs().max(1);
-    let used = age(now, time_box.since).as_secs().min(all);
-    let x = |at: Time| when::percent(age(at, time_box.since).as_secs().min(all), all);
+    let used = age_at(now, time_box.since).as_secs().min(all);
+    let x = |at: Time| formatting::format_percent(age_at(at, time_box.since).as_secs().min(all), all);
     html! {
-        div.head { h2 { "Time left" } small { @if time_box.over(now) { "overrun" } @else { (when::span(all - used)) } } }
-        ul.gantt.box { li { svg role="img" aria-label={ (when::span(used)) " of " (when::span(all)) " are used" } {
+        div.head { h2 { "Time left" } small { @if time_box.is_exceeded(now) { "overrun" } @else { (formatting::format_duration(all - used)) } } }
+        ul.gantt.box { li { svg role="img" aria-label={ (formatting::format_duration(used)) " of " (formatting::format_duration(all)) " are used" } {
             rect.left y="6" width="100%" height="12" rx="3" {}
-            rect class=(if time_box.late(now) { "late" } else { "run" }) y="6" width=(when::percent(used, all)) height="12" rx="3" {}
+            rect class=(if time_box.is_past_safe_abort(now) { "late" } else { "run" }) y="6" width=(formatting::format_percent(used, all)) height="12" rx="3" {}
             rect.now x=(x(time_box.abort_by)) y="0" width="2" height="24" {}
         } } }
         dl.facts {
-            @if let Some(at) = time_box.done_by { dt { (when::clock(now, at)) } dd { "latest “done”, so that the proof still fits" } }
-            @if case.called_off().is_none() { dt { (when::clock(now, time_box.abort_by)) } dd { "latest moment to call it off, as it goes now" } }
-            dt { (when::clock(now, time_box.ends)) } dd { (case.node) " has to be back. Later, pitlane tells you." }
+            @if let Some(at) = time_box.done_by { dt { (formatting::render_time(now, at)) } dd { "latest “done”, so that the proof still fits" } }
+            @if case.pending_cancellation().is_none() { dt { (formatting::render_time(now, time_box.abort_by)) } dd { "latest moment to call it off, as it goes now" } }
+            dt { (formatting::render_time(now, time_box.ends)) } dd { (case.node) " has to be back. Later, pitlane tells you." }
         }
     }
 }

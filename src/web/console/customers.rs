@@ -1,4 +1,4 @@
-//! The customers of a case: whom to call, how each stands, and one customer's letters.
+//! The pages about the customers of a case: whom to call, each customer's contact status, and one customer's letters.
 
 use axum::extract::State;
 use axum::http::HeaderMap;
@@ -6,120 +6,124 @@ use axum::response::Redirect;
 use axum::routing::{get, post};
 use axum::{Form, Json, Router};
 use maud::{Markup, html};
-use pitlane_model::access::Right;
-use pitlane_model::customers::{CustomerAnswer, CustomerId, LedgerLine, RecordedAnswer, Standing};
+use pitlane_model::access::AccessRight;
+use pitlane_model::customers::{ContactStatus, CustomerAnswer, CustomerId, CustomerLedgerRow, RecordedAnswer};
 use pitlane_model::ids::CaseId;
 use pitlane_model::time::Time;
-use pitlane_model::words::{count, list, upper};
+use pitlane_model::words::{capitalize_first, format_count, format_list};
 
-use super::frame::{Page, Tab, digits, page};
-use super::login::{Visitor, same_site};
-use super::marks::Mark;
-use super::when;
-use crate::Shared;
-use crate::auth::Who;
-use crate::customers::{self as api, OfCustomer};
-use crate::error::Refusal;
+use super::formatting;
+use super::layout::{NavTab, PageMeta, dialable_number, render_page};
+use super::login::{ConsoleUser, require_same_site};
+use super::marks::StatusMark;
+use crate::WebState;
+use crate::auth::Caller;
+use crate::customers::{self as api, CaseCustomerPath};
+use crate::error::HttpRefusal;
 use crate::extract::Path;
 
-pub fn routes() -> Router<Shared> {
+pub fn customer_page_routes() -> Router<WebState> {
     Router::new()
-        .route("/cases/{case}/customers", get(all))
-        .route("/cases/{case}/customers/{customer}", get(one))
-        .route("/cases/{case}/customers/{customer}/answer", post(answer))
-        .route("/cases/{case}/customers/{customer}/test", post(test))
-        .route("/customers/{customer}", get(api::export))
-        .route("/customers/{customer}/forget", post(forget))
+        .route("/cases/{case}/customers", get(show_customer_list))
+        .route("/cases/{case}/customers/{customer}", get(show_customer_page))
+        .route("/cases/{case}/customers/{customer}/answer", post(submit_customer_answer))
+        .route("/cases/{case}/customers/{customer}/test", post(submit_test_letter))
+        .route("/customers/{customer}", get(api::export_customer_data))
+        .route("/customers/{customer}/forget", post(submit_forget_customer))
 }
 
-/// For the page of the case. It has no names, because every role reads that page.
-pub async fn card(shared: &Shared, who: &Who, case: CaseId) -> Markup {
-    let summary = match api::ledger(State(shared.clone()), Path(case.0)).await {
-        Ok(ledger) => ledger.summary().join(" "),
-        Err(Refusal::Missing(_)) => return html! {},
+/// The summary on the case page. It contains no customer names, because every role can read that page.
+pub async fn render_customers_card(shared: &WebState, who: &Caller, case: CaseId) -> Markup {
+    let summary = match api::get_customer_ledger(State(shared.clone()), Path(case.0)).await {
+        Ok(ledger) => ledger.summary_sentences().join(" "),
+        Err(HttpRefusal::Missing(_)) => return html! {},
         Err(other) => format!("The letters cannot be read: {other}."),
     };
     html! {
         section.card { h2 { "Customers" } p data-live="customers" { (summary) }
-            @if who.role.may(Right::Approve) { a.btn.wide href={ (shared.base()) "/cases/" (case) "/customers" } { "Letters and answers" } } }
+            @if who.role.has_right(AccessRight::Approve) { a.btn.wide href={ (shared.base_path()) "/cases/" (case) "/customers" } { "Letters and answers" } } }
     }
 }
 
-async fn all(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+async fn show_customer_list(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     Path(case): Path<u64>,
-) -> Result<Markup, Refusal> {
-    let Json(ledger) = api::ledger(State(shared.clone()), Path(case)).await?;
-    let (home, now) = (format!("{}/cases/{case}", shared.base()), shared.clock.now());
+) -> Result<Markup, HttpRefusal> {
+    let Json(ledger) = api::get_customer_ledger(State(shared.clone()), Path(case)).await?;
+    let (home, now) = (format!("{}/cases/{case}", shared.base_path()), shared.clock.now());
     let (to_call, others): (Vec<_>, Vec<_>) = ledger.customers.iter().partition(|line| line.to_call);
     let title = format!("Customers of case {case}");
     let main = html! {
         p { a href=(home) { "Case " (case) } " " span.dim { "/ Customers" } }
-        div { h1 { (title) } p { (ledger.summary().join(" ")) } }
-        @if !to_call.is_empty() { section.card { h2 { (count(to_call.len(), "customer")) " to call" } (table(&home, &to_call, now)) } }
-        @if !others.is_empty() { section.card.screen { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (table(&home, &others, now)) } }
+        div { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
+        @if !to_call.is_empty() { section.card { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
+        @if !others.is_empty() { section.card.screen { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
         p.dim { "“Accepted by the relay” is not delivery. A link may have been opened by a mail scanner." }
     };
-    Ok(framed(&shared, &who, &title, main))
+    Ok(render_in_cases_tab(&shared, &who, &title, main))
 }
 
-fn table(home: &str, lines: &[&LedgerLine], now: Time) -> Markup {
+fn render_customer_table(home: &str, lines: &[&CustomerLedgerRow], now: Time) -> Markup {
     html! {
         table.stack {
             thead { tr { @for head in ["Customer", "State", "Effect", "Telephone"] { th scope="col" { (head) } } } }
             tbody { @for line in lines { tr {
                 th scope="row" { a href={ (home) "/customers/" (line.id) } { (line.name) } }
-                td { (standing(line, now)) } td { (line.effect()) } td { (phone(line)) }
+                td { (render_contact_status(line, now)) } td { (line.describe_effect()) } td { (render_phone_link(line)) }
             } } }
         }
     }
 }
 
-fn standing(line: &LedgerLine, now: Time) -> Markup {
+fn render_contact_status(line: &CustomerLedgerRow, now: Time) -> Markup {
     let mark = match line.standing {
-        Standing::Answered => Mark::Good,
-        Standing::Objected | Standing::WantsACall | Standing::Bounced | Standing::NotReached => Mark::Person,
-        Standing::Queued | Standing::Accepted | Standing::Opened | Standing::Draft => Mark::Quiet,
+        ContactStatus::Answered => StatusMark::Good,
+        ContactStatus::Objected | ContactStatus::WantsACall | ContactStatus::Bounced | ContactStatus::NotReached => {
+            StatusMark::ActionNeeded
+        }
+        ContactStatus::Queued | ContactStatus::Accepted | ContactStatus::Opened | ContactStatus::Draft => {
+            StatusMark::Idle
+        }
     };
     html! {
-        (mark.say(&upper(&line.standing.to_string())))
+        (mark.render_inline(&capitalize_first(&line.standing.to_string())))
         @if let Some(answer) = &line.answer { " " small {
-            (when::clock(now, answer.at)) @if let Some(by) = &answer.by { ", written down by " (by) }
+            (formatting::render_time(now, answer.at)) @if let Some(by) = &answer.by { ", written down by " (by) }
             @if !answer.text.is_empty() { ": “" (answer.text) "”" }
         } }
     }
 }
 
-fn phone(line: &LedgerLine) -> Markup {
-    html! { @match &line.phone { Some(phone) => a href={ "tel:" (digits(phone)) } { (phone) }, None => span.dim { "no number" } } }
+fn render_phone_link(line: &CustomerLedgerRow) -> Markup {
+    html! { @match &line.phone { Some(phone) => a href={ "tel:" (dialable_number(phone)) } { (phone) }, None => span.dim { "no number" } } }
 }
 
-async fn one(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Path((case, id)): OfCustomer,
-) -> Result<Markup, Refusal> {
-    let Json(ledger) = api::ledger(State(shared.clone()), Path(case)).await?;
+async fn show_customer_page(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, id)): CaseCustomerPath,
+) -> Result<Markup, HttpRefusal> {
+    let Json(ledger) = api::get_customer_ledger(State(shared.clone()), Path(case)).await?;
     let line = ledger
         .customers
         .iter()
         .find(|line| line.id == id)
-        .ok_or_else(|| Refusal::Missing(format!("letter to {id}")))?;
-    let preview = api::preview(State(shared.clone()), Path((case, id.clone()))).await;
-    let (base, now, operates) = (shared.base(), shared.clock.now(), who.role.may(Right::Operate));
+        .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id}")))?;
+    let preview = api::get_letter_preview(State(shared.clone()), Path((case, id.clone()))).await;
+    let (base, now, operates) = (shared.base_path(), shared.clock.now(), who.role.has_right(AccessRight::Operate));
     let home = format!("{base}/cases/{case}/customers");
     let main = html! {
         p { a href=(home) { "Customers of case " (case) } }
-        div.head { h1 { (line.name) } span { (phone(line)) } }
+        div.head { h1 { (line.name) } span { (render_phone_link(line)) } }
         div.cols {
             div {
-                section.card { h2 { (standing(line, now)) } ul.list { @for letter in &line.letters {
-                    li { b { (upper(letter.occasion.name())) } ", " (when::clock(now, letter.update.at)) p.dim { (letter.progress()) } }
+                section.card { h2 { (render_contact_status(line, now)) } ul.list { @for letter in &line.letters {
+                    li { b { (capitalize_first(letter.occasion.name())) } ", " (formatting::render_time(now, letter.update.at)) p.dim { (letter.describe_delivery()) } }
                 } } }
                 section.card { @match preview {
                     Ok(Json(preview)) => {
-                        h2 { (preview.subject) } p.dim { "To: " (list(&preview.to)) }
+                        h2 { (preview.subject) } p.dim { "To: " (format_list(&preview.to)) }
                         ul { li { @for paragraph in preview.body.split("\n\n") { p { @for line in paragraph.lines() { (line) br; } br; } } } }
                         form method="post" action={ (home) "/" (id) "/test" } { button.btn { "Send it to the test recipient" } }
                     }
@@ -127,7 +131,7 @@ async fn one(
                 } }
             }
             @if operates { div {
-                @if line.standing != Standing::Draft { (answer_form(&format!("{home}/{id}/answer"))) }
+                @if line.standing != ContactStatus::Draft { (render_answer_form(&format!("{home}/{id}/answer"))) }
                 details.fold.card { summary { "Their data" }
                     a.btn.wide href={ (base) "/customers/" (id) } download={ (id) ".json" } { "Export all of it" }
                     form method="post" action={ (base) "/customers/" (id) "/forget" } {
@@ -138,10 +142,10 @@ async fn one(
             } }
         }
     };
-    Ok(framed(&shared, &who, &line.name, main))
+    Ok(render_in_cases_tab(&shared, &who, &line.name, main))
 }
 
-fn answer_form(action: &str) -> Markup {
+fn render_answer_form(action: &str) -> Markup {
     let choices = [
         ("read", "They agree"),
         ("later", "They want another time"),
@@ -159,45 +163,55 @@ fn answer_form(action: &str) -> Markup {
     }
 }
 
-async fn answer(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Path((case, id)): OfCustomer,
+async fn submit_customer_answer(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, id)): CaseCustomerPath,
     headers: HeaderMap,
     Form(said): Form<RecordedAnswer>,
-) -> Result<Redirect, Refusal> {
-    same_site(&headers)?;
-    api::write_down(&shared, &who, CaseId(case), &id, &said).await?;
-    Ok(Redirect::to(&format!("{}/cases/{case}/customers", shared.base())))
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    api::record_answer_by_operator(&shared, &who, CaseId(case), &id, &said).await?;
+    Ok(Redirect::to(&format!("{}/cases/{case}/customers", shared.base_path())))
 }
 
-async fn test(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Path((case, id)): OfCustomer,
+async fn submit_test_letter(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, id)): CaseCustomerPath,
     headers: HeaderMap,
-) -> Result<Markup, Refusal> {
-    same_site(&headers)?;
-    let Json(to) = api::test(State(shared.clone()), Path((case, id.clone()))).await?;
-    Ok(done(&shared, &who, &format!("The test is sent to {to}"), &format!("/cases/{case}/customers/{id}")))
+) -> Result<Markup, HttpRefusal> {
+    require_same_site(&headers)?;
+    let Json(to) = api::send_test_letter(State(shared.clone()), Path((case, id.clone()))).await?;
+    Ok(render_confirmation_page(
+        &shared,
+        &who,
+        &format!("The test is sent to {to}"),
+        &format!("/cases/{case}/customers/{id}"),
+    ))
 }
 
-async fn forget(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+async fn submit_forget_customer(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     id: Path<CustomerId>,
     headers: HeaderMap,
-) -> Result<Markup, Refusal> {
-    same_site(&headers)?;
-    let Json(letters) = api::forget(State(shared.clone()), id).await?;
-    Ok(done(&shared, &who, &format!("Forgotten, with {}", count(letters, "letter")), "/cases"))
+) -> Result<Markup, HttpRefusal> {
+    require_same_site(&headers)?;
+    let Json(letters) = api::delete_customer_data(State(shared.clone()), id).await?;
+    Ok(render_confirmation_page(
+        &shared,
+        &who,
+        &format!("Forgotten, with {}", format_count(letters, "letter")),
+        "/cases",
+    ))
 }
 
-fn done(shared: &Shared, who: &Who, title: &str, back: &str) -> Markup {
-    let main = html! { section.call.calm.ok { (Mark::Good.icon()) h1 { (title) } a.btn href={ (shared.base()) (back) } { "Back" } } };
-    framed(shared, who, title, main)
+fn render_confirmation_page(shared: &WebState, who: &Caller, title: &str, back: &str) -> Markup {
+    let main = html! { section.call.calm.ok { (StatusMark::Good.render_icon()) h1 { (title) } a.btn href={ (shared.base_path()) (back) } { "Back" } } };
+    render_in_cases_tab(shared, who, title, main)
 }
 
-fn framed(shared: &Shared, who: &Who, title: &str, main: Markup) -> Markup {
-    page(shared, who, &Page { title, tab: Tab::Cases, shape: None }, main)
+fn render_in_cases_tab(shared: &WebState, who: &Caller, title: &str, main: Markup) -> Markup {
+    render_page(shared, who, &PageMeta { title, tab: NavTab::Cases, shape: None }, main)
 }

@@ -1,51 +1,51 @@
-//! The date of planned work: giving one, moving it, and beginning without it.
+//! The forms for the date of planned work: setting it, changing it, and starting without waiting for it.
 
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
 
-use super::case_asks::form;
-use super::when;
-use crate::Shared;
-use crate::auth::Who;
+use super::case_actions::render_case_form;
+use super::formatting;
+use crate::WebState;
+use crate::auth::Caller;
 
-/// Of the form `/drain`.
-pub fn fields(required: bool, now: Time) -> Markup {
-    let zone = TimeZone::system().iana_name().map_or_else(|| when::zone(now), str::to_owned);
+/// The date and duration fields of the `/drain` form.
+pub fn render_date_fields(required: bool, now: Time) -> Markup {
+    let zone = TimeZone::system().iana_name().map_or_else(|| formatting::format_zone(now), str::to_owned);
     html! {
         label { "It begins at " small.dim { (zone) } input type="datetime-local" name="at" required[required]; }
         label { "It lasts " small.dim { "such as 2h30m; may stay empty" } input name="lasts" maxlength="20"; }
     }
 }
 
-/// For the page of a case that has not begun.
-pub fn card(shared: &Shared, who: &Who, case: &Case, now: Time) -> Markup {
-    let (base, date, customers) = (shared.base(), case.schedule.awaited(), shared.rules.customers.is_some());
-    let operates = who.role.may(Right::Operate);
+/// Empty unless the case is still preparing a drain.
+pub fn render_date_card(shared: &WebState, who: &Caller, case: &Case, now: Time) -> Markup {
+    let (base, date, customers) = (shared.base_path(), case.schedule.pending_date(), shared.rules.customers.is_some());
+    let operates = who.role.has_right(AccessRight::Operate);
     let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none();
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     html! {
         @if waits && (operates || date.is_some()) { section.card {
             h2 { "Date" }
             p data-live="date" { @match date {
-                Some(date) => { "From " b { (when::clock(now, date.begins)) } " to " (when::clock(now, date.ends)) "." }
+                Some(date) => { "From " b { (formatting::render_time(now, date.begins)) } " to " (formatting::render_time(now, date.ends)) "." }
                 None => "As soon as it may.",
             } }
             @if operates {
-                @if case.owed.nothing() { details.fold { summary { "Choose a date" } form method="post" action={ (base) "/drain" } {
+                @if case.owed.is_settled() { details.fold { summary { "Choose a date" } form method="post" action={ (base) "/drain" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     input type="hidden" name="node" value=(case.node);
-                    (fields(true, now))
+                    (render_date_fields(true, now))
                     button.btn.wide { "Plan the work for this date" }
                 } } }
-                @if customers && date.is_some() { details.fold { summary { "Answers are missing" } (form(&base, case.id, "proceed", "", html! {
+                @if customers && date.is_some() { details.fold { summary { "Answers are missing" } (render_case_form(&base, case.id, "proceed", "", html! {
                     p { "It begins at its date without them, where the policy allows that. An objection still stops it." }
                     (reason) button.btn.wide { "Go on without the answers" }
                 })) } }
-                @if customers || date.is_some() { details.fold { summary { "It cannot wait" } (form(&base, case.id, "proceed", "", html! {
+                @if customers || date.is_some() { details.fold { summary { "It cannot wait" } (render_case_form(&base, case.id, "proceed", "", html! {
                     input type="hidden" name="emergency" value="yes";
                     p { "It waits for no date and no customer. Checks and approval still count." }
                     (reason) button.btn.danger.wide { "Declare an emergency" }

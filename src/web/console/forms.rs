@@ -1,4 +1,4 @@
-//! The console's forms: each writes one request and goes back to the page.
+//! The handlers of the console's forms. Each stores one request and redirects back to a page.
 
 use axum::Form;
 use axum::extract::State;
@@ -7,24 +7,24 @@ use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
 use pitlane_model::ids::{CaseId, PlanHash};
-use pitlane_model::request::{Ask, Reply};
-use pitlane_model::schedule::typed_time;
+use pitlane_model::request::{RequestKind, RequestReply};
+use pitlane_model::schedule::parse_typed_time;
 use pitlane_model::time::Period;
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-use super::login::{Visitor, same_site};
-use crate::Shared;
-use crate::api::node_name;
-use crate::auth::Who;
-use crate::error::Refusal;
+use super::login::{ConsoleUser, require_same_site};
+use crate::WebState;
+use crate::api::parse_node_name;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::Path;
-use crate::requests::{self, settled, submit};
+use crate::requests::{self, submit_request, wait_for_reply};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Fields {
-    /// Made with the page, so that a form sent twice asks once.
+pub struct RequestForm {
+    /// An idempotency key that is generated with the page, so that sending the form twice stores one request.
     key: String,
     plan: String,
     text: String,
@@ -37,112 +37,112 @@ pub struct Fields {
     lasts: String,
 }
 
-pub async fn about_case(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Path((case, ask)): Path<(u64, String)>,
+pub async fn submit_case_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, kind)): Path<(u64, String)>,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    same_site(&headers)?;
+    Form(fields): Form<RequestForm>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
     let case = CaseId(case);
     let text = fields.text;
-    let ask = match ask.as_str() {
-        "approve" => Ask::Approve { case, hash: PlanHash(fields.plan) },
-        "abort" => Ask::Abort { case, reason: text },
-        "done" => Ask::Done { case, note: text, hands_off: fields.hands_off.is_some() },
-        "note" => Ask::Note { case, text, call: fields.call.is_some() },
-        "accept" => Ask::Accept { case, part: fields.part, reason: text },
-        "retire" => Ask::Retire { case, reason: text },
-        "proceed" => Ask::Proceed { case, reason: text, emergency: fields.emergency.is_some() },
-        "heal" => Ask::Heal { case },
-        "retry" => Ask::Retry { case, guest: None },
-        other => return Err(Refusal::Missing(format!("form {other:?}"))),
+    let kind = match kind.as_str() {
+        "approve" => RequestKind::Approve { case, hash: PlanHash(fields.plan) },
+        "abort" => RequestKind::Abort { case, reason: text },
+        "done" => RequestKind::Done { case, note: text, hands_off: fields.hands_off.is_some() },
+        "note" => RequestKind::Note { case, text, call: fields.call.is_some() },
+        "accept" => RequestKind::Accept { case, part: fields.part, reason: text },
+        "retire" => RequestKind::Retire { case, reason: text },
+        "proceed" => RequestKind::Proceed { case, reason: text, emergency: fields.emergency.is_some() },
+        "heal" => RequestKind::Heal { case },
+        "retry" => RequestKind::Retry { case, guest: None },
+        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    let receipt = submit(&shared, &who, ask, key(&fields.key)).await?;
-    settled(&shared, &receipt).await;
-    Ok(Redirect::to(&format!("{}/cases/{case}?request={}", shared.base(), receipt.request)))
+    let receipt = submit_request(&shared, &who, kind, idempotency_key(&fields.key)).await?;
+    wait_for_reply(&shared, &receipt).await;
+    Ok(Redirect::to(&format!("{}/cases/{case}?request={}", shared.base_path(), receipt.request)))
 }
 
-pub async fn drain(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn submit_drain_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    same_site(&headers)?;
-    let (node, reason, yes) = (node_name(&fields.node)?, fields.text, false);
-    let ask = match (fields.at.as_str(), fields.lasts.trim()) {
-        ("", "") => Ask::Drain { node, reason, yes },
+    Form(fields): Form<RequestForm>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    let (node, reason, yes) = (parse_node_name(&fields.node)?, fields.text, false);
+    let kind = match (fields.at.as_str(), fields.lasts.trim()) {
+        ("", "") => RequestKind::Drain { node, reason, yes },
         (at, lasts) => {
-            let at = typed_time(at, &TimeZone::system(), shared.clock.now()).map_err(Refusal::Malformed)?;
+            let at = parse_typed_time(at, &TimeZone::system(), shared.clock.now()).map_err(HttpRefusal::Malformed)?;
             let lasts = (!lasts.is_empty()).then(|| lasts.parse::<Period>()).transpose();
-            Ask::Schedule {
+            RequestKind::Schedule {
                 node,
                 reason,
                 yes,
                 at,
-                lasts: lasts.map_err(|why| Refusal::Malformed(why.to_string()))?,
+                lasts: lasts.map_err(|why| HttpRefusal::Malformed(why.to_string()))?,
             }
         }
     };
-    let receipt = submit(&shared, &who, ask, key(&fields.key)).await?;
-    let case = match settled(&shared, &receipt).await {
-        Some(Reply::Accepted { case: Some(case) }) => format!("/{case}"),
+    let receipt = submit_request(&shared, &who, kind, idempotency_key(&fields.key)).await?;
+    let case = match wait_for_reply(&shared, &receipt).await {
+        Some(RequestReply::Accepted { case: Some(case) }) => format!("/{case}"),
         _ => String::new(),
     };
-    Ok(Redirect::to(&format!("{}/cases{case}?request={}", shared.base(), receipt.request)))
+    Ok(Redirect::to(&format!("{}/cases{case}?request={}", shared.base_path(), receipt.request)))
 }
 
-pub async fn pause(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn submit_pause_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    send(&shared, &who, &headers, Ask::Pause { reason: fields.text }, &fields.key, "/").await
+    Form(fields): Form<RequestForm>,
+) -> Result<Redirect, HttpRefusal> {
+    submit_and_redirect(&shared, &who, &headers, RequestKind::Pause { reason: fields.text }, &fields.key, "/").await
 }
 
-pub async fn resume(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn submit_resume_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    send(&shared, &who, &headers, Ask::Resume, &fields.key, "/").await
+    Form(fields): Form<RequestForm>,
+) -> Result<Redirect, HttpRefusal> {
+    submit_and_redirect(&shared, &who, &headers, RequestKind::Resume, &fields.key, "/").await
 }
 
-/// What became of it stands on the overview.
-pub async fn reload(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+/// Reloads the configuration and redirects to the overview, which shows the result.
+pub async fn submit_reload_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     headers: HeaderMap,
-) -> Result<Redirect, Refusal> {
-    same_site(&headers)?;
-    let _ = requests::reload(State(shared.clone()), who).await?;
-    Ok(Redirect::to(&format!("{}/", shared.base())))
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    let _ = requests::post_reload(State(shared.clone()), who).await?;
+    Ok(Redirect::to(&format!("{}/", shared.base_path())))
 }
 
-/// Stores the request, and shows its answer on that page.
-pub async fn send(
-    shared: &Shared,
-    who: &Who,
+/// Stores the request and redirects to `page`, which shows the reply.
+pub async fn submit_and_redirect(
+    shared: &WebState,
+    who: &Caller,
     headers: &HeaderMap,
-    ask: Ask,
+    kind: RequestKind,
     form: &str,
     page: &str,
-) -> Result<Redirect, Refusal> {
-    same_site(headers)?;
-    let receipt = submit(shared, who, ask, key(form)).await?;
-    settled(shared, &receipt).await;
-    Ok(Redirect::to(&format!("{}{page}?request={}", shared.base(), receipt.request)))
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(headers)?;
+    let receipt = submit_request(shared, who, kind, idempotency_key(form)).await?;
+    wait_for_reply(shared, &receipt).await;
+    Ok(Redirect::to(&format!("{}{page}?request={}", shared.base_path(), receipt.request)))
 }
 
-pub fn key(text: &str) -> Option<&str> {
+pub fn idempotency_key(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 
-/// With a key of its own, so that sending it twice asks once.
-pub fn form(action: &str, fields: Markup) -> Markup {
+/// Renders a form with a fresh idempotency key, so that sending it twice stores one request.
+pub fn render_keyed_form(action: &str, fields: Markup) -> Markup {
     html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
 }

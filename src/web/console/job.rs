@@ -1,5 +1,5 @@
-//! The technician's job sheet: which machine, what is wrong, what to do, and whether it may be switched off now. Its link is a
-//! secret of one case; it opens nothing else, and ends with the case.
+//! The technician's job sheet: which machine, what is wrong, what to do, and whether it may be switched off. Its link
+//! is a secret that gives access to one case only, and expires when that case closes.
 
 use std::collections::BTreeSet;
 
@@ -7,141 +7,141 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::case::{Origin, Phase};
-use pitlane_model::jobs::{DONE, Machine};
+use pitlane_model::case::{CaseOrigin, Phase};
+use pitlane_model::jobs::{MachineDetails, STEP_DONE_PREFIX};
 use pitlane_model::note::Noted;
-use pitlane_model::shown::CaseView;
 use pitlane_model::time::Time;
+use pitlane_model::views::CaseView;
 use serde::Deserialize;
 
-use super::job_story::{TECHNICIAN, right_machine, steps, steps_done};
-use super::marks::Mark;
-use super::{asked, frame, job_board, job_paper, when, words};
-use crate::Shared;
-use crate::api::view;
-use crate::error::Refusal;
+use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps, is_at_right_machine};
+use super::marks::StatusMark;
+use super::{formatting, job_board, job_paper, layout, request_result, words};
+use crate::WebState;
+use crate::api::load_case_view;
+use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::photos;
 
-const WRITTEN_SHOWN: usize = 20;
+const NOTES_SHOWN: usize = 20;
 
 #[derive(Default, Deserialize)]
-pub struct Asked {
-    /// `sent`: what was written is stored.
+pub struct JobSheetQuery {
+    /// `sent` after the technician's input was stored.
     #[serde(default)]
     said: String,
-    /// One that was refused.
+    /// The ID of a refused request, whose reason is shown.
     request: Option<String>,
 }
 
-/// The open case that a code stands for. One that is over looks as one that never was.
-pub async fn case_of(shared: &Shared, code: &str) -> Result<CaseView, Refusal> {
-    let ended = || Refusal::Missing("such job, or it is over".to_owned());
-    let id = shared.jobs.case(code).ok_or_else(ended)?;
-    let seen = view(shared, id).await.map_err(|refusal| match refusal {
-        Refusal::Missing(_) => ended(),
+/// Finds the open case for a job code. A closed case gets the same error as an unknown code.
+pub async fn find_case_by_code(shared: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
+    let ended = || HttpRefusal::Missing("such job, or it is over".to_owned());
+    let id = shared.jobs.case_for_code(code).ok_or_else(ended)?;
+    let seen = load_case_view(shared, id).await.map_err(|refusal| match refusal {
+        HttpRefusal::Missing(_) => ended(),
         other => other,
     })?;
-    if seen.case.open() && seen.case.owed.work_order.is_some() { Ok(seen) } else { Err(ended()) }
+    if seen.case.is_open() && seen.case.owed.work_order.is_some() { Ok(seen) } else { Err(ended()) }
 }
 
-pub async fn sheet(
-    State(shared): State<Shared>,
+pub async fn show_job_sheet(
+    State(shared): State<WebState>,
     Path(code): Path<String>,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<JobSheetQuery>,
 ) -> Response {
-    match case_of(&shared, &code).await {
-        Ok(seen) => page(&shared, &code, &seen, asked).await.into_response(),
-        Err(refusal) => ended(&shared, &refusal),
+    match find_case_by_code(&shared, &code).await {
+        Ok(seen) => render_job_sheet(&shared, &code, &seen, asked).await.into_response(),
+        Err(refusal) => render_job_unavailable(&shared, &refusal),
     }
 }
 
-/// `code`: its sheet may still be there.
-pub fn refused(shared: &Shared, code: &str, refusal: &Refusal) -> Response {
+/// Renders an error page that links back to the job sheet of `code`.
+pub fn render_job_refusal(shared: &WebState, code: &str, refusal: &HttpRefusal) -> Response {
     let main = html! {
-        section.card { h1 { "That did not work" } p { (words::sentence(&refusal.to_string(), 600)) "." }
-            p { a.btn.main href={ (shared.base()) "/job/" (code) } { "Back to the sheet" } } }
+        section.card { h1 { "That did not work" } p { (words::to_sentence(&refusal.to_string(), 600)) "." }
+            p { a.btn.main href={ (shared.base_path()) "/job/" (code) } { "Back to the sheet" } } }
     };
-    let markup = frame::sheet(shared, "Job", "", main);
-    (refusal.status(), markup).into_response()
+    let markup = layout::render_sheet_layout(shared, "Job", "", main);
+    (refusal.status_code(), markup).into_response()
 }
 
-pub fn ended(shared: &Shared, refusal: &Refusal) -> Response {
+pub fn render_job_unavailable(shared: &WebState, refusal: &HttpRefusal) -> Response {
     let main = html! {
         section.card {
-            @if refusal.status() == StatusCode::NOT_FOUND {
+            @if refusal.status_code() == StatusCode::NOT_FOUND {
                 h1 { "This job is over" }
                 p { "Thank you. There is nothing more to do here. If you still stand at the machine, leave it as it is, and call the operator." }
             } @else { h1 { "No answer just now" } p { (refusal) ". Touch nothing, and try again." } }
         }
     };
-    let markup = frame::sheet(shared, "Job", "ended", main);
-    (refusal.status(), markup).into_response()
+    let markup = layout::render_sheet_layout(shared, "Job", "ended", main);
+    (refusal.status_code(), markup).into_response()
 }
 
-/// What the parts of one sheet are made of.
-struct Sheet<'a> {
-    /// What its forms are sent to.
+/// The data from which the sections of one job sheet are rendered.
+struct JobSheet<'a> {
+    /// The URL prefix that its forms post to.
     address: String,
     seen: &'a CaseView,
-    machine: Machine,
-    done: BTreeSet<&'a str>,
-    /// `None`: nobody has said.
-    right: Option<bool>,
-    /// It is at the technician to say something.
-    works: bool,
+    machine: MachineDetails,
+    steps_done: BTreeSet<&'a str>,
+    /// Whether the technician is at the right machine; `None` if not yet reported.
+    right_machine: Option<bool>,
+    /// The machine is handed over, and the technician has not yet reported the work as done.
+    work_in_progress: bool,
     now: Time,
 }
 
-async fn page(shared: &Shared, code: &str, seen: &CaseView, asked: Asked) -> Markup {
+async fn render_job_sheet(shared: &WebState, code: &str, seen: &CaseView, asked: JobSheetQuery) -> Markup {
     let case = &seen.case;
-    let works = matches!(case.phase, Phase::HandedOver { claim: None, .. });
-    let sheet = Sheet {
-        address: format!("{}/job/{code}", shared.base()),
+    let work_in_progress = matches!(case.phase, Phase::HandedOver { claim: None, .. });
+    let sheet = JobSheet {
+        address: format!("{}/job/{code}", shared.base_path()),
         seen,
         machine: shared.jobs.machines.get(&case.node).cloned().unwrap_or_default(),
-        done: steps_done(&seen.story),
-        right: right_machine(&seen.story),
-        works,
+        steps_done: completed_steps(&seen.story),
+        right_machine: is_at_right_machine(&seen.story),
+        work_in_progress,
         now: shared.clock.now(),
     };
     let title = case.owed.work_order.as_ref().and_then(|order| order.ticket.as_ref());
     let title =
-        title.map_or_else(|| format!("Job {}", case.id), |ticket| words::short(&format!("Job {ticket}"), 44));
+        title.map_or_else(|| format!("Job {}", case.id), |ticket| words::truncate_line(&format!("Job {ticket}"), 44));
     let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
-    if works && !cancelled && sheet.right == Some(false) {
-        return frame::sheet(shared, &title, "wrong", sheet.wrong_machine());
+    if work_in_progress && !cancelled && sheet.right_machine == Some(false) {
+        return layout::render_sheet_layout(shared, &title, "wrong", sheet.render_wrong_machine());
     }
-    let cluster = shared.shown.borrow().clone();
-    let around = job_board::Around {
+    let cluster = shared.last_turn.borrow().clone();
+    let around = job_board::BannerContext {
         place: &sheet.machine.place,
-        cluster: cluster.observed.pve.first.any_age(),
+        cluster: cluster.observed.pve.first.last_value(),
         led_by: cluster.led_by.as_deref(),
     };
-    let board = job_board::of(seen, &around);
-    let steps = steps(shared, seen);
-    let photos = photos::of(shared, case.id).len();
+    let board = job_board::choose_job_banner(seen, &around);
+    let steps = checklist_steps(shared, seen);
+    let photos = photos::list_case_photos(shared, case.id).len();
     let main = html! {
-        (asked::answer(shared, asked.request).await.unwrap_or_default())
-        @if asked.said == "sent" { p.say.ok role="status" { (Mark::Good.icon()) "Stored. The operator sees it." } }
-        (board.shown(sheet.now))
-        @if cancelled { (sheet.has_left()) }
-        (job_paper::ask_first(shared, case.id))
-        @if case.called_off().is_none() { (job_board::proof(&seen.proof)) }
-        (sheet.which_machine())
-        (sheet.subject())
-        (super::vendor::clock(shared, case.id))
-        @if !works { (sheet.meanwhile()) } @else if !cancelled { (sheet.what_to_do(&steps)) }
-        @if works && shared.jobs.photos.is_some() { (sheet.photos(photos)) }
-        (sheet.written())
-        (sheet.something_else())
+        (request_result::render_request_result(shared, asked.request).await.unwrap_or_default())
+        @if asked.said == "sent" { p.say.ok role="status" { (StatusMark::Good.render_icon()) "Stored. The operator sees it." } }
+        (board.render_banner(sheet.now))
+        @if cancelled { (sheet.render_left_machine_form()) }
+        (job_paper::render_print_warning(shared, case.id))
+        @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&seen.proof)) }
+        (sheet.render_machine_card())
+        (sheet.render_subject_card())
+        (super::vendor::render_vendor_clock(shared, case.id))
+        @if !work_in_progress { (sheet.render_idle_card()) } @else if !cancelled { (sheet.render_checklist_form(&steps)) }
+        @if work_in_progress && shared.jobs.photos.is_some() { (sheet.render_photo_form(photos)) }
+        (sheet.render_earlier_notes())
+        (sheet.render_problem_forms())
     };
-    let shape = format!("job {} {works} {cancelled} {:?}", case.phase.name(), sheet.right);
-    frame::sheet(shared, &title, &shape, main)
+    let shape = format!("job {} {work_in_progress} {cancelled} {:?}", case.phase.name(), sheet.right_machine);
+    layout::render_sheet_layout(shared, &title, &shape, main)
 }
 
-impl Sheet<'_> {
-    fn form(&self, what: &str, fields: Markup) -> Markup {
+impl JobSheet<'_> {
+    fn render_form(&self, what: &str, fields: Markup) -> Markup {
         html! {
             form method="post" action={ (self.address) "/" (what) } {
                 input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
@@ -150,84 +150,84 @@ impl Sheet<'_> {
         }
     }
 
-    /// Nothing green stands beside it, until somebody stands at the right one.
-    fn wrong_machine(&self) -> Markup {
-        let known = self.machine.serial_parts().is_some();
+    /// Replaces the whole sheet, so that no green clearance shows until the technician is at the right machine.
+    fn render_wrong_machine(&self) -> Markup {
+        let known = self.machine.split_serial().is_some();
         html! {
-            section.board.no role="alert" { (Mark::Stop.icon()) h1 { "WRONG MACHINE" }
+            section.board.no role="alert" { (StatusMark::Stop.render_icon()) h1 { "WRONG MACHINE" }
                 p { "Touch nothing at this one, and look for " (self.seen.case.node) "." } }
-            section.card { h2 { "Which machine" } (self.place())
-                @if known { (self.serial_form("It is this one")) }
-                @else { (self.form("serial", html! { button.btn.main.wide { "I stand at " (self.seen.case.node) " now" } })) } }
-            (self.something_else())
+            section.card { h2 { "Which machine" } (self.render_machine_location())
+                @if known { (self.render_serial_form("It is this one")) }
+                @else { (self.render_form("serial", html! { button.btn.main.wide { "I stand at " (self.seen.case.node) " now" } })) } }
+            (self.render_problem_forms())
         }
     }
 
-    fn place(&self) -> Markup {
+    fn render_machine_location(&self) -> Markup {
         html! {
             p.big { (self.seen.case.node) }
             @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
-            @if let Some((known, _)) = self.machine.serial_parts() { p { "Serial " span.code { (known) "····" } } }
+            @if let Some((known, _)) = self.machine.split_serial() { p { "Serial " span.code { (known) "····" } } }
         }
     }
 
-    fn serial_form(&self, button: &str) -> Markup {
-        self.form("serial", html! {
+    fn render_serial_form(&self, button: &str) -> Markup {
+        self.render_form("serial", html! {
             label for="serial" { "Read the serial on the machine. What are its last 4 characters?" }
             div.row { input #serial.code name="serial" maxlength="20" autocomplete="off" autocapitalize="characters" required; button.btn.main { (button) } }
         })
     }
 
-    fn which_machine(&self) -> Markup {
+    fn render_machine_card(&self) -> Markup {
         let case = &self.seen.case;
-        let known = self.machine.serial_parts().is_some();
+        let known = self.machine.split_serial().is_some();
         html! {
             section.card {
-                div.head { h2 { "Which machine" } @if !case.owed.locate.is_empty() { (Mark::Work.tag("its light blinks")) } }
-                (self.place())
-                @if known && self.right == Some(true) { p { (Mark::Good.say("It is the right machine.")) } }
-                @else if known && self.works { (self.serial_form("It is this one")) }
+                div.head { h2 { "Which machine" } @if !case.owed.locate.is_empty() { (StatusMark::Working.render_tag("its light blinks")) } }
+                (self.render_machine_location())
+                @if known && self.right_machine == Some(true) { p { (StatusMark::Good.render_inline("It is the right machine.")) } }
+                @else if known && self.work_in_progress { (self.render_serial_form("It is this one")) }
                 @else if let (false, Some(serial)) = (known, case.parts.machine_serial()) {
-                    p { "Serial, as its own controller tells it: " span.code { (words::short(serial, 60)) } }
+                    p { "Serial, as its own controller tells it: " span.code { (words::truncate_line(serial, 60)) } }
                 }
             }
         }
     }
 
-    fn subject(&self) -> Markup {
+    fn render_subject_card(&self) -> Markup {
         let case = &self.seen.case;
-        let text = words::sentence(&words::subject(case), 400);
+        let text = words::to_sentence(&words::case_subject(case), 400);
         html! {
             section.card {
-                @if matches!(case.origin, Origin::Person { .. }) { h2 { "What it is about" } p { (text) } }
-                @else { h2 { "What is wrong" } ul.list.why { li.you { (Mark::Know.icon()) div { b { (text) } } } } }
+                @if matches!(case.origin, CaseOrigin::Person { .. }) { h2 { "What it is about" } p { (text) } }
+                @else { h2 { "What is wrong" } ul.list.why { li.you { (StatusMark::Warning.render_icon()) div { b { (text) } } } } }
             }
         }
     }
 
-    fn what_to_do(&self, steps: &[String]) -> Markup {
+    fn render_checklist_form(&self, steps: &[String]) -> Markup {
         let fields = html! {
             fieldset { legend.hide { "Steps" } @for (n, step) in steps.iter().enumerate() {
-                label.pick { input type="checkbox" name={ "step" (n) } checked[self.done.contains(step.as_str())]; span { (step) } }
+                label.pick { input type="checkbox" name={ "step" (n) } checked[self.steps_done.contains(step.as_str())]; span { (step) } }
             } }
             label { "What did you do? " small.dim { "New part? Write both numbers." } textarea name="text" rows="3" maxlength="2000" {} }
             button.btn.wide formaction={ (self.address) "/save" } { "Save, I am not done yet" }
             button.btn.main.wide { "The work is done" }
         };
-        html! { section.card { h2 { "What to do" } (self.form("done", fields)) } }
+        html! { section.card { h2 { "What to do" } (self.render_form("done", fields)) } }
     }
 
-    /// The only thing that is still asked after "stop working".
-    fn has_left(&self) -> Markup {
+    /// After "stop working", the only remaining form: the technician confirms having left the machine.
+    fn render_left_machine_form(&self) -> Markup {
         let fields = html! {
             label { "Is it on or off, and is anything open? " textarea name="text" rows="2" maxlength="2000" {} }
             button.btn.main.wide { "I have left the machine" }
         };
-        html! { section.card { (self.form("done", fields)) } }
+        html! { section.card { (self.render_form("done", fields)) } }
     }
 
-    /// What happens while there is nothing to do at the machine.
-    fn meanwhile(&self) -> Markup {
+    /// Tells the technician what is happening while there is nothing to do at the machine.
+    fn render_idle_card(&self) -> Markup {
         html! {
             @match self.seen.case.phase {
                 Phase::Proving { good_since: Some(_), .. } | Phase::GivingBack { .. } => {
@@ -242,7 +242,7 @@ impl Sheet<'_> {
         }
     }
 
-    fn photos(&self, stored: usize) -> Markup {
+    fn render_photo_form(&self, stored: usize) -> Markup {
         html! {
             section.card.screen { div.head { h2 { "Photos" } @if stored > 0 { small { (stored) " stored" } } }
                 form method="post" enctype="multipart/form-data" action={ (self.address) "/photo" } {
@@ -254,37 +254,34 @@ impl Sheet<'_> {
         }
     }
 
-    /// What was written on this sheet, so that nobody writes it twice.
-    fn written(&self) -> Markup {
+    /// Lists the technician's earlier notes, so that nothing is written twice.
+    fn render_earlier_notes(&self) -> Markup {
         let ours = self.seen.story.iter().rev().filter_map(|line| match &line.note.what {
             Noted::Remark { by, text } | Noted::Calls { by, text } if by.as_str() == TECHNICIAN => {
-                (!text.starts_with(DONE)).then_some((line.at, text))
+                (!text.starts_with(STEP_DONE_PREFIX)).then_some((line.at, text))
             }
-            Noted::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => {
-                Some((line.at, note))
-            }
+            Noted::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => Some((line.at, note)),
             _ => None,
         });
-        let lines: Vec<_> = ours.take(WRITTEN_SHOWN).collect();
+        let lines: Vec<_> = ours.take(NOTES_SHOWN).collect();
         html! {
             @if !lines.is_empty() { section.card { h2 { "What you wrote" }
-                ul.list { @for (at, text) in lines { li { (words::short(text, 2000)) " " small { (when::clock(self.now, at)) } } } } } }
+                ul.list { @for (at, text) in lines { li { (words::truncate_line(text, 2000)) " " small { (formatting::render_time(self.now, at)) } } } } } }
         }
     }
 
-    fn something_else(&self) -> Markup {
-        let at_the_machine =
-            matches!(self.seen.case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
+    fn render_problem_forms(&self) -> Markup {
+        let at_the_machine = matches!(self.seen.case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
         let ways = [
             ("wrong-machine", "This is the wrong machine", "What does its label say?"),
             ("cannot-finish", "I cannot finish", "What is missing?"),
             ("more-damage", "I found more damage", "What did you see?"),
         ];
-        let note = |fields: Markup| self.form("note", fields);
+        let note = |fields: Markup| self.render_form("note", fields);
         html! {
             section.card.screen { h2 { @if at_the_machine { "Something else?" } @else { "Anything to add?" } }
                 @if at_the_machine { @for (what, summary, question) in ways {
-                    details.fold { summary { (summary) } (self.form(what, html! {
+                    details.fold { summary { (summary) } (self.render_form(what, html! {
                         label { (question) textarea name="text" rows="2" required maxlength="2000" {} }
                         button.btn.wide { "Tell the operator now" }
                     })) }

@@ -1,83 +1,84 @@
-//! What stands largest on a technician's sheet: what may be done to the machine at this moment.
+//! The large banner on a job sheet, which says what may be done to the machine right now.
 
 use maud::{Markup, html};
-use pitlane_model::case::{Ending, Handover, Phase};
+use pitlane_model::case::{CaseEnding, Handover, Phase};
 use pitlane_model::note::Noted;
-use pitlane_model::observed::Opinion;
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
-use pitlane_model::shown::{CaseView, StoryLine};
-use pitlane_model::state::ProofLine;
-use pitlane_model::time::{Period, Time, after};
+use pitlane_model::state::ProofCheckStatus;
+use pitlane_model::time::{Period, Time, time_after};
+use pitlane_model::views::{CaseView, JournalLine};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::marks::Mark;
-use super::{when, words};
+use super::marks::StatusMark;
+use super::{formatting, words};
 
-/// So long after the look a page without a script still says something about the machine.
-const TRUST: std::time::Duration = std::time::Duration::from_secs(60);
+/// How long a clearance may be relied on. The banner prints the resulting time, for browsers without JavaScript.
+const CLEARANCE_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(60);
 
-pub struct Board {
-    pub mark: Mark,
+pub struct JobBanner {
+    pub mark: StatusMark,
     title: &'static str,
     text: Markup,
-    /// When that was seen to be so.
-    seen: Option<Time>,
+    /// When the clearance was checked.
+    checked_at: Option<Time>,
 }
 
-fn board(mark: Mark, title: &'static str, text: Markup) -> Board {
-    Board { mark, title, text, seen: None }
+fn new_banner(mark: StatusMark, title: &'static str, text: Markup) -> JobBanner {
+    JobBanner { mark, title, text, checked_at: None }
 }
 
-/// What the service around the sheet knows.
-pub struct Around<'a> {
+/// What the banner needs to know in addition to the case.
+pub struct BannerContext<'a> {
     pub place: &'a str,
-    pub cluster: Option<&'a Opinion>,
-    /// Another instance looks after the cluster, so nothing is judged here.
+    pub cluster: Option<&'a ClusterSnapshot>,
+    /// The other instance that leads the cluster, if any. This instance can then give no clearance.
     pub led_by: Option<&'a str>,
 }
 
-pub fn of(seen: &CaseView, around: &Around<'_>) -> Board {
+pub fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> JobBanner {
     let (node, place) = (&seen.case.node, around.place);
     let at_the_machine = matches!(seen.case.phase, Phase::HandedOver { claim: None, .. });
     if at_the_machine && around.led_by.is_some() {
-        let text = html! { "This page cannot see the machine at the moment. Call the operator before you touch anything." };
-        return board(Mark::Stop, "DO NOT TOUCH", text);
+        let text =
+            html! { "This page cannot see the machine at the moment. Call the operator before you touch anything." };
+        return new_banner(StatusMark::Stop, "DO NOT TOUCH", text);
     }
     if !at_the_machine && matches!(seen.case.wait, Some(Wait::Paused { .. })) {
-        return board(
-            Mark::Work,
+        return new_banner(
+            StatusMark::Working,
             "PLEASE WAIT",
             html! { "The operator has paused the work. Call them if it takes long." },
         );
     }
     let only = html! { b { "Only " (node) @if !place.is_empty() { ": " (place) } "." } };
     let no = |why: &str| {
-        let why = words::told(why, around.cluster, seen.now);
-        board(
-            Mark::Stop,
+        let why = words::humanize_message(why, around.cluster, seen.now);
+        new_banner(
+            StatusMark::Stop,
             "DO NOT TOUCH",
             html! { (why) ". Leave the machine as it is. This page turns green when it is free." },
         )
     };
     let safe = |judged: &Result<Time, String>, title, text| match judged {
-        Ok(at) => Board { seen: Some(*at), ..board(Mark::Good, title, text) },
+        Ok(at) => JobBanner { checked_at: Some(*at), ..new_banner(StatusMark::Good, title, text) },
         Err(why) => no(why),
     };
     match &seen.case.phase {
-        Phase::HandedOver { cancelled: Some(_), claim: None, .. } => board(
-            Mark::Stop,
+        Phase::HandedOver { cancelled: Some(_), claim: None, .. } => new_banner(
+            StatusMark::Stop,
             "STOP WORKING",
             html! { "The job was called off. Leave the machine as it is, and say so below." },
         ),
-        Phase::HandedOver { claim: Some(_), .. } => board(
-            Mark::Work,
+        Phase::HandedOver { claim: Some(_), .. } => new_banner(
+            StatusMark::Working,
             "PLEASE WAIT",
             html! { "pitlane looks whether it is repaired. If the machine is off, switch it on." },
         ),
         Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => match &seen.safe_to_pull {
             Some(pull) => {
-                let disks = seen.case.in_place.as_ref().map(|served| list(&served.disks)).unwrap_or_default();
+                let disks = seen.case.in_place.as_ref().map(|served| format_list(&served.disks)).unwrap_or_default();
                 safe(
                     pull,
                     "TAKE OUT THE DISK",
@@ -90,19 +91,19 @@ pub fn of(seen: &CaseView, around: &Around<'_>) -> Board {
         Phase::Proving { good_since: None, .. } => {
             let good = seen.proof.iter().filter(|line| line.why.is_none()).count();
             let text = html! { @if !seen.proof.is_empty() { (good) " of " (seen.proof.len()) " checks are good. " } "If the machine is off, switch it on." };
-            board(Mark::Work, "PLEASE WAIT", text)
+            new_banner(StatusMark::Working, "PLEASE WAIT", text)
         }
         Phase::Proving { good_since: Some(since), .. } => {
-            let until = soak(&seen.story).map(|soak| after(*since, soak.0));
-            leave(
-                html! { "pitlane watches " (node) @if let Some(until) = until { " until " (when::clock(seen.now, until)) } ", and calls if something fails." },
+            let until = soak_period(&seen.story).map(|soak| time_after(*since, soak.0));
+            may_leave_banner(
+                html! { "pitlane watches " (node) @if let Some(until) = until { " until " (formatting::render_time(seen.now, until)) } ", and calls if something fails." },
             )
         }
-        Phase::GivingBack { why: Ending::Returned | Ending::Served, .. } => {
-            leave(html! { (node) " is in service again." })
+        Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::RepairedInPlace, .. } => {
+            may_leave_banner(html! { (node) " is in service again." })
         }
-        Phase::GivingBack { .. } => board(
-            Mark::Stop,
+        Phase::GivingBack { .. } => new_banner(
+            StatusMark::Stop,
             "DO NOT TOUCH",
             html! { "The operator has ended the job. There is nothing more to do here." },
         ),
@@ -111,31 +112,31 @@ pub fn of(seen: &CaseView, around: &Around<'_>) -> Board {
     }
 }
 
-fn leave(text: Markup) -> Board {
-    board(Mark::Good, "YOU CAN LEAVE", html! { "All checks are good. Thank you! " (text) })
+fn may_leave_banner(text: Markup) -> JobBanner {
+    new_banner(StatusMark::Good, "YOU CAN LEAVE", html! { "All checks are good. Thank you! " (text) })
 }
 
-/// How long the checks have to stay good.
-fn soak(story: &[StoryLine]) -> Option<Period> {
+/// How long the checks must keep passing, according to the journal.
+fn soak_period(story: &[JournalLine]) -> Option<Period> {
     story.iter().rev().find_map(|line| match line.note.what {
         Noted::ProofBegins { soak } => Some(soak),
         _ => None,
     })
 }
 
-impl Board {
-    pub fn shown(&self, now: Time) -> Markup {
+impl JobBanner {
+    pub fn render_banner(&self, now: Time) -> Markup {
         html! {
-            section class={ "board screen " (self.mark.class()) } data-live="board" {
-                (self.mark.icon()) h1 { (self.title) } p { (self.text) }
-                @if let Some(seen) = self.seen {
-                    p { "Checked at " (when::second(now, seen)) ". Is it later than " (when::clock(now, after(seen, TRUST))) "? Then check again first." }
+            section class={ "board screen " (self.mark.css_class()) } data-live="board" {
+                (self.mark.render_icon()) h1 { (self.title) } p { (self.text) }
+                @if let Some(seen) = self.checked_at {
+                    p { "Checked at " (formatting::render_time_with_seconds(now, seen)) ". Is it later than " (formatting::render_time(now, time_after(seen, CLEARANCE_VALID_FOR))) "? Then check again first." }
                 }
                 a.btn.wide href="" { "Check again now" }
             }
-            // live.js shows it when the phone has had no answer for a minute.
+            // live.js reveals this section after a minute without a response from the service.
             section.board.old role="status" {
-                (Mark::Quiet.icon()) h2.big { "CHECK AGAIN FIRST" }
+                (StatusMark::Idle.render_icon()) h2.big { "CHECK AGAIN FIRST" }
                 p { b { "Touch nothing before you have looked again." } }
                 p { "This answer is old. The phone has no network, or the page slept." }
                 a.btn.wide href="" { "Check again now" }
@@ -144,22 +145,22 @@ impl Board {
     }
 }
 
-/// Each check in the words of somebody who stands at the machine.
-pub fn proof(lines: &[ProofLine]) -> Markup {
+/// Lists the checks of the proof in words for the technician.
+pub fn render_proof_checks(lines: &[ProofCheckStatus]) -> Markup {
     html! {
         div data-live="proof" { @if !lines.is_empty() {
             @let repaired = lines.iter().all(|line| line.why.is_none());
             section.card { h2 { @if repaired { "It is repaired" } @else { "Is it repaired?" } } ul.list { @for line in lines {
-                li.head { span { (name(line.check)) } @match &line.why {
-                    None => { (Mark::Good.say("good")) }
-                    Some(why) => { span { (Mark::Quiet.say("not yet")) " " small { (words::short(why, 200)) } } }
+                li.head { span { (proof_check_label(line.check)) } @match &line.why {
+                    None => { (StatusMark::Good.render_inline("good")) }
+                    Some(why) => { span { (StatusMark::Idle.render_inline("not yet")) " " small { (words::truncate_line(why, 200)) } } }
                 } }
             } } }
         } }
     }
 }
 
-fn name(check: ProofCheck) -> &'static str {
+fn proof_check_label(check: ProofCheck) -> &'static str {
     match check {
         ProofCheck::AlertsClear => "No alarm",
         ProofCheck::SensorsOk => "The sensor of the part",

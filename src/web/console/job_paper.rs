@@ -1,16 +1,17 @@
-//! What a printed sheet says, which cannot know whether the machine is safe; and the code that opens the living one.
+//! The print version of a job sheet. Paper cannot show whether the machine is safe, so it carries a warning and a QR
+//! code for the live sheet.
 
 use maud::{Markup, html};
 use pitlane_model::ids::CaseId;
 use qrcode::{Color, QrCode};
 
-use crate::Shared;
+use crate::WebState;
 
-pub fn ask_first(shared: &Shared, case: CaseId) -> Markup {
-    let (link, phone) = (shared.jobs.link(case), &shared.jobs.phone);
+pub fn render_print_warning(shared: &WebState, case: CaseId) -> Markup {
+    let (link, phone) = (shared.jobs.sheet_url(case), &shared.jobs.phone);
     html! {
         section.card.paper { div.where {
-            @if let Some(link) = &link { (qr(link)) }
+            @if let Some(link) = &link { (render_qr_code(link)) }
             div {
                 p.big { "ASK FIRST. Paper cannot know if the machine is safe." }
                 p { @match (&link, phone) {
@@ -25,8 +26,7 @@ pub fn ask_first(shared: &Shared, case: CaseId) -> Markup {
     }
 }
 
-/// The code that a telephone reads.
-pub fn qr(text: &str) -> Markup {
+pub fn render_qr_code(text: &str) -> Markup {
     let Ok(code) = QrCode::new(text) else { return html! {} };
     let width = code.width();
     let dark = code.to_colors().into_iter().enumerate().filter(|(_, color)| *color == Color::Dark);

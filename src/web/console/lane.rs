@@ -1,21 +1,21 @@
-//! The way of a case, as six stations: three of them are off the track.
+//! Draws the phases of a case as a pit lane with six stations. The line dips where the node is out of service.
 
 use maud::{Markup, PreEscaped, html};
 use pitlane_model::case::{Case, PhaseName};
 use pitlane_model::time::Time;
 
-use super::marks::Mark;
-use super::{when, words};
+use super::marks::StatusMark;
+use super::{formatting, words};
 
-/// More cases than these at one station are counted.
-const CARS_MAX: usize = 3;
+/// The most cases listed at one station; the rest are counted.
+const CASES_PER_STATION_MAX: usize = 3;
 
-struct Station {
+struct LaneStation {
     name: &'static str,
     phases: &'static [PhaseName],
-    /// What happens there, where nobody is.
+    /// The description that is shown while no case is at this station.
     about: &'static str,
-    /// Where the line runs: `high`, `mid`, `low`.
+    /// The CSS class for the height of the line: `high`, `mid` or `low`.
     height: &'static str,
     line: &'static str,
 }
@@ -25,43 +25,43 @@ const LOW: &str = r#"<path class="track h" d="M0 10h100" vector-effect="non-scal
 const DOWN: &str = r#"<path class="track h" d="M0 10h100" vector-effect="non-scaling-stroke"/><path class="h" d="M0 10C50 10 50 90 100 90" vector-effect="non-scaling-stroke"/><path class="v" d="M15 0C15 50 85 50 85 100" vector-effect="non-scaling-stroke"/>"#;
 const UP: &str = r#"<path class="track h" d="M0 10h100" vector-effect="non-scaling-stroke"/><path class="h" d="M0 90C50 90 50 10 100 10" vector-effect="non-scaling-stroke"/><path class="v" d="M85 0C85 50 15 50 15 100" vector-effect="non-scaling-stroke"/>"#;
 
-const STATIONS: [Station; 6] = [
-    Station {
+const STATIONS: [LaneStation; 6] = [
+    LaneStation {
         name: "Confirming",
         phases: &[PhaseName::Confirming],
         about: "Is it true?",
         height: "high",
         line: HIGH,
     },
-    Station {
+    LaneStation {
         name: "Preparing",
         phases: &[PhaseName::Preparing],
         about: "May it leave?",
         height: "high",
         line: HIGH,
     },
-    Station {
+    LaneStation {
         name: "Draining",
         phases: &[PhaseName::Draining, PhaseName::Stranded],
         about: "Guests move away",
         height: "mid",
         line: DOWN,
     },
-    Station {
+    LaneStation {
         name: "With the technician",
         phases: &[PhaseName::HandedOver],
         about: "The machine may be off",
         height: "low",
         line: LOW,
     },
-    Station {
+    LaneStation {
         name: "Proving",
         phases: &[PhaseName::Proving],
         about: "Does it stay good?",
         height: "low",
         line: LOW,
     },
-    Station {
+    LaneStation {
         name: "Giving back",
         phases: &[PhaseName::GivingBack],
         about: "Guests come home",
@@ -70,53 +70,51 @@ const STATIONS: [Station; 6] = [
     },
 ];
 
-/// What people call the phase.
-pub fn station(phase: PhaseName) -> &'static str {
+/// The name of a phase in the console.
+pub fn phase_label(phase: PhaseName) -> &'static str {
     match phase {
         PhaseName::Stranded => "Stranded",
         PhaseName::Closed => "Closed",
-        _ => {
-            STATIONS.iter().find(|station| station.phases.contains(&phase)).map_or("", |station| station.name)
-        }
+        _ => STATIONS.iter().find(|station| station.phases.contains(&phase)).map_or("", |station| station.name),
     }
 }
 
-/// The same for one case: in a round no technician comes.
-pub fn station_of(case: &Case, phase: PhaseName) -> &'static str {
+/// The name of a phase for this case. In a round, the helper does the work instead of a technician.
+pub fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
     let by_helper = phase == PhaseName::HandedOver && case.work.is_some() && case.owed.work_order.is_none();
-    if by_helper { "At work" } else { station(phase) }
+    if by_helper { "At work" } else { phase_label(phase) }
 }
 
-/// How its car is marked.
-pub fn mark(case: &Case) -> Mark {
+/// The status mark of a case in the lane and in lists.
+pub fn case_mark(case: &Case) -> StatusMark {
     match case.phase.name() {
-        PhaseName::Stranded => Mark::Stop,
-        _ if case.needs_a_person() => Mark::Person,
-        PhaseName::Confirming | PhaseName::Preparing => Mark::Quiet,
-        _ => Mark::Work,
+        PhaseName::Stranded => StatusMark::Stop,
+        _ if case.needs_a_person() => StatusMark::ActionNeeded,
+        PhaseName::Confirming | PhaseName::Preparing => StatusMark::Idle,
+        _ => StatusMark::Working,
     }
 }
 
-/// The whole lane, with every open case at its station.
-pub fn lane(base: &str, cases: &[Case], now: Time) -> Markup {
+/// Renders the lane with every open case at its station.
+pub fn render_lane(base: &str, cases: &[Case], now: Time) -> Markup {
     html! {
         ol.lane {
             @for station in &STATIONS {
                 @let here: Vec<&Case> = cases.iter().filter(|case| station.phases.contains(&case.phase.name())).collect();
                 li class={ (station.height) @if here.is_empty() { " none" } @else { " on" } } {
                     svg.seg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" { (PreEscaped(station.line)) }
-                    h3 { (here.first().map_or(station.name, |case| station_of(case, station.phases[0]))) }
+                    h3 { (here.first().map_or(station.name, |case| case_phase_label(case, station.phases[0]))) }
                     @if here.is_empty() { div { p.dim { (station.about) } } }
                     @else {
                         span.cars {
-                            @for case in here.iter().take(CARS_MAX) {
-                                a class={ "car " (mark(case).class()) } href={ (base) "/cases/" (case.id) } { (case.node) }
+                            @for case in here.iter().take(CASES_PER_STATION_MAX) {
+                                a class={ "car " (case_mark(case).css_class()) } href={ (base) "/cases/" (case.id) } { (case.node) }
                             }
-                            @if here.len() > CARS_MAX { a.car.idle href={ (base) "/cases" } { "+" (here.len() - CARS_MAX) } }
+                            @if here.len() > CASES_PER_STATION_MAX { a.car.idle href={ (base) "/cases" } { "+" (here.len() - CASES_PER_STATION_MAX) } }
                         }
                         div {
-                            @for case in here.iter().take(CARS_MAX) {
-                                p { (words::sentence(&words::subject(case), 60)) br; small { "since " (when::since(now, case.phase.since())) } }
+                            @for case in here.iter().take(CASES_PER_STATION_MAX) {
+                                p { (words::to_sentence(&words::case_subject(case), 60)) br; small { "since " (formatting::render_time_and_age(now, case.phase.since())) } }
                             }
                         }
                     }

@@ -6,62 +6,61 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Extension, Form};
 use maud::{Markup, html};
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use serde::Deserialize;
 
-use super::frame::bare;
-use super::marks::{Mark, logo};
-use crate::auth::{COOKIE, Who};
-use crate::entries::Gate;
-use crate::error::Refusal;
-use crate::pace::Peer;
+use super::layout::render_bare_page;
+use super::marks::{StatusMark, render_logo};
+use crate::access_table::AccessGate;
+use crate::auth::{COOKIE, Caller};
+use crate::error::HttpRefusal;
+use crate::rate_limit::PeerAddress;
 
-/// A working day.
-const STAY_SECS: u32 = 12 * 3600;
+/// A session lasts one working day.
+const SESSION_SECS: u32 = 12 * 3600;
 
-/// Somebody who may see: whoever may not does not come as far as this.
-pub struct Visitor(pub Who);
+/// The caller of a console page. The access guard has already checked that they may view it.
+pub struct ConsoleUser(pub Caller);
 
-impl<S: Sync> FromRequestParts<S> for Visitor {
-    type Rejection = Refusal;
+impl<S: Sync> FromRequestParts<S> for ConsoleUser {
+    type Rejection = HttpRefusal;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Refusal> {
-        Who::from_request_parts(parts, state).await.map(Self)
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, HttpRefusal> {
+        Caller::from_request_parts(parts, state).await.map(Self)
     }
 }
 
-/// The cookie is sent by our own pages only; this checks the same by another sign, for browsers that forget.
+/// Checks that a form was sent from pitlane's own pages. This backs up the cookie's `SameSite` flag for browsers that
+/// ignore it.
 ///
 /// # Errors
-/// [`Refusal::OtherSite`].
-pub fn same_site(headers: &HeaderMap) -> Result<(), Refusal> {
+/// [`HttpRefusal::OtherSite`] if the request came from elsewhere.
+pub fn require_same_site(headers: &HeaderMap) -> Result<(), HttpRefusal> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {
-        return if matches!(site, "same-origin" | "none") { Ok(()) } else { Err(Refusal::OtherSite) };
+        return if matches!(site, "same-origin" | "none") { Ok(()) } else { Err(HttpRefusal::OtherSite) };
     }
     match (text("origin"), text("host")) {
-        (Some(origin), Some(host)) if origin.split_once("://").is_some_and(|(_, rest)| rest == host) => {
-            Ok(())
-        }
-        _ => Err(Refusal::OtherSite),
+        (Some(origin), Some(host)) if origin.split_once("://").is_some_and(|(_, rest)| rest == host) => Ok(()),
+        _ => Err(HttpRefusal::OtherSite),
     }
 }
 
-pub async fn page(State(gate): State<Gate>) -> Response {
-    form(&gate, false).into_response()
+pub async fn show_login_page(State(gate): State<AccessGate>) -> Response {
+    render_login_form(&gate, false).into_response()
 }
 
-fn form(gate: &Gate, wrong: bool) -> Markup {
-    let base = gate.base();
+fn render_login_form(gate: &AccessGate, wrong: bool) -> Markup {
+    let base = gate.base_path();
     let main = html! {
-        div.logo.brand { (logo()) "pitlane" }
+        div.logo.brand { (render_logo()) "pitlane" }
         section.card { h1 { "Log in" }
             form method="post" action={ (base) "/login" } {
                 label for="token" { "Your token" }
                 input #token type="password" name="token" autocomplete="current-password" required
                     aria-invalid=[wrong.then_some("true")] aria-describedby=[wrong.then_some("wrong")];
                 @if wrong {
-                    p #wrong { (Mark::Stop.say("This token is not known here, or has no right to look.")) br;
+                    p #wrong { (StatusMark::Stop.render_inline("This token is not known here, or has no right to look.")) br;
                         small { "Is it whole? After ten wrong ones you wait for a minute." } }
                 }
                 button.btn.main.wide { "Log in" }
@@ -71,44 +70,48 @@ fn form(gate: &Gate, wrong: bool) -> Markup {
         }
         p.dim { @if let Some(cluster) = &gate.cluster { "Cluster " (cluster) " · " } "pitlane " (env!("CARGO_PKG_VERSION")) }
     };
-    bare(&base, "Log in", main)
+    render_bare_page(&base, "Log in", main)
 }
 
 #[derive(Deserialize)]
-pub struct Login {
+pub struct LoginForm {
     token: String,
 }
 
-pub async fn enter(
-    State(gate): State<Gate>,
-    peer: Option<Extension<Peer>>,
+pub async fn log_in(
+    State(gate): State<AccessGate>,
+    peer: Option<Extension<PeerAddress>>,
     headers: HeaderMap,
-    Form(login): Form<Login>,
-) -> Result<Response, Refusal> {
-    same_site(&headers)?;
+    Form(login): Form<LoginForm>,
+) -> Result<Response, HttpRefusal> {
+    require_same_site(&headers)?;
     let token = login.token.trim();
-    let welcome = match gate.pace.knock(peer.map_or_else(Peer::default, |peer| peer.0), &gate.access, token) {
-        Ok(who) => who.role.may(Right::See),
-        Err(Refusal::WrongToken) => false,
+    let welcome = match gate.rate_limiter.authenticate(
+        peer.map_or_else(PeerAddress::default, |peer| peer.0),
+        &gate.access,
+        token,
+    ) {
+        Ok(who) => who.role.has_right(AccessRight::View),
+        Err(HttpRefusal::WrongToken) => false,
         Err(refusal) => return Err(refusal),
     };
     let plain = token.bytes().all(|b| b.is_ascii_graphic() && b != b';' && b != b',');
     if !welcome || !plain {
-        let page = form(&gate, true);
+        let page = render_login_form(&gate, true);
         return Ok((StatusCode::UNAUTHORIZED, page).into_response());
     }
-    Ok(with_cookie(&gate, token, STAY_SECS, "/"))
+    Ok(redirect_with_cookie(&gate, token, SESSION_SECS, "/"))
 }
 
-pub async fn leave(State(gate): State<Gate>, headers: HeaderMap) -> Result<Response, Refusal> {
-    same_site(&headers)?;
-    Ok(with_cookie(&gate, "", 0, "/login"))
+pub async fn log_out(State(gate): State<AccessGate>, headers: HeaderMap) -> Result<Response, HttpRefusal> {
+    require_same_site(&headers)?;
+    Ok(redirect_with_cookie(&gate, "", 0, "/login"))
 }
 
-fn with_cookie(gate: &Gate, token: &str, secs: u32, to: &str) -> Response {
+fn redirect_with_cookie(gate: &AccessGate, token: &str, secs: u32, to: &str) -> Response {
     let secure = if gate.access.secure { "; Secure" } else { "" };
     let cookie = format!("{COOKIE}={token}; Path=/; Max-Age={secs}; HttpOnly; SameSite=Strict{secure}");
-    let mut response = Redirect::to(&format!("{}{to}", gate.base())).into_response();
+    let mut response = Redirect::to(&format!("{}{to}", gate.base_path())).into_response();
     if let Ok(value) = HeaderValue::try_from(cookie) {
         response.headers_mut().insert(header::SET_COOKIE, value);
     }

@@ -1,27 +1,29 @@
-//! The pages for people, rendered here. Everything works without a script; live.js only renews texts.
+//! The web console, rendered on the server. Everything works without JavaScript; live.js only refreshes texts.
 //!
-//! Whoever logs in gives the same bearer token; it lives in a cookie that other sites cannot send and scripts cannot
-//! read. Every form checks the origin as well. The forms write requests; they decide nothing.
+//! Users log in with their bearer token, which is kept in a cookie that other sites cannot send and scripts cannot
+//! read. Every form also checks the origin. Forms only store requests and decide nothing.
 
-mod asked;
-mod belief;
 mod case;
-mod case_asks;
-mod case_call;
+mod case_actions;
+mod case_banner;
+mod case_timeline;
 mod case_work;
 mod cases;
 mod configuration;
 mod customers;
 mod date;
-mod day;
+mod day_timeline;
+mod error_page;
+mod fault_evidence;
+mod formatting;
 mod forms;
-mod frame;
 mod job;
 mod job_board;
+mod job_forms;
+mod job_journal;
 mod job_paper;
-mod job_said;
-mod job_story;
 mod lane;
+mod layout;
 mod login;
 mod marks;
 mod moves;
@@ -34,14 +36,12 @@ mod plan;
 mod recovery;
 mod recovery_forms;
 mod recovery_plan;
-mod refused;
 mod report;
+mod request_result;
 mod round_forms;
 mod rounds;
-mod run;
 mod tiles;
 mod vendor;
-mod when;
 mod words;
 
 use std::time::Duration;
@@ -51,61 +51,61 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::{get, post};
-pub(super) use frame::of_the_fleet;
-pub(super) use login::same_site;
-pub(super) use login::{Visitor, enter, leave, page as login_page};
-pub(super) use marks::Mark;
-pub(super) use refused::as_page;
+pub(super) use error_page::refusals_to_html;
+pub(super) use layout::render_fleet_layout;
+pub(super) use login::require_same_site;
+pub(super) use login::{ConsoleUser, log_in, log_out, show_login_page};
+pub(super) use marks::StatusMark;
 use tower_http::timeout::TimeoutLayer;
 
-use super::{Shared, photos};
+use super::{WebState, photos};
 
-const UPLOADED_WITHIN: Duration = Duration::from_secs(600);
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 pub const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("live.js");
 
-pub fn routes() -> Router<Shared> {
+pub fn console_routes() -> Router<WebState> {
     Router::new()
-        .route("/", get(overview::overview))
-        .route("/style.css", get(style))
-        .route("/live.js", get(script))
-        .route("/login", get(login::page).post(login::enter))
-        .route("/logout", post(login::leave))
-        .route("/nodes/{node}", get(node::node))
-        .route("/verdict", get(node::verdict))
-        .route("/cases", get(cases::cases))
-        .route("/cases/{case}", get(case::case))
-        .route("/cases/{case}/report", get(report::report))
-        .route("/cases/{case}/photos/{photo}", get(photos::photo))
-        .route("/cases/{case}/{ask}", post(forms::about_case))
-        .merge(customers::routes())
-        .merge(rounds::routes())
-        .merge(recovery::routes())
-        .route("/cases/{case}/vendor", post(vendor::note))
-        .route("/reports", get(report::reports))
-        .route("/drain", post(forms::drain))
-        .route("/pause", post(forms::pause))
-        .route("/resume", post(forms::resume))
-        .route("/reload", post(forms::reload))
-        .route("/news", get(news::show))
-        .route("/news/post", post(news::post))
-        .route("/news/shift", post(news::hand_over))
-        .route("/job/{code}", get(job::sheet))
-        .route("/job/{code}/{what}", post(job_said::said))
+        .route("/", get(overview::show_overview))
+        .route("/style.css", get(serve_stylesheet))
+        .route("/live.js", get(serve_live_script))
+        .route("/login", get(login::show_login_page).post(login::log_in))
+        .route("/logout", post(login::log_out))
+        .route("/nodes/{node}", get(node::show_node_page))
+        .route("/verdict", get(node::show_node_page_by_query))
+        .route("/cases", get(cases::show_case_list))
+        .route("/cases/{case}", get(case::show_case_page))
+        .route("/cases/{case}/report", get(report::show_case_report))
+        .route("/cases/{case}/photos/{photo}", get(photos::serve_photo))
+        .route("/cases/{case}/{ask}", post(forms::submit_case_form))
+        .merge(customers::customer_page_routes())
+        .merge(rounds::round_page_routes())
+        .merge(recovery::recovery_page_routes())
+        .route("/cases/{case}/vendor", post(vendor::submit_vendor_form))
+        .route("/reports", get(report::show_report_list))
+        .route("/drain", post(forms::submit_drain_form))
+        .route("/pause", post(forms::submit_pause_form))
+        .route("/resume", post(forms::submit_resume_form))
+        .route("/reload", post(forms::submit_reload_form))
+        .route("/news", get(news::show_status_page_editor))
+        .route("/news/post", post(news::submit_post_form))
+        .route("/news/shift", post(news::submit_shift_form))
+        .route("/job/{code}", get(job::show_job_sheet))
+        .route("/job/{code}/{what}", post(job_forms::submit_job_form))
 }
 
-/// Photos are larger than anything else that people send, and come from where the network is weak.
-pub fn uploads() -> Router<Shared> {
+/// Photo uploads get their own size and time limits, because they are large and often sent over a weak network.
+pub fn upload_routes() -> Router<WebState> {
     Router::new()
-        .route("/job/{code}/photo", post(job_said::photo))
+        .route("/job/{code}/photo", post(job_forms::upload_job_photos))
         .layer(DefaultBodyLimit::max(photos::FORM_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, UPLOADED_WITHIN))
+        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, UPLOAD_TIMEOUT))
 }
 
-pub async fn style() -> impl IntoResponse {
+pub async fn serve_stylesheet() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/css; charset=utf-8")], STYLE)
 }
 
-pub async fn script() -> impl IntoResponse {
+pub async fn serve_live_script() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], SCRIPT)
 }

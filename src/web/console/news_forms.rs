@@ -1,34 +1,34 @@
-//! The forms for posts and shifts, and how they are read.
+//! Renders and parses the forms for status page posts and shifts.
 
 use maud::{Markup, html};
-use pitlane_model::news::{Draft, Impact, NAME_MAX, Post, Sentence, Site, TEXT_MAX};
+use pitlane_model::status_page::{Impact, NAME_MAX, PostDraft, Sentence, StatusPageData, StatusPost, TEXT_MAX};
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-/// As pairs, because a field for each ticked service has the same name.
+/// The form fields as pairs, because every ticked service uses the same field name.
 #[derive(Deserialize)]
 #[serde(transparent)]
-pub struct Fields(Vec<(String, String)>);
+pub struct PostFormFields(Vec<(String, String)>);
 
-impl Fields {
-    fn all(&self, name: &str) -> Vec<String> {
+impl PostFormFields {
+    fn get_all(&self, name: &str) -> Vec<String> {
         let filled = self.0.iter().filter(|(field, value)| field == name && !value.trim().is_empty());
         filled.map(|(_, value)| value.trim().to_owned()).collect()
     }
 
     pub fn get(&self, name: &str) -> Option<String> {
-        self.all(name).pop()
+        self.get_all(name).pop()
     }
 
-    pub fn draft(&self) -> Result<Draft, String> {
-        Ok(Draft {
+    pub fn to_draft(&self) -> Result<PostDraft, String> {
+        Ok(PostDraft {
             incident: self.get("incident"),
             corrects: self.get("corrects"),
             say: self.get("say").map(|name| name.parse()).transpose()?,
             text: self.get("text").unwrap_or_default(),
             title: self.get("title"),
             impact: self.get("impact").map(|name| name.parse()).transpose()?,
-            services: self.all("service"),
+            services: self.get_all("service"),
             eta: self.get("eta"),
             next: self.get("next"),
             lead: None,
@@ -37,37 +37,37 @@ impl Fields {
     }
 }
 
-/// It can be sent as it is: the first message must not wait for words.
-pub fn first_draft() -> Draft {
-    Draft {
+/// A draft that can be published unchanged, so that the first post of an incident is not delayed by writing.
+pub fn new_incident_draft() -> PostDraft {
+    PostDraft {
         incident: Some("new".to_owned()),
         say: Some(Sentence::Known),
         impact: Some(Impact::Partial),
-        ..Draft::default()
+        ..PostDraft::default()
     }
 }
 
-pub fn next_draft(latest: &Post) -> Draft {
-    let Post { incident, title, impact, services, .. } = latest.clone();
-    let say = (!latest.open()).then_some(Sentence::PostMortem);
-    Draft { incident: Some(incident), say, title, impact: Some(impact), services, ..Draft::default() }
+pub fn follow_up_draft(latest: &StatusPost) -> PostDraft {
+    let StatusPost { incident, title, impact, services, .. } = latest.clone();
+    let say = (!latest.is_open()).then_some(Sentence::PostMortem);
+    PostDraft { incident: Some(incident), say, title, impact: Some(impact), services, ..PostDraft::default() }
 }
 
-pub fn post(base: &str, site: &Site, draft: &Draft) -> Markup {
-    form(base, site, draft, html! {})
+pub fn render_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+    render_post_form_with(base, site, draft, html! {})
 }
 
-/// After a refusal, the author may insist on a name.
-pub fn refused(base: &str, site: &Site, draft: &Draft) -> Markup {
+/// The post form after a refusal, with a checkbox that allows names of nodes, guests and customers.
+pub fn render_rejected_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
     let allow = html! { label.pick {
         input type="checkbox" name="allow_names" checked[draft.allow_names];
         span { "Allow names of nodes, guests and customers" }
     } };
-    form(base, site, draft, allow)
+    render_post_form_with(base, site, draft, allow)
 }
 
-fn form(base: &str, site: &Site, draft: &Draft, more: Markup) -> Markup {
-    let (words, new) = (site.settings.wording(), draft.incident.as_deref() == Some("new"));
+fn render_post_form_with(base: &str, site: &StatusPageData, draft: &PostDraft, more: Markup) -> Markup {
+    let (words, new) = (site.settings.default_wording(), draft.incident.as_deref() == Some("new"));
     let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
     html! { form method="post" action={ (base) "/news/post" } {
         input type="hidden" name="key" value=(random_hex::<16>());
@@ -75,18 +75,18 @@ fn form(base: &str, site: &Site, draft: &Draft, more: Markup) -> Markup {
         input type="hidden" name="corrects" value=[&draft.corrects];
         label { "Prepared sentence" select name="say" {
             option value="" { "None, only my own words" }
-            @for one in sentences { option value=(one.name()) selected[draft.say == Some(*one)] { (words.sentence(*one, "…")) } }
+            @for one in sentences { option value=(one.name()) selected[draft.say == Some(*one)] { (words.prepared_sentence(*one, "…")) } }
         } }
         label { "Your own words " small { "Everybody can read them." } textarea name="text" rows="3" maxlength=(TEXT_MAX) { (draft.text) } }
         label { "Next update " small { "30m, or 14:20 (" (site.settings.provider.zone) "). Empty: in 15 minutes." } input name="next" value=[&draft.next]; }
         label { "Expected end " small { "2h, 16:30 or unknown." @if !new { " Empty: as before." } } input name="eta" value=[&draft.eta]; }
-        @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (scope(site, draft)) } }
+        @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (render_scope_fields(site, draft)) } }
         (more)
         button.btn.main { @if new { "Publish the incident" } @else { "Publish the update" } }
     } }
 }
 
-fn scope(site: &Site, draft: &Draft) -> Markup {
+fn render_scope_fields(site: &StatusPageData, draft: &PostDraft) -> Markup {
     let impacts = [(Impact::Slow, "Slow"), (Impact::Partial, "Partly down"), (Impact::Down, "Down")];
     html! {
         label { "Title " small { "Without one, it names the services." } input name="title" maxlength=(NAME_MAX) value=[&draft.title]; }
@@ -101,7 +101,7 @@ fn scope(site: &Site, draft: &Draft) -> Markup {
     }
 }
 
-pub fn correction(base: &str, post: &Post) -> Markup {
+pub fn render_correction_form(base: &str, post: &StatusPost) -> Markup {
     html! { form method="post" action={ (base) "/news/post" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         input type="hidden" name="corrects" value=(post.id);
@@ -110,7 +110,7 @@ pub fn correction(base: &str, post: &Post) -> Markup {
     } }
 }
 
-pub fn shift(base: &str) -> Markup {
+pub fn render_shift_form(base: &str) -> Markup {
     html! { form method="post" action={ (base) "/news/shift" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         label { "Next lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }

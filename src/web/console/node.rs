@@ -1,93 +1,101 @@
-//! May this node leave now, yes or no, and why? With what would be done, and the form that asks for it.
+//! The page of a node: whether it may leave now and why, what a drain would do, and the form that requests one.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::jobs::Machine;
-use pitlane_model::recovery::{Card, LastBackup};
-use pitlane_model::shown::{Judged, LastVerdict, May, NodeLine, Shown};
+use pitlane_model::jobs::MachineDetails;
+use pitlane_model::recovery::{LastBackup, RecoverabilityCard};
 use pitlane_model::time::Time;
-use pitlane_model::verdict::{Answer, Check, Verdict};
+use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
+use pitlane_model::views::{LastVerdict, NodeSummary, TurnSnapshot, VerdictOutcome, VerdictWithPlan};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{count, list};
+use pitlane_model::words::{format_count, format_list};
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-use super::frame::{Page, Tab, page};
-use super::login::Visitor;
-use super::marks::Mark;
-use super::{paused, plan, refused, tiles, when, words};
-use crate::Shared;
-use crate::api::judge;
-use crate::auth::Who;
-use crate::error::Refusal;
+use super::layout::{NavTab, PageMeta, render_page};
+use super::login::ConsoleUser;
+use super::marks::StatusMark;
+use super::{error_page, formatting, paused, plan, tiles, words};
+use crate::WebState;
+use crate::api::fresh_verdict;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 
-/// Cases that are read for the node's story.
+/// How many of the newest cases are searched for this node's history.
 const CASES_READ: usize = 200;
-const VISITS_SHOWN: usize = 8;
+const CASES_SHOWN: usize = 8;
 
 #[derive(Deserialize)]
-pub struct Which {
+pub struct NodeQuery {
     node: String,
 }
 
-/// The address from before there were pages of nodes.
-pub async fn verdict(state: State<Shared>, who: Visitor, Query(which): Query<Which>) -> Response {
-    node(state, who, Path(which.node)).await
+/// Serves the node's page at its alternative address `/verdict?node=NAME`.
+pub async fn show_node_page_by_query(
+    state: State<WebState>,
+    who: ConsoleUser,
+    Query(which): Query<NodeQuery>,
+) -> Response {
+    show_node_page(state, who, Path(which.node)).await
 }
 
-pub async fn node(State(shared): State<Shared>, Visitor(who): Visitor, Path(name): Path<String>) -> Response {
-    let judged = match judge(&shared, &name).await {
+pub async fn show_node_page(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path(name): Path<String>,
+) -> Response {
+    let judged = match fresh_verdict(&shared, &name).await {
         Ok(judged) => judged,
-        Err(refusal @ Refusal::Malformed(_)) => return no_such_node(&shared, &who, &name, &refusal),
-        Err(refusal) => return refused::within(&shared, &who, &refusal),
+        Err(refusal @ HttpRefusal::Malformed(_)) => return render_unknown_node(&shared, &who, &name, &refusal),
+        Err(refusal) => return error_page::render_refusal_page(&shared, &who, &refusal),
     };
-    match shown(&shared, &who, &judged).await {
+    match render_node_page(&shared, &who, &judged).await {
         Ok(markup) => markup.into_response(),
-        Err(refusal) => refused::within(&shared, &who, &refusal),
+        Err(refusal) => error_page::render_refusal_page(&shared, &who, &refusal),
     }
 }
 
-async fn shown(shared: &Shared, who: &Who, judged: &Judged) -> Result<Markup, Refusal> {
-    let (last, now, base) = (shared.shown.borrow().clone(), shared.clock.now(), shared.base());
+async fn render_node_page(shared: &WebState, who: &Caller, judged: &VerdictWithPlan) -> Result<Markup, HttpRefusal> {
+    let (last, now, base) = (shared.last_turn.borrow().clone(), shared.clock.now(), shared.base_path());
     let Verdict { node, checks, cards, .. } = &judged.verdict;
-    let line = last.nodes(|_| None).into_iter().find(|line| &line.name == node);
-    let visits = shared.archive.cases(CASES_READ).await?;
-    let visits: Vec<&Case> = visits.iter().filter(|case| &case.node == node).take(VISITS_SHOWN).collect();
-    // What would speak against taking out a node that is out means nothing.
-    let out = last.state.cases.iter().find(|case| &case.node == node && case.holds_the_node());
+    let line = last.node_summaries(|_| None).into_iter().find(|line| &line.name == node);
+    let node_cases = shared.archive.list_cases(CASES_READ).await?;
+    let node_cases: Vec<&Case> = node_cases.iter().filter(|case| &case.node == node).take(CASES_SHOWN).collect();
+    // If the node is already out, the reasons against draining it are meaningless.
+    let out = last.state.cases.iter().find(|case| &case.node == node && case.is_holding_node());
     let main = html! {
         p { a href={ (base) "/" } { "Overview" } " " span.dim { "/ " (node) } }
-        @match (out, paused::banner(&base, who, &last, now)) {
-            (Some(case), _) => (is_out(&base, case, now)),
+        @match (out, paused::render_paused_banner(&base, who, &last, now)) {
+            (Some(case), _) => (render_node_out_banner(&base, case, now)),
             (None, Some(banner)) => (banner),
-            (None, None) => (answer(&base, who, judged, line.as_ref(), now)),
+            (None, None) => (render_verdict_banner(&base, who, judged, line.as_ref(), now)),
         }
         div.cols {
             div {
-                @if out.is_none() { (against(&base, judged, &last, now)) }
-                section.card { (folded(checks)) @if !cards.is_empty() { (recovery(node.as_str(), cards, now)) } }
+                @if out.is_none() { (render_verdict_details(&base, judged, &last, now)) }
+                section.card { (render_checks_table(checks)) @if !cards.is_empty() { (render_backup_table(node.as_str(), cards, now)) } }
             }
             div {
-                @if let Some(line) = &line { (facts(line, shared.jobs.machines.get(node), now)) }
-                @if !visits.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in &visits { li {
-                    b { a href={ (base) "/cases/" (case.id) } { (words::sentence(&words::subject(case), 200)) } } br;
+                @if let Some(line) = &line { (render_node_facts(line, shared.jobs.machines.get(node), now)) }
+                @if !node_cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in &node_cases { li {
+                    b { a href={ (base) "/cases/" (case.id) } { (words::to_sentence(&words::case_subject(case), 200)) } } br;
                     small { @match &case.phase {
-                        Phase::Closed { at, ending, .. } => { (when::day(now, *at)) ", " (words::short(&ending.to_string(), 120)) }
-                        _ => { "open since " (when::since(now, case.opened_at)) }
+                        Phase::Closed { at, ending, .. } => { (formatting::render_short_date(now, *at)) ", " (words::truncate_line(&ending.to_string(), 120)) }
+                        _ => { "open since " (formatting::render_time_and_age(now, case.opened_at)) }
                     } }
                 } } } } }
             }
         }
     };
     let title = if out.is_some() { format!("{node} may not leave") } else { format!("May {node} leave?") };
-    Ok(page(shared, who, &Page { title: &title, tab: Tab::None, shape: None }, main))
+    Ok(render_page(shared, who, &PageMeta { title: &title, tab: NavTab::None, shape: None }, main))
 }
 
-fn is_out(base: &str, case: &Case, now: Time) -> Markup {
+fn render_node_out_banner(base: &str, case: &Case, now: Time) -> Markup {
     let disk = case.in_place.is_some();
     let text = match case.phase {
         _ if disk => "A disk is being changed",
@@ -100,61 +108,67 @@ fn is_out(base: &str, case: &Case, now: Time) -> Markup {
     };
     html! {
         section.call.pit {
-            (Mark::Work.icon())
+            (StatusMark::Working.render_icon())
             div { h1 { (case.node) @match case.phase {
                 _ if disk => " works on",
                 Phase::Draining { .. } => " is leaving",
                 Phase::GivingBack { .. } => " comes back",
                 _ => " is out",
-            } } p { (text) ", since " (when::since(now, case.phase.since())) "." } }
+            } } p { (text) ", since " (formatting::render_time_and_age(now, case.phase.since())) "." } }
             div.row { a.btn href={ (base) "/cases/" (case.id) } { "Look at its case" } }
         }
     }
 }
 
-/// What is in the way; or, if nothing is, what has to be known and what would be done.
-fn against(base: &str, judged: &Judged, last: &Shown, now: Time) -> Markup {
+/// Lists what blocks the drain; if nothing does, shows the warnings and the plan.
+fn render_verdict_details(base: &str, judged: &VerdictWithPlan, last: &TurnSnapshot, now: Time) -> Markup {
     let verdict = &judged.verdict;
-    let cluster = last.observed.pve.first.any_age();
+    let cluster = last.observed.pve.first.last_value();
     html! {
-        (reasons(base, verdict, last, now))
-        @if May::of(verdict) == May::Yes {
-            (plan::warnings(&verdict.node, verdict.warnings(), last, now))
-            @if let Some(found) = &judged.plan { section.card { (plan::plan(found, cluster)) } }
+        (render_blocking_reasons(base, verdict, last, now))
+        @if VerdictOutcome::from_verdict(verdict) == VerdictOutcome::Yes {
+            (plan::render_plan_warnings(&verdict.node, verdict.warnings(), last, now))
+            @if let Some(found) = &judged.plan { section.card { (plan::render_plan(found, cluster)) } }
         }
         @if let Some(disks) = &judged.in_place {
             section.card { h2 { "Its case serves disks in place" }
-                p { "While the node works on, " @if disks.verdict.clear() { "they may be taken out now." } @else { "they may not be taken out now." } } }
-            (reasons(base, &disks.verdict, last, now))
+                p { "While the node works on, " @if disks.verdict.is_clear() { "they may be taken out now." } @else { "they may not be taken out now." } } }
+            (render_blocking_reasons(base, &disks.verdict, last, now))
         }
     }
 }
 
-fn answer(base: &str, who: &Who, judged: &Judged, line: Option<&NodeLine>, now: Time) -> Markup {
+fn render_verdict_banner(
+    base: &str,
+    who: &Caller,
+    judged: &VerdictWithPlan,
+    line: Option<&NodeSummary>,
+    now: Time,
+) -> Markup {
     let verdict = &judged.verdict;
-    let may = May::of(verdict);
-    let (mark, word) = tiles::answer(may);
+    let may = VerdictOutcome::from_verdict(verdict);
+    let (mark, word) = tiles::may_leave_label(may);
     let first = LastVerdict::from(verdict).why;
     html! {
-        section class={ "card answer " (mark.class()) } { div.cols {
+        section class={ "card answer " (mark.css_class()) } { div.cols {
             section {
-                h1 { "May " (verdict.node) " leave now? " b { (mark.icon()) (word) } }
+                h1 { "May " (verdict.node) " leave now? " b { (mark.render_icon()) (word) } }
                 p {
                     @match may {
-                        May::Yes => { @if let Some(forecast) = judged.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (when::rough(forecast.secs)) ". " } }
-                        May::Unseen => "So it may not. pitlane touches nothing that it cannot see. ",
-                        May::No | May::NotNow => { (words::told(&first, None, now)) ". " }
+                        VerdictOutcome::Yes => { @if let Some(forecast) = judged.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (formatting::format_rough_duration(forecast.secs)) ". " } }
+                        VerdictOutcome::Unseen => "So it may not. pitlane touches nothing that it cannot see. ",
+                        VerdictOutcome::No | VerdictOutcome::NotNow => { (words::humanize_message(&first, None, now)) ". " }
                     }
-                    "Judged at " (when::second(now, verdict.at)) ". " a href={ (base) "/nodes/" (verdict.node) } { "Look again now" }
+                    "Judged at " (formatting::render_time_with_seconds(now, verdict.at)) ". " a href={ (base) "/nodes/" (verdict.node) } { "Look again now" }
                 }
             }
-            @if who.role.may(Right::Operate) && line.is_none_or(|line| line.case.is_none()) {
+            @if who.role.has_right(AccessRight::Operate) && line.is_none_or(|line| line.case.is_none()) {
                 form method="post" action={ (base) "/drain" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     input type="hidden" name="node" value=(verdict.node);
                     label { "Why should it leave? " small.dim { "The technician reads it, too." } input name="text" required maxlength="400"; }
-                    details.fold { summary { "At a later date" } (super::date::fields(false, now)) }
-                    @if may == May::Yes { button.btn.main.wide { "Ask for a plan to empty " (verdict.node) } }
+                    details.fold { summary { "At a later date" } (super::date::render_date_fields(false, now)) }
+                    @if may == VerdictOutcome::Yes { button.btn.main.wide { "Ask for a plan to empty " (verdict.node) } }
                     @else { button.btn.wide { "Ask me when " (verdict.node) " may leave" } }
                     p { small { "A case opens. Nothing moves before its plan is approved." } }
                 }
@@ -166,35 +180,36 @@ fn answer(base: &str, who: &Who, judged: &Judged, line: Option<&NodeLine>, now: 
     }
 }
 
-/// What blocks first, then what cannot be seen. While another node is out, that is the one cause, and the rest may pass with it.
-fn reasons(base: &str, verdict: &Verdict, last: &Shown, now: Time) -> Markup {
+/// Lists blocking reasons first and unknown ones after them. If another node is out, that is shown as the main cause
+/// and the rest is collapsed, because it may clear when that node returns.
+fn render_blocking_reasons(base: &str, verdict: &Verdict, last: &TurnSnapshot, now: Time) -> Markup {
     let unseen = |wait: &Wait| matches!(wait, Wait::CannotSee { .. });
     let (out, mut others): (Vec<Wait>, Vec<Wait>) = verdict
-        .reasons()
+        .blocking_reasons()
         .into_iter()
         .partition(|wait| matches!(wait, Wait::NodesOut { .. } | Wait::DomainOut { .. }));
     others.sort_by_key(unseen);
-    let cluster = last.observed.pve.first.any_age();
-    let one = |mark: Mark, wait: &Wait| {
-        html! { li class=(mark.class()) { (mark.icon()) div { b { (words::told(&wait.to_string(), cluster, now)) } p { (words::remedy(wait, None)) } } } }
+    let cluster = last.observed.pve.first.last_value();
+    let one = |mark: StatusMark, wait: &Wait| {
+        html! { li class=(mark.css_class()) { (mark.render_icon()) div { b { (words::humanize_message(&wait.to_string(), cluster, now)) } p { (words::describe_remedy(wait, None)) } } } }
     };
-    let rest = html! { ul.list.why { @for wait in &others { (one(if unseen(wait) { Mark::Blind } else { Mark::Stop }, wait)) } } };
+    let rest = html! { ul.list.why { @for wait in &others { (one(if unseen(wait) { StatusMark::Unknown } else { StatusMark::Stop }, wait)) } } };
     html! {
         @if !out.is_empty() {
             section.card { h2 { "What is in the way" }
-                ul.list.why { @for wait in &out { (another_is_out(base, wait, last)) } }
+                ul.list.why { @for wait in &out { (render_other_node_out(base, wait, last)) } }
                 @if !others.is_empty() {
-                    details.fold { summary { (count(others.len(), "other reason")) ", which may pass with it" } (rest) }
+                    details.fold { summary { (format_count(others.len(), "other reason")) ", which may pass with it" } (rest) }
                 }
             }
         } @else if !others.is_empty() { section.card { h2 { "What is in the way" } (rest) } }
     }
 }
 
-fn another_is_out(base: &str, wait: &Wait, last: &Shown) -> Markup {
+fn render_other_node_out(base: &str, wait: &Wait, last: &TurnSnapshot) -> Markup {
     let (names, why) = match wait {
         Wait::NodesOut { out, max } => {
-            (out.clone(), format!("At most {} may be out at once.", count(*max as usize, "node")))
+            (out.clone(), format!("At most {} may be out at once.", format_count(*max as usize, "node")))
         }
         Wait::DomainOut { out, domain } => {
             (vec![out.clone()], format!("Both belong to {domain}, where one may be out at a time."))
@@ -203,30 +218,30 @@ fn another_is_out(base: &str, wait: &Wait, last: &Shown) -> Markup {
     };
     let case = last.state.cases.iter().find(|case| names.contains(&case.node));
     html! {
-        li.idle { (Mark::Quiet.icon()) div {
-            b { (list(&names)) @if names.len() == 1 { " is out" } @else { " are out" } }
+        li.idle { (StatusMark::Idle.render_icon()) div {
+            b { (format_list(&names)) @if names.len() == 1 { " is out" } @else { " are out" } }
             p { (why) @if let Some(case) = case { " " a href={ (base) "/cases/" (case.id) } { "Watch its case" } } }
         } }
     }
 }
 
-/// The checks that have nothing against it, and the whole table.
-pub fn folded(checks: &[Check]) -> Markup {
-    let of = |answer: Answer| checks.iter().filter(|check| check.answer == answer).count();
+/// A collapsed table of all checks, with their counts in the summary line.
+pub fn render_checks_table(checks: &[VerdictCheck]) -> Markup {
+    let of = |answer: CheckAnswer| checks.iter().filter(|check| check.answer == answer).count();
     let others = [
-        (of(Answer::Warn), "with a warning"),
-        (of(Answer::Block), "against it"),
-        (of(Answer::Unknown), "not seen"),
-        (of(Answer::NotApplicable), "do not apply"),
+        (of(CheckAnswer::Warn), "with a warning"),
+        (of(CheckAnswer::Block), "against it"),
+        (of(CheckAnswer::Unknown), "not seen"),
+        (of(CheckAnswer::NotApplicable), "do not apply"),
     ];
     html! {
         details.fold {
-            summary { (count(of(Answer::Pass), "check")) " good" @for (n, words) in others { @if n > 0 { ", " (n) " " (words) } } }
+            summary { (format_count(of(CheckAnswer::Pass), "check")) " good" @for (n, words) in others { @if n > 0 { ", " (n) " " (words) } } }
             table.stack {
                 thead { tr { th scope="col" { "Check" } th scope="col" { "What was seen" } th scope="col" { "Age" } } }
                 tbody { @for check in checks {
-                    @let mark = mark(check.answer);
-                    tr { th scope="row" { (mark.say(&check.name.to_string())) }
+                    @let mark = check_answer_mark(check.answer);
+                    tr { th scope="row" { (mark.render_inline(&check.name.to_string())) }
                         td { (check.reading) } td { small { @if let Some(age) = check.age { (age) } } } }
                 } }
             }
@@ -234,62 +249,62 @@ pub fn folded(checks: &[Check]) -> Markup {
     }
 }
 
-fn mark(answer: Answer) -> Mark {
+fn check_answer_mark(answer: CheckAnswer) -> StatusMark {
     match answer {
-        Answer::Pass => Mark::Good,
-        Answer::Warn => Mark::Know,
-        Answer::Block => Mark::Stop,
-        Answer::Unknown => Mark::Blind,
-        Answer::NotApplicable => Mark::Later,
+        CheckAnswer::Pass => StatusMark::Good,
+        CheckAnswer::Warn => StatusMark::Warning,
+        CheckAnswer::Block => StatusMark::Stop,
+        CheckAnswer::Unknown => StatusMark::Unknown,
+        CheckAnswer::NotApplicable => StatusMark::NotStarted,
     }
 }
 
-fn recovery(node: &str, cards: &[Card], now: Time) -> Markup {
+fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> Markup {
     let good = cards.iter().filter(|card| matches!(card.backup, LastBackup::Good { .. })).count();
     html! {
         details.fold {
-            summary { "If " (node) " were lost now: " (good) " of " (count(cards.len(), "guest")) " have a good backup elsewhere" }
+            summary { "If " (node) " were lost now: " (good) " of " (format_count(cards.len(), "guest")) " have a good backup elsewhere" }
             table.stack {
                 thead { tr { th scope="col" { "Guest" } th scope="col" { "Last good backup" } th scope="col" { "Replication" } th scope="col" { "Restore" } } }
                 tbody { @for card in cards {
                     tr { th scope="row" { (card.name) " " small { (card.guest) } } td { (card.backup) }
-                        td { (card.replication()) } td { (card.restore) } }
+                        td { (card.describe_replication()) } td { (card.restore) } }
                 } }
             }
-            p { small { "Seen at " (when::clock(now, now)) "." } }
+            p { small { "Seen at " (formatting::render_time(now, now)) "." } }
         }
     }
 }
 
-fn facts(line: &NodeLine, machine: Option<&Machine>, now: Time) -> Markup {
-    let (mark, word) = tiles::state(line);
+fn render_node_facts(line: &NodeSummary, machine: Option<&MachineDetails>, now: Time) -> Markup {
+    let (mark, word) = tiles::node_state_label(line);
     html! {
         section.card {
-            div.head { h2 { (line.name) } (mark.tag(word)) }
+            div.head { h2 { (line.name) } (mark.render_tag(word)) }
             dl.facts {
                 @if let Some(load) = &line.load {
-                    dt { "Memory" } dd { (when::of_memory(load.memory_used, load.memory)) }
-                    dt { "Guests" } dd { (tiles::guests(load)) }
-                    dt { "Running for" } dd { (when::span(load.uptime)) }
+                    dt { "Memory" } dd { (formatting::format_memory_usage(load.memory_used, load.memory)) }
+                    dt { "Guests" } dd { (tiles::describe_guest_count(load)) }
+                    dt { "Running for" } dd { (formatting::format_duration(load.uptime)) }
                 }
                 @if let Some(osds) = line.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 @if let Some(machine) = machine {
                     @if !machine.place.is_empty() { dt { "Place" } dd { (machine.place) } }
                     @if let Some(serial) = &machine.serial { dt { "Serial" } dd { (serial) } }
                 }
-                @if let Some(fault) = &line.last_fault { dt { "Last fault" } dd { (words::sentence(&fault.what, 200)) ", " (when::ago(now, fault.at)) } }
+                @if let Some(fault) = &line.last_fault { dt { "Last fault" } dd { (words::to_sentence(&fault.what, 200)) ", " (formatting::format_time_ago(now, fault.at)) } }
             }
         }
     }
 }
 
-/// Names those that there are.
-fn no_such_node(shared: &Shared, who: &Who, name: &str, refusal: &Refusal) -> Response {
-    let members = shared.shown.borrow().members();
-    let base = shared.base();
+/// Renders the error page for an unknown node, with links to the existing ones.
+fn render_unknown_node(shared: &WebState, who: &Caller, name: &str, refusal: &HttpRefusal) -> Response {
+    let members = shared.last_turn.borrow().member_names();
+    let base = shared.base_path();
     let main = html! {
-        section.call.calm.idle { (Mark::Blind.icon()) div {
-            h1 { "There is no node " (words::short(name, 63)) }
+        section.call.calm.idle { (StatusMark::Unknown.render_icon()) div {
+            h1 { "There is no node " (words::truncate_line(name, 63)) }
             p.dim { @if members.is_empty() { (refusal) } @else { "Which one do you mean?" } }
         } }
         section.card {
@@ -297,6 +312,6 @@ fn no_such_node(shared: &Shared, who: &Who, name: &str, refusal: &Refusal) -> Re
             p { a href={ (base) "/" } { "Back to the overview" } }
         }
     };
-    let about = Page { title: "No such node", tab: Tab::None, shape: None };
-    (refusal.status(), page(shared, who, &about, main)).into_response()
+    let about = PageMeta { title: "No such node", tab: NavTab::None, shape: None };
+    (refusal.status_code(), render_page(shared, who, &about, main)).into_response()
 }

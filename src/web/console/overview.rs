@@ -1,169 +1,166 @@
-//! The first page: does somebody have to act? Who? What happens next?
+//! The console's start page: whether somebody has to act, who, and what happens next.
 
 use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::round::RoundView;
-use pitlane_model::shown::{NodeLine, NodeState, Shown, Status, StoryLine};
 use pitlane_model::time::Time;
-use pitlane_model::words::{count, list};
+use pitlane_model::views::{JournalLine, NodeDisplayState, NodeSummary, ServiceStatus, TurnSnapshot};
+use pitlane_model::words::{format_count, format_list};
 
-use super::asked::{RequestQuery, answer};
-use super::configuration::configuration;
-use super::frame::{Page, Tab, page};
-use super::job_story::open_call;
-use super::lane::{self, lane};
-use super::login::Visitor;
-use super::marks::Mark;
-use super::tiles::tiles;
-use super::{case_call, day, paused, rounds, when, words};
-use crate::Shared;
-use crate::api::{status_of, whole_story};
-use crate::auth::Who;
-use crate::error::Refusal;
+use super::configuration::render_configuration_card;
+use super::job_journal::unanswered_call;
+use super::lane::{self, render_lane};
+use super::layout::{NavTab, PageMeta, render_page};
+use super::login::ConsoleUser;
+use super::marks::StatusMark;
+use super::request_result::{RequestQuery, render_request_result};
+use super::tiles::render_node_tiles;
+use super::{case_banner, day_timeline, formatting, paused, rounds, words};
+use crate::WebState;
+use crate::api::{build_status, load_case_journal};
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::Query;
-use crate::judgements::renew;
+use crate::recent_verdicts::refresh_old_verdicts;
 
-/// Closed cases that are read: those of the last day among them, and the latest to be listed.
+/// How many of the newest cases are read for the 24-hour chart and the list of closed cases.
 const CASES_READ: usize = 60;
-const DONE_SHOWN: usize = 4;
-/// Cases whose journal is read for what a technician asks.
-const STORIES_READ: usize = 5;
+const CLOSED_SHOWN: usize = 4;
+/// The most cases whose journal is searched for a technician's question.
+const JOURNALS_READ: usize = 5;
 
-pub async fn overview(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn show_overview(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     Query(asked): Query<RequestQuery>,
-) -> Result<Markup, Refusal> {
-    let shown = shared.shown.borrow().clone();
+) -> Result<Markup, HttpRefusal> {
+    let snapshot = shared.last_turn.borrow().clone();
     let now = shared.clock.now();
-    let nodes = shown.nodes(|node| shared.judgements.of(node));
-    renew(&shared, &nodes);
-    let cases = shared.archive.cases(CASES_READ).await?;
-    let (open, closed): (Vec<Case>, Vec<Case>) = cases.into_iter().partition(Case::open);
-    let base = shared.base();
-    let status = status_of(&shared, &who).await;
-    let asks = technician_asks(&shared, &open).await;
-    let call = call(&shared, &who, &shown, &open, &nodes, asks, now);
-    let round = crate::rounds::current(&shared);
+    let nodes = snapshot.node_summaries(|node| shared.recent_verdicts.last_verdict(node));
+    refresh_old_verdicts(&shared, &nodes);
+    let cases = shared.archive.list_cases(CASES_READ).await?;
+    let (open, closed): (Vec<Case>, Vec<Case>) = cases.into_iter().partition(Case::is_open);
+    let base = shared.base_path();
+    let status = build_status(&shared, &who).await;
+    let asks = find_technician_question(&shared, &open).await;
+    let call = choose_overview_banner(&shared, &who, &snapshot, &open, &nodes, asks, now);
+    let round = crate::rounds::current_round_view(&shared);
     let main = html! {
-        (answer(&shared, asked.request).await?)
+        (render_request_result(&shared, asked.request).await?)
         (call.markup)
-        (oddities(&status))
-        @if let Some(round) = &round { (rounds::card(&base, round, now)) }
+        (render_service_warnings(&status))
+        @if let Some(round) = &round { (rounds::render_round_card(&base, round, now)) }
         @if !open.is_empty() {
             section.card data-live="lane" {
-                div.head { h2 { "In the pit lane" } small { (count(open.len(), "open case")) } }
-                (lane(&base, &open, now))
+                div.head { h2 { "In the pit lane" } small { (format_count(open.len(), "open case")) } }
+                (render_lane(&base, &open, now))
             }
         }
-        section { h2.hide { "Nodes" } (tiles(&base, &nodes, paused::is_so(&shown), now)) }
+        section { h2.hide { "Nodes" } (render_node_tiles(&base, &nodes, paused::is_paused(&snapshot), now)) }
         div.cols {
             div {
-                section.card data-live="day" { (day::last_day(&nodes, &shown.parts(), open.iter().chain(&closed), now)) }
-                @if !closed.is_empty() { section.card data-live="done" { (done(&base, &closed, now)) } }
+                section.card data-live="day" { (day_timeline::render_day_timeline(&nodes, &snapshot.part_histories(), open.iter().chain(&closed), now)) }
+                @if !closed.is_empty() { section.card data-live="done" { (render_recently_closed(&base, &closed, now)) } }
             }
             div { section.card {
-                div data-live="held" { h2 { "Held right now" } (words::held(&open, now)) }
-                (words::without_pitlane(&open))
+                div data-live="held" { h2 { "Held right now" } (words::render_debts(&open, now)) }
+                (words::render_manual_undo(&open))
             }
             section.card data-live="cards" { @if status.red_cards > 0 {
-                div.head { h2 { (Mark::Know.say(&count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to mend" } }
+                div.head { h2 { (StatusMark::Warning.render_inline(&format_count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to mend" } }
                 p { "Not every guest would come back well if its node died." }
             } }
-            (configuration(&base, &who, status.config.as_ref(), now)) }
+            (render_configuration_card(&base, &who, status.config.as_ref(), now)) }
         }
     };
-    let about = Page {
+    let about = PageMeta {
         title: &call.title,
-        tab: Tab::Overview,
+        tab: NavTab::Overview,
         shape: Some(format!("overview {} {:?} {}", call.shape, round.map(|round| round.id), open.is_empty())),
     };
-    Ok(page(&shared, &who, &about, main))
+    Ok(render_page(&shared, &who, &about, main))
 }
 
-/// The one thing that matters most now.
-struct Call {
+/// The banner at the top of the overview, with the most important current message.
+struct OverviewBanner {
     title: String,
-    /// Changes with the forms in it.
+    /// Identifies the forms in the banner, so that the page reloads when they change.
     shape: &'static str,
     markup: Markup,
 }
 
-/// The first technician who waits for an answer.
-async fn technician_asks(shared: &Shared, open: &[Case]) -> Option<(CaseId, String)> {
+/// Finds the first case whose technician is waiting for an answer, with the question.
+async fn find_technician_question(shared: &WebState, open: &[Case]) -> Option<(CaseId, String)> {
     let works = |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });
-    for case in open.iter().filter(works).take(STORIES_READ) {
-        let story = whole_story(shared, case.id).await.ok()?;
-        let story: Vec<StoryLine> = story.into_iter().map(StoryLine::from).collect();
-        if let Some(call) = open_call(&story) {
+    for case in open.iter().filter(works).take(JOURNALS_READ) {
+        let journal = load_case_journal(shared, case.id).await.ok()?;
+        let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();
+        if let Some(call) = unanswered_call(&journal) {
             return Some((case.id, call.to_owned()));
         }
     }
     None
 }
 
-fn call(
-    shared: &Shared,
-    who: &Who,
-    shown: &Shown,
+fn choose_overview_banner(
+    shared: &WebState,
+    who: &Caller,
+    snapshot: &TurnSnapshot,
     open: &[Case],
-    nodes: &[NodeLine],
+    nodes: &[NodeSummary],
     asks: Option<(CaseId, String)>,
     now: Time,
-) -> Call {
-    let base = &shared.base();
-    let banner = |mark: Mark, calm: bool, title: String, text: Markup, link: Option<(String, &str)>| {
+) -> OverviewBanner {
+    let base = &shared.base_path();
+    let banner = |mark: StatusMark, calm: bool, title: String, text: Markup, link: Option<(String, &str)>| {
         let markup = html! {
-            section class={ "call " (mark.class()) @if calm { " calm" } } data-live="call" {
-                (mark.icon())
+            section class={ "call " (mark.css_class()) @if calm { " calm" } } data-live="call" {
+                (mark.render_icon())
                 div { h1 { (title) } p { (text) } }
-                @if let Some((to, words)) = link { div.row { a class={ "btn" @if mark == Mark::Person { " main" } } href=(to) { (words) } } }
+                @if let Some((to, words)) = link { div.row { a class={ "btn" @if mark == StatusMark::ActionNeeded { " main" } } href=(to) { (words) } } }
             }
         };
-        Call { title, shape: "", markup }
+        OverviewBanner { title, shape: "", markup }
     };
     let to_case = |case: &Case| format!("{base}/cases/{}", case.id);
-    if let Some(markup) = paused::banner(base, who, shown, now) {
-        return Call { title: "pitlane is paused".to_owned(), shape: "paused", markup };
+    if let Some(markup) = paused::render_paused_banner(base, who, snapshot, now) {
+        return OverviewBanner { title: "pitlane is paused".to_owned(), shape: "paused", markup };
     }
-    if let Some(why) = shown.blind().map(|why| why.to_string()).or_else(|| shown.failing.clone()) {
+    if let Some(why) = snapshot.cluster_read_error().map(|why| why.to_string()).or_else(|| snapshot.failing.clone()) {
         let text = html! {
-            (words::told(&why, None, now)) ". It touches nothing until it sees again. Your guests run on without it."
-            @if let Some(last) = &shown.last_seen { " What follows is from " (when::since(now, last.at)) "." }
+            (words::humanize_message(&why, None, now)) ". It touches nothing until it sees again. Your guests run on without it."
+            @if let Some(last) = &snapshot.last_seen { " What follows is from " (formatting::render_time_and_age(now, last.at)) "." }
         };
-        return banner(Mark::Blind, false, "pitlane cannot see the cluster".to_owned(), text, None);
+        return banner(StatusMark::Unknown, false, "pitlane cannot see the cluster".to_owned(), text, None);
     }
-    if let Some(outage) =
-        shown.state.outages.iter().find(|outage| outage.is_shown() && outage.over_at.is_none())
-    {
-        let text =
-            html! { "Since " (when::since(now, outage.since)) ". The plan says how each guest comes back." };
+    if let Some(outage) = snapshot.state.outages.iter().find(|outage| outage.is_shown() && outage.over_at.is_none()) {
+        let text = html! { "Since " (formatting::render_time_and_age(now, outage.since)) ". The plan says how each guest comes back." };
         return banner(
-            Mark::Person,
+            StatusMark::ActionNeeded,
             false,
             outage.headline(),
             text,
             Some((format!("{base}/recovery/{}", outage.node), "Follow the plan")),
         );
     }
-    if let Some(case) = open.iter().find(|case| case.asks_for_approval()) {
-        let plan = shown.show.plans.get(&case.node);
-        let text = html! { (words::sentence(&words::subject(case), 200)) ". " (case_call::question(case, plan)) " Asked at " (when::since(now, case.phase.since())) "." };
+    if let Some(case) = open.iter().find(|case| case.needs_approval()) {
+        let plan = snapshot.display.plans.get(&case.node);
+        let text = html! { (words::to_sentence(&words::case_subject(case), 200)) ". " (case_banner::approval_question(case, plan)) " Asked at " (formatting::render_time_and_age(now, case.phase.since())) "." };
         let link = Some((to_case(case), "Look at the plan and approve"));
-        return banner(Mark::Person, false, format!("{} waits for your approval", case.node), text, link);
+        return banner(StatusMark::ActionNeeded, false, format!("{} waits for your approval", case.node), text, link);
     }
-    // A node that is out, and its technician, come before a node that waits to leave.
-    let stuck = open.iter().filter(|case| case.needs_a_person()).min_by_key(|case| !case.holds_the_node());
-    if let Some(case) = stuck.filter(|case| case.holds_the_node() || asks.is_none()) {
+    // Priority: first a node that is out, then a technician's question, then a node that waits to leave.
+    let stuck = open.iter().filter(|case| case.needs_a_person()).min_by_key(|case| !case.is_holding_node());
+    if let Some(case) = stuck.filter(|case| case.is_holding_node() || asks.is_none()) {
         let wait = case.wait.as_ref();
         let text = html! {
-            @if case.called_off().is_some() { "It was called off, and goes back as soon as nobody works on the machine. " }
-            @else if let Some(wait) = wait { (words::told(&wait.to_string(), None, now)) ". " (words::remedy(wait, Some(case))) }
+            @if case.pending_cancellation().is_some() { "It was called off, and goes back as soon as nobody works on the machine. " }
+            @else if let Some(wait) = wait { (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case))) }
         };
         return banner(
-            Mark::Person,
+            StatusMark::ActionNeeded,
             false,
             format!("{} needs you", case.node),
             text,
@@ -173,52 +170,52 @@ fn call(
     if let Some((id, call)) = asks
         && let Some(case) = open.iter().find(|case| case.id == id)
     {
-        let text = html! { "“" (words::short(&call, 400)) "”" };
+        let text = html! { "“" (words::truncate_line(&call, 400)) "”" };
         let title = format!("The technician at {} needs an answer", case.node);
-        return banner(Mark::Person, false, title, text, Some((to_case(case), "Look at the case")));
+        return banner(StatusMark::ActionNeeded, false, title, text, Some((to_case(case), "Look at the case")));
     }
     if let Some(promise) =
-        shared.status_page.edition.borrow().as_ref().and_then(|edition| edition.site.next_post(now))
+        shared.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now))
     {
-        let text = html! { "Customers were promised an update by " (when::clock(now, promise.by)) "." };
+        let text = html! { "Customers were promised an update by " (formatting::render_time(now, promise.by)) "." };
         return banner(
-            Mark::Person,
+            StatusMark::ActionNeeded,
             false,
             "An incident is open".to_owned(),
             text,
             Some((format!("{base}/news"), "Post an update")),
         );
     }
-    if let Some(round) = &shown.state.round
+    if let Some(round) = &snapshot.state.round
         && let RoundView { needs_a_person: true, waits_for: Some(wait), .. } =
-            crate::rounds::view(shared, round)
+            crate::rounds::build_round_view(shared, round)
     {
-        let text = html! { (words::told(&wait, None, now)) "." };
+        let text = html! { (words::humanize_message(&wait, None, now)) "." };
         let link = Some((format!("{base}/rounds/{}", round.name()), "Look at the round"));
-        return banner(Mark::Person, false, format!("Round {} needs you", round.name()), text, link);
+        return banner(StatusMark::ActionNeeded, false, format!("Round {} needs you", round.name()), text, link);
     }
-    if let Some(case) = open.iter().find(|case| case.holds_the_node()) {
-        let title = case_call::at_work(case);
-        let back_by = shown.show.time_boxes.get(&case.id).map(|time_box| time_box.ends);
+    if let Some(case) = open.iter().find(|case| case.is_holding_node()) {
+        let title = case_banner::describe_current_work(case);
+        let back_by = snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
         let text = html! {
-            (words::sentence(&words::subject(case), 200)) ". " (lane::station_of(case, case.phase.name())) " since " (when::since(now, case.phase.since())) "."
-            @if let Some(at) = back_by { " Back by " (when::clock(now, at)) " at the latest." }
+            (words::to_sentence(&words::case_subject(case), 200)) ". " (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) "."
+            @if let Some(at) = back_by { " Back by " (formatting::render_time(now, at)) " at the latest." }
         };
-        return banner(Mark::Work, false, title, text, Some((to_case(case), "Watch the case")));
+        return banner(StatusMark::Working, false, title, text, Some((to_case(case), "Watch the case")));
     }
-    if let Some(holder) = &shown.led_by {
+    if let Some(holder) = &snapshot.led_by {
         let text = html! { "This instance takes requests, and shows what is stored. Nodes and plans stand on the pages of " (holder) "." };
-        return banner(Mark::Quiet, true, format!("Instance {holder} looks after the cluster"), text, None);
+        return banner(StatusMark::Idle, true, format!("Instance {holder} looks after the cluster"), text, None);
     }
     if nodes.is_empty() {
         let text = html! { "It looks at the cluster for the first time." };
-        return banner(Mark::Quiet, true, "pitlane has just started".to_owned(), text, None);
+        return banner(StatusMark::Idle, true, "pitlane has just started".to_owned(), text, None);
     }
-    let away: Vec<&NodeLine> = nodes.iter().filter(|line| line.state == NodeState::NotSeen).collect();
+    let away: Vec<&NodeSummary> = nodes.iter().filter(|line| line.state == NodeDisplayState::NotSeen).collect();
     if !away.is_empty() {
         let text = html! { "Proxmox says that it is offline. pitlane did not take it out." };
-        let names = list(away.iter().map(|line| &line.name));
-        return banner(Mark::Know, false, format!("{names} cannot be seen"), text, None);
+        let names = format_list(away.iter().map(|line| &line.name));
+        return banner(StatusMark::Warning, false, format!("{names} cannot be seen"), text, None);
     }
     let title = match nodes.len() {
         1 => "The node is in service".to_owned(),
@@ -227,14 +224,14 @@ fn call(
     let text = match open.is_empty() {
         true => html! { "Nobody is needed, and nothing is held." },
         false => {
-            html! { "Nobody is needed now. " (count(open.len(), "case")) " waits or is being confirmed." }
+            html! { "Nobody is needed now. " (format_count(open.len(), "case")) " waits or is being confirmed." }
         }
     };
-    banner(Mark::Good, true, title, text, None)
+    banner(StatusMark::Good, true, title, text, None)
 }
 
-/// What does not stop anything now, and will be missed one day.
-fn oddities(status: &Status) -> Markup {
+/// Lists problems that block nothing yet but will matter later.
+fn render_service_warnings(status: &ServiceStatus) -> Markup {
     let config = status.config.as_ref();
     let unplaced = status.unplaced.len() + status.unplaced_more;
     let mut lines: Vec<(String, &str)> = Vec::new();
@@ -245,22 +242,16 @@ fn oddities(status: &Status) -> Markup {
         ));
     }
     if config.is_some_and(|config| !config.tickets_lack.is_empty()) {
-        lines.push((
-            "The ticket system lacks something; work orders stand on the board.".to_owned(),
-            "pitlane status",
-        ));
+        lines.push(("The ticket system lacks something; work orders stand on the board.".to_owned(), "pitlane status"));
     }
     if status.token.as_ref().is_some_and(|found| !found.lacks.is_empty()) {
         lines.push(("The token lacks rights at Proxmox.".to_owned(), "pitlane status"));
     }
     if !status.pin_warnings.is_empty() {
-        lines.push((
-            "A member's pinned certificate expires soon, or was replaced.".to_owned(),
-            "pitlane status",
-        ));
+        lines.push(("A member's pinned certificate expires soon, or was replaced.".to_owned(), "pitlane status"));
     }
     if unplaced > 0 {
-        lines.push((format!("{} lead nowhere.", count(unplaced, "alert")), "pitlane alerts"));
+        lines.push((format!("{} lead nowhere.", format_count(unplaced, "alert")), "pitlane alerts"));
     }
     if let Some(unreadable @ 1..) = status.unreadable {
         lines.push((
@@ -269,17 +260,15 @@ fn oddities(status: &Status) -> Markup {
         ));
     }
     if !status.not_asked.is_empty() {
-        lines.push((
-            format!("Members that are not asked: {}.", list(status.not_asked.keys())),
-            "pitlane status",
-        ));
+        lines
+            .push((format!("Members that are not asked: {}.", format_list(status.not_asked.keys())), "pitlane status"));
     }
     html! {
         div data-live="oddities" {
             @if !lines.is_empty() {
                 section.card { h2 { "Know this" } ul.list.why {
                     @for (text, command) in &lines {
-                        li.you { (Mark::Know.icon()) div { b { (text) } p { "More: " code { (command) } } } }
+                        li.you { (StatusMark::Warning.render_icon()) div { b { (text) } p { "More: " code { (command) } } } }
                     }
                 } }
             }
@@ -287,16 +276,16 @@ fn oddities(status: &Status) -> Markup {
     }
 }
 
-fn done(base: &str, closed: &[Case], now: Time) -> Markup {
+fn render_recently_closed(base: &str, closed: &[Case], now: Time) -> Markup {
     html! {
         div.head { h2 { "Done lately" } a href={ (base) "/reports" } { "All reports" } }
         ul.list {
-            @for case in closed.iter().take(DONE_SHOWN) {
+            @for case in closed.iter().take(CLOSED_SHOWN) {
                 @let ending = match &case.phase { Phase::Closed { ending, .. } => ending.to_string(), _ => String::new() };
                 li.head {
-                    span { b { a href={ (base) "/cases/" (case.id) } { (case.node) } } " " (words::subject(case))
-                        br; small { (words::sentence(&ending, 200)) } }
-                    small { (when::day(now, case.phase.since())) }
+                    span { b { a href={ (base) "/cases/" (case.id) } { (case.node) } } " " (words::case_subject(case))
+                        br; small { (words::to_sentence(&ending, 200)) } }
+                    small { (formatting::render_short_date(now, case.phase.since())) }
                 }
             }
         }

@@ -1,27 +1,27 @@
-//! pitlane is paused: said before everything else, with the button that ends it.
+//! The banner that says pitlane is paused, with the resume button. It takes priority over other banners.
 
 use maud::{Markup, html};
-use pitlane_model::access::Right;
-use pitlane_model::shown::Shown;
+use pitlane_model::access::AccessRight;
 use pitlane_model::time::Time;
+use pitlane_model::views::TurnSnapshot;
 use pitlane_ports::random_hex;
 
-use super::marks::Mark;
-use super::{when, words};
-use crate::auth::Who;
+use super::marks::StatusMark;
+use super::{formatting, words};
+use crate::auth::Caller;
 
-/// Does it begin nothing new, by a request or by the file?
-pub fn is_so(shown: &Shown) -> bool {
-    shown.state.paused.is_some() || shown.observed.kill_file
+/// Whether pitlane is paused by a request or by the kill file.
+pub fn is_paused(snapshot: &TurnSnapshot) -> bool {
+    snapshot.state.paused.is_some() || snapshot.observed.kill_file
 }
 
-/// Instead of the one thing that matters most now. `None`: it is not paused.
-pub fn banner(base: &str, who: &Who, shown: &Shown, now: Time) -> Option<Markup> {
-    let holds = shown.state.cases.iter().any(|case| !case.owed.nothing());
+/// Returns `None` if pitlane is not paused.
+pub fn render_paused_banner(base: &str, who: &Caller, snapshot: &TurnSnapshot, now: Time) -> Option<Markup> {
+    let holds = snapshot.state.cases.iter().any(|case| !case.owed.is_settled());
     let still = html! { " It begins nothing new." @if holds { " What it holds stays held." } };
-    let Some(pause) = &shown.state.paused else {
-        return shown.observed.kill_file.then(|| html! {
-            section.call.you { (Mark::Paused.icon()) div data-live="call" {
+    let Some(pause) = &snapshot.state.paused else {
+        return snapshot.observed.kill_file.then(|| html! {
+            section.call.you { (StatusMark::Paused.render_icon()) div data-live="call" {
                 h1 { "pitlane is stopped by its kill file" }
                 p { "A file on its machine stops it (" code { "kill_file" } ")." (still) " Remove the file to let it go on." }
             } }
@@ -29,13 +29,13 @@ pub fn banner(base: &str, who: &Who, shown: &Shown, now: Time) -> Option<Markup>
     };
     Some(html! {
         section.call.you {
-            (Mark::Paused.icon())
+            (StatusMark::Paused.render_icon())
             div data-live="call" {
                 h1 { "pitlane is paused" }
-                p { (pause.by) " paused it at " (when::since(now, pause.at)) ": “" (words::short(&pause.reason, 400))
+                p { (pause.by) " paused it at " (formatting::render_time_and_age(now, pause.at)) ": “" (words::truncate_line(&pause.reason, 400))
                     "”." (still) }
             }
-            @if who.role.may(Right::Operate) {
+            @if who.role.has_right(AccessRight::Operate) {
                 form method="post" action={ (base) "/resume" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     button.btn.main { "Let it go on" }

@@ -1,49 +1,49 @@
-//! Where the guests of a node would go, and what that does to them. What is approved must be readable.
+//! Renders a drain plan: where each guest would go and how it is affected, so that an operator can read what they
+//! approve.
 
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::Opinion;
-use pitlane_model::plan::{Affected, Effect, Fate, Filled, How, Move, Plan};
-use pitlane_model::shown::Shown;
+use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::plan::{AffectedGuest, GuestFate, MoveMethod, NodeMemoryChange, Plan, PlanEffect, PlannedMigration};
 use pitlane_model::time::Time;
+use pitlane_model::views::TurnSnapshot;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::list;
+use pitlane_model::words::format_list;
 
-use super::marks::{Mark, arrow};
-use super::tiles::bar;
-use super::{when, words};
+use super::marks::{StatusMark, render_arrow};
+use super::tiles::render_stacked_bar;
+use super::{formatting, words};
 
-/// More guests in one row are folded.
+/// Further guests in one row are collapsed.
 const GUESTS_SHOWN: usize = 8;
 
-fn fate(fate: Fate) -> (Mark, &'static str) {
+fn fate_label(fate: GuestFate) -> (StatusMark, &'static str) {
     match fate {
-        Fate::KeepsRunning => (Mark::Good, "keeps running"),
-        Fate::Restarts => (Mark::Know, "restarts"),
-        Fate::OffDuringTheWork => (Mark::Know, "off during the work"),
-        Fate::WasOff => (Mark::Quiet, "is off already"),
+        GuestFate::KeepsRunning => (StatusMark::Good, "keeps running"),
+        GuestFate::Restarts => (StatusMark::Warning, "restarts"),
+        GuestFate::OffDuringTheWork => (StatusMark::Warning, "off during the work"),
+        GuestFate::WasOff => (StatusMark::Idle, "is off already"),
     }
 }
 
-/// The same of several.
-fn fates(fate: Fate) -> &'static str {
+fn fate_label_plural(fate: GuestFate) -> &'static str {
     match fate {
-        Fate::KeepsRunning => "keep running",
-        Fate::Restarts => "restart",
-        Fate::OffDuringTheWork => "off during the work",
-        Fate::WasOff => "off already",
+        GuestFate::KeepsRunning => "keep running",
+        GuestFate::Restarts => "restart",
+        GuestFate::OffDuringTheWork => "off during the work",
+        GuestFate::WasOff => "off already",
     }
 }
 
-/// `cluster`: as it was seen last; it knows names and memory.
-pub fn plan(plan: &Plan, cluster: Option<&Opinion>) -> Markup {
-    let effect = Effect::of(plan, cluster);
-    let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<&Affected> {
+/// `cluster` is the latest snapshot, which provides guest names and memory sizes.
+pub fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
+    let effect = PlanEffect::from_plan(plan, cluster);
+    let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<&AffectedGuest> {
         ids.filter_map(|id| effect.guests.get(id)).collect()
     };
-    let mut targets: BTreeMap<&NodeName, Vec<&Move>> = BTreeMap::new();
+    let mut targets: BTreeMap<&NodeName, Vec<&PlannedMigration>> = BTreeMap::new();
     plan.moves.iter().for_each(|step| targets.entry(&step.to).or_default().push(step));
     let by_ha = of(&mut plan.ha.keys());
     let choices = plan.ha.values().next();
@@ -51,23 +51,23 @@ pub fn plan(plan: &Plan, cluster: Option<&Opinion>) -> Markup {
     html! {
         div.head { h2 { "Where the guests go" } small { "bar: memory of the target, before and after" } }
         @if !plan.in_place.is_empty() {
-            p { "The node works on, and no guest moves. Taken out while it runs: OSD " (list(&plan.in_place)) "." }
+            p { "The node works on, and no guest moves. Taken out while it runs: OSD " (format_list(&plan.in_place)) "." }
         }
         @if !effect.guests.is_empty() {
-            dl.nums { @for fate in Fate::ALL { @let n = effect.count(fate); @if n > 0 { div { dt { (fates(fate)) } dd.big { (n) } } } } }
+            dl.nums { @for fate in GuestFate::ALL { @let n = effect.count_guests(fate); @if n > 0 { div { dt { (fate_label_plural(fate)) } dd.big { (n) } } } } }
         }
         ul.flow {
             @if !by_ha.is_empty() {
-                li { (guests(&by_ha)) (arrow()) div { b { "HA chooses the place" } br; small {
-                    @if let Some(nodes) = choices.filter(|_| free) { (list(nodes)) @if nodes.len() == 1 { " has" } @else { " have" } " room" }
+                li { (render_guest_chips(&by_ha)) (render_arrow()) div { b { "HA chooses the place" } br; small {
+                    @if let Some(nodes) = choices.filter(|_| free) { (format_list(nodes)) @if nodes.len() == 1 { " has" } @else { " have" } " room" }
                     @else { "each where it may run" }
                 } } }
             }
             @for (node, moves) in &targets {
-                li { (guests(&of(&mut moves.iter().map(|step| &step.guest)))) (arrow()) (target(plan, node, moves, effect.nodes.get(*node))) }
+                li { (render_guest_chips(&of(&mut moves.iter().map(|step| &step.guest)))) (render_arrow()) (render_target_node(plan, node, moves, effect.nodes.get(*node))) }
             }
             @for (id, why) in plan.stops.iter().chain(&plan.stays) {
-                li { (guests(&of(&mut [id].into_iter()))) (arrow()) div {
+                li { (render_guest_chips(&of(&mut [id].into_iter()))) (render_arrow()) div {
                     b { "Stays on " (plan.node) @if plan.stops.contains_key(id) { ", and is shut down" } } br; small { (why) }
                 } }
             }
@@ -81,27 +81,34 @@ pub fn plan(plan: &Plan, cluster: Option<&Opinion>) -> Markup {
     }
 }
 
-fn target(plan: &Plan, node: &NodeName, moves: &[&Move], filled: Option<&Filled>) -> Markup {
-    let special = |how: How| matches!(how, How::LiveWithDisks | How::RestartWithDisks | How::ToReplica);
+fn render_target_node(
+    plan: &Plan,
+    node: &NodeName,
+    moves: &[&PlannedMigration],
+    filled: Option<&NodeMemoryChange>,
+) -> Markup {
+    let special = |how: MoveMethod| {
+        matches!(how, MoveMethod::LiveWithDisks | MoveMethod::RestartWithDisks | MoveMethod::ToReplica)
+    };
     html! {
         div {
             div.head { b { (node) } @if let Some(filled) = filled {
-                small { (when::gib(filled.before)) " → " (when::of_memory(filled.after, filled.memory)) }
+                small { (formatting::round_to_gib(filled.before)) " → " (formatting::format_memory_usage(filled.after, filled.memory)) }
             } }
             @if let Some(filled) = filled {
-                (bar(&[(filled.before.min(filled.after), ""), (filled.after.saturating_sub(filled.before), "new")], filled.memory))
+                (render_stacked_bar(&[(filled.before.min(filled.after), ""), (filled.after.saturating_sub(filled.before), "new")], filled.memory))
             }
             @for step in moves.iter().filter(|step| special(step.how) || step.from.is_some() || plan.canary == Some(step.guest)) {
-                small { (step.name) ": " (plan.words(step)) } br;
+                small { (step.name) ": " (plan.describe_move(step)) } br;
             }
         }
     }
 }
 
-fn guests(all: &[&Affected]) -> Markup {
-    let one = |guest: &Affected| {
-        let (mark, words) = fate(guest.fate);
-        html! { span class={ "guest " (mark.class()) } { b { (guest.name) } small { (words) } } }
+fn render_guest_chips(all: &[&AffectedGuest]) -> Markup {
+    let one = |guest: &AffectedGuest| {
+        let (mark, words) = fate_label(guest.fate);
+        html! { span class={ "guest " (mark.css_class()) } { b { (guest.name) } small { (words) } } }
     };
     html! {
         div.guests {
@@ -114,28 +121,28 @@ fn guests(all: &[&Affected]) -> Markup {
     }
 }
 
-/// What a person has to know who lets it happen. Guests that go through the same are one line.
-pub fn warnings<'a>(
+/// Lists what an operator should know before approving. Guests that are affected in the same way share one line.
+pub fn render_plan_warnings<'a>(
     node: &NodeName,
     all: impl Iterator<Item = &'a Wait>,
-    shown: &Shown,
+    snapshot: &TurnSnapshot,
     now: Time,
 ) -> Markup {
-    let cluster = shown.observed.pve.first.any_age();
-    let off_for = when::span(shown.state.rates.restart_ms.value.div_ceil(1000));
+    let cluster = snapshot.observed.pve.first.last_value();
+    let off_for = formatting::format_duration(snapshot.state.rates.restart_ms.value.div_ceil(1000));
     let (mut restart, mut off, mut others) = (Vec::new(), Vec::new(), Vec::new());
     for wait in all {
         match wait {
-            Wait::ContainerRestarts { guest } => restart.push(words::guest(*guest, cluster)),
-            Wait::ShutsDown { guest } => off.push(words::guest(*guest, cluster)),
+            Wait::ContainerRestarts { guest } => restart.push(words::guest_display_name(*guest, cluster)),
+            Wait::ShutsDown { guest } => off.push(words::guest_display_name(*guest, cluster)),
             other => others.push(other),
         }
     }
     let one = |what: &str, so: &str| {
-        html! { li.you { (Mark::Know.icon()) div { b { (what) } p { (so) } } } }
+        html! { li.you { (StatusMark::Warning.render_icon()) div { b { (what) } p { (so) } } } }
     };
     let verb = |all: &[String], many: &str, single: &str| {
-        format!("{} {}", list(all), if all.len() == 1 { single } else { many })
+        format!("{} {}", format_list(all), if all.len() == 1 { single } else { many })
     };
     html! {
         @if !(restart.is_empty() && off.is_empty() && others.is_empty()) {
@@ -150,7 +157,7 @@ pub fn warnings<'a>(
                     Wait::NoSpareCopy { pool, have } => {
                         (one(&format!("No spare copy while {node} is out"), &format!("Pool {pool} keeps {have} copies. If one more disk fails in that time, its data stand still.")))
                     }
-                    wait => (one(&words::told(&wait.to_string(), cluster, now), &words::remedy(wait, None))),
+                    wait => (one(&words::humanize_message(&wait.to_string(), cluster, now), &words::describe_remedy(wait, None))),
                 } }
             } }
         }

@@ -1,4 +1,4 @@
-//! The forms of a recovery, and the requests that they write.
+//! The recovery forms and their handlers.
 
 use axum::Form;
 use axum::extract::State;
@@ -6,21 +6,21 @@ use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{LineView, RecoveryAsk, TrialPlan};
-use pitlane_model::request::Ask;
+use pitlane_model::recovery::{GuestRestoreView, RecoveryRequest, RestoreTestPlan};
+use pitlane_model::request::RequestKind;
 use pitlane_model::time::Period;
 use serde::Deserialize;
 
-use super::forms::{form, send};
-use super::login::Visitor;
-use crate::Shared;
-use crate::api::node_name;
-use crate::error::Refusal;
+use super::forms::{render_keyed_form, submit_and_redirect};
+use super::login::ConsoleUser;
+use crate::WebState;
+use crate::api::parse_node_name;
+use crate::error::HttpRefusal;
 use crate::extract::Path;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Fields {
+pub struct RecoveryForm {
     key: String,
     text: String,
     guest: u32,
@@ -29,55 +29,55 @@ pub struct Fields {
     failed: Option<String>,
 }
 
-pub async fn about_outage(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Path((node, ask)): Path<(String, String)>,
+pub async fn submit_outage_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((node, kind)): Path<(String, String)>,
     headers: HeaderMap,
-    Form(Fields { key, text, guest, .. }): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    let (node, guest) = (node_name(&node)?, GuestId(guest));
+    Form(RecoveryForm { key, text, guest, .. }): Form<RecoveryForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let (node, guest) = (parse_node_name(&node)?, GuestId(guest));
     let page = format!("/recovery/{node}");
-    let ask = match ask.as_str() {
-        "begin" => RecoveryAsk::Begin {
+    let kind = match kind.as_str() {
+        "begin" => RecoveryRequest::Begin {
             node,
             storages: text.split([',', ' ']).filter(|name| !name.is_empty()).map(str::to_owned).collect(),
         },
-        "off" => RecoveryAsk::Off { node, serial: text },
-        "done" => RecoveryAsk::Done { guest },
-        "failed" => RecoveryAsk::Failed { guest, reason: text },
-        "skip" => RecoveryAsk::Skip { guest, reason: text },
-        "close" => RecoveryAsk::Close { node },
-        other => return Err(Refusal::Missing(format!("form {other:?}"))),
+        "off" => RecoveryRequest::Off { node, serial: text },
+        "done" => RecoveryRequest::Done { guest },
+        "failed" => RecoveryRequest::Failed { guest, reason: text },
+        "skip" => RecoveryRequest::Skip { guest, reason: text },
+        "close" => RecoveryRequest::Close { node },
+        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    send(&shared, &who, &headers, Ask::Recovery(ask), &key, &page).await
+    submit_and_redirect(&shared, &who, &headers, RequestKind::Recovery(kind), &key, &page).await
 }
 
-pub async fn tried(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn submit_restore_test_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    let Fields { key, text, guest, from, to, failed } = fields;
+    Form(fields): Form<RecoveryForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let RecoveryForm { key, text, guest, from, to, failed } = fields;
     let took = failed
         .is_none()
         .then(|| text.trim().parse::<Period>())
         .transpose()
-        .map_err(|why| Refusal::Malformed(why.to_string()))?;
-    send(
+        .map_err(|why| HttpRefusal::Malformed(why.to_string()))?;
+    submit_and_redirect(
         &shared,
         &who,
         &headers,
-        Ask::Recovery(RecoveryAsk::Tried { guest: GuestId(guest), from, to, took }),
+        RequestKind::Recovery(RecoveryRequest::Tried { guest: GuestId(guest), from, to, took }),
         &key,
         "/recovery",
     )
     .await
 }
 
-pub fn trial(base: &str, trial: &TrialPlan) -> Markup {
-    form(
+pub fn render_restore_test_form(base: &str, trial: &RestoreTestPlan) -> Markup {
+    render_keyed_form(
         &format!("{base}/recovery"),
         html! {
             input type="hidden" name="guest" value=(trial.guest);
@@ -89,12 +89,12 @@ pub fn trial(base: &str, trial: &TrialPlan) -> Markup {
     )
 }
 
-pub fn begin(address: &str) -> Markup {
-    form(&format!("{address}/begin"), html! { button.btn.main { "Begin the recovery" } })
+pub fn render_begin_recovery_form(address: &str) -> Markup {
+    render_keyed_form(&format!("{address}/begin"), html! { button.btn.main { "Begin the recovery" } })
 }
 
-pub fn off(address: &str) -> Markup {
-    form(
+pub fn render_confirm_off_form(address: &str) -> Markup {
+    render_keyed_form(
         &format!("{address}/off"),
         html! {
             label { "The serial number on the machine" input name="text" maxlength="100" autocomplete="off" required; }
@@ -103,7 +103,7 @@ pub fn off(address: &str) -> Markup {
     )
 }
 
-pub fn mark(address: &str, line: &LineView) -> Markup {
+pub fn render_mark_guest_form(address: &str, line: &GuestRestoreView) -> Markup {
     let fields = html! {
         input type="hidden" name="guest" value=(line.guest);
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
@@ -113,19 +113,18 @@ pub fn mark(address: &str, line: &LineView) -> Markup {
             button.btn formaction={ (address) "/skip" } { "Skip it" }
         }
     };
-    html! { details.fold.screen { summary { "Mark " (line.name) } (form(&format!("{address}/done"), fields)) } }
+    html! { details.fold.screen { summary { "Mark " (line.name) } (render_keyed_form(&format!("{address}/done"), fields)) } }
 }
 
-pub fn more(address: &str, outage: bool) -> Markup {
+pub fn render_other_recovery_forms(address: &str, outage: bool) -> Markup {
     let lost = html! {
         p { "Proxmox may list a dead storage as available. This opens the case, and tells customers and the status page." }
         label { "Its name" input name="text" maxlength="400" required; }
         button.btn.danger { "Begin the recovery of its guests" }
     };
-    let close =
-        html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
+    let close = html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
     html! { section.card.screen {
-        details.fold { summary { "A storage of this node is lost" } (form(&format!("{address}/begin"), lost)) }
-        @if outage { details.fold { summary { "Close the recovery" } (form(&format!("{address}/close"), close)) } }
+        details.fold { summary { "A storage of this node is lost" } (render_keyed_form(&format!("{address}/begin"), lost)) }
+        @if outage { details.fold { summary { "Close the recovery" } (render_keyed_form(&format!("{address}/close"), close)) } }
     } }
 }

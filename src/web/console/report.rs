@@ -1,4 +1,5 @@
-//! Reports for people outside: what was done, what anybody could notice, and what was promised and kept.
+//! The report pages, written for readers outside operations: what was done, what users could notice, and which promises
+//! were kept.
 
 use axum::Json;
 use axum::extract::State;
@@ -7,100 +8,112 @@ use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::case::PhaseName;
 use pitlane_model::ids::CaseId;
-use pitlane_model::report::{GuestImpact, PhaseSpan, PostMortem, Promise, Report, Reports, Summary};
+use pitlane_model::report::{
+    CaseReport, CaseReportList, CaseSummary, GuestImpact, PhaseSpan, PostMortem, PromisedDuration,
+};
 use pitlane_model::time::Time;
-use pitlane_model::words::count;
+use pitlane_model::words::format_count;
 use serde::Deserialize;
 
-use super::frame::{Page, Tab, page};
-use super::lane::station;
-use super::login::Visitor;
-use super::marks::Mark;
-use super::tiles::starts;
-use super::{refused, when, words};
-use crate::Shared;
-use crate::auth::Who;
-use crate::error::Refusal;
+use super::lane::phase_label;
+use super::layout::{NavTab, PageMeta, render_page};
+use super::login::ConsoleUser;
+use super::marks::StatusMark;
+use super::tiles::start_offsets;
+use super::{error_page, formatting, words};
+use crate::WebState;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
-use crate::reports::{Span, of_id, of_span};
+use crate::reports::{ReportPeriodQuery, load_case_report, load_period_reports};
 
-/// A report is also a file, to be sent or put into a ticket.
+/// A format in which a report can be downloaded, to be sent or attached to a ticket.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Form {
+pub enum ReportFormat {
     Markdown,
     Json,
     PostMortem,
 }
 
 #[derive(Deserialize)]
-pub struct Wanted {
+pub struct ReportFormatQuery {
     #[serde(rename = "as")]
-    form: Option<Form>,
+    form: Option<ReportFormat>,
 }
 
-pub async fn report(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn show_case_report(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     Path(id): Path<u64>,
-    Query(wanted): Query<Wanted>,
+    Query(wanted): Query<ReportFormatQuery>,
 ) -> Response {
-    let found = of_id(&shared, CaseId(id)).await;
+    let found = load_case_report(&shared, CaseId(id)).await;
     if let (Some(form), Ok(report)) = (wanted.form, &found) {
         return match form {
-            Form::Markdown => markdown(format!("case-{id}.md"), report.to_string()),
-            Form::PostMortem => markdown(format!("case-{id}-post-mortem.md"), PostMortem(report).to_string()),
-            Form::Json => Json(report).into_response(),
+            ReportFormat::Markdown => markdown_download(format!("case-{id}.md"), report.to_string()),
+            ReportFormat::PostMortem => {
+                markdown_download(format!("case-{id}-post-mortem.md"), PostMortem(report).to_string())
+            }
+            ReportFormat::Json => Json(report).into_response(),
         };
     }
-    answered(
+    render_report_or_refusal(
         &shared,
         &who,
         found,
-        |report, now| one(&shared.base(), report, now),
+        |report, now| render_case_report(&shared.base_path(), report, now),
         &format!("Report of case {id}"),
     )
 }
 
-pub async fn reports(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Query(span): Query<Span>,
-    Query(wanted): Query<Wanted>,
+pub async fn show_report_list(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Query(span): Query<ReportPeriodQuery>,
+    Query(wanted): Query<ReportFormatQuery>,
 ) -> Response {
-    let found = of_span(&shared, &span).await;
+    let found = load_period_reports(&shared, &span).await;
     if let (Some(form), Ok(reports)) = (wanted.form, &found) {
         return match form {
-            Form::Json => Json(reports).into_response(),
-            Form::Markdown | Form::PostMortem => markdown("reports.md".to_owned(), reports.to_string()),
+            ReportFormat::Json => Json(reports).into_response(),
+            ReportFormat::Markdown | ReportFormat::PostMortem => {
+                markdown_download("reports.md".to_owned(), reports.to_string())
+            }
         };
     }
-    answered(&shared, &who, found, |reports, now| all(&shared.base(), reports, span.text(), now), "Reports")
+    render_report_or_refusal(
+        &shared,
+        &who,
+        found,
+        |reports, now| render_report_list(&shared.base_path(), reports, span.since_or_default(), now),
+        "Reports",
+    )
 }
 
-fn markdown(name: String, text: String) -> Response {
+fn markdown_download(name: String, text: String) -> Response {
     let kind = (header::CONTENT_TYPE, "text/markdown; charset=utf-8".to_owned());
     let name = (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\""));
     ([kind, name], text).into_response()
 }
 
-fn answered<T>(
-    shared: &Shared,
-    who: &Who,
-    found: Result<T, Refusal>,
+fn render_report_or_refusal<T>(
+    shared: &WebState,
+    who: &Caller,
+    found: Result<T, HttpRefusal>,
     main: impl Fn(&T, Time) -> Markup,
     title: &str,
 ) -> Response {
     match found {
         Ok(found) => {
-            let about = Page { title, tab: Tab::Reports, shape: None };
-            page(shared, who, &about, main(&found, shared.clock.now())).into_response()
+            let about = PageMeta { title, tab: NavTab::Reports, shape: None };
+            render_page(shared, who, &about, main(&found, shared.clock.now())).into_response()
         }
-        Err(refusal) => refused::within(shared, who, &refusal),
+        Err(refusal) => error_page::render_refusal_page(shared, who, &refusal),
     }
 }
 
-fn one(base: &str, report: &Report, now: Time) -> Markup {
+fn render_case_report(base: &str, report: &CaseReport, now: Time) -> Markup {
     let guests = &report.guests;
     let numbers = [
         ("guests moved", guests.moved),
@@ -108,31 +121,31 @@ fn one(base: &str, report: &Report, now: Time) -> Markup {
         ("shut down", guests.shut_down),
         ("did not come home", guests.stay),
     ];
-    let summary = Summary::of(report, now);
+    let summary = CaseSummary::from_report(report, now);
     let began = report.opened_at.unwrap_or(now);
     html! {
         div.rep.narrow {
-            div { p.dim { (when::date(began)) " · node " (report.node) " · case " (report.case) }
-                h1 { (words::sentence(&report.why, 200)) }
-                p { @if let Some(end) = report.closed_at { "From " (when::clock(now, began)) " to " (when::clock(now, end)) ". " (words::sentence(&report.ending, 400)) "." }
-                    @else { "It began at " (when::clock(now, began)) ", and is not over." } } }
+            div { p.dim { (formatting::format_long_date(began)) " · node " (report.node) " · case " (report.case) }
+                h1 { (words::to_sentence(&report.why, 200)) }
+                p { @if let Some(end) = report.closed_at { "From " (formatting::render_time(now, began)) " to " (formatting::render_time(now, end)) ". " (words::to_sentence(&report.ending, 400)) "." }
+                    @else { "It began at " (formatting::render_time(now, began)) ", and is not over." } } }
             section.card { h2 { "What was done" }
                 dl.nums { @for (words, n) in numbers { @if n > 0 || words == "guests moved" { div { dt { (words) } dd.big { (n) } } } } } }
-            section.card { h2 { "What anybody could notice" } (noticed(report, now)) }
-            section.card { h2 { "Where the time went" } (spent(&report.phases))
-                p { "Took " (when::span(summary.took(now).0.as_secs())) ", held for " (when::span(summary.held_for.0.as_secs())) "."
-                    br; small { (Summary::TWO_TIMES) } } }
-            @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (promises(&report.promises, now)) } }
+            section.card { h2 { "What anybody could notice" } (render_guest_downtime(report, now)) }
+            section.card { h2 { "Where the time went" } (render_phase_durations(&report.phases))
+                p { "Took " (formatting::format_duration(summary.total_duration(now).0.as_secs())) ", held for " (formatting::format_duration(summary.held_for.0.as_secs())) "."
+                    br; small { (CaseSummary::DURATIONS_LEGEND) } } }
+            @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (render_promise_table(&report.promises, now)) } }
             @if !report.vendor.is_empty() { section.card { h2 { "The vendor's clock" } ul.list {
-                @for line in &report.vendor { li { p { (when::in_text(now, &line.text)) " " small { (when::clock(now, line.at)) } } } }
+                @for line in &report.vendor { li { p { (formatting::humanize_times(now, &line.text)) " " small { (formatting::render_time(now, line.at)) } } } }
             } } }
             @let prevented: Vec<_> = report.waits.iter().filter_map(|wait| Some((wait, wait.would_have.as_ref()?))).collect();
             @if !prevented.is_empty() { section.card { h2 { "What did not go wrong" } ul.list {
-                @for (wait, would_have) in prevented { li { b { (words::sentence(would_have, 400)) } br;
-                    small { "pitlane waited " (when::span(wait.took.0.as_secs())) ": " (when::in_text(now, &wait.what)) } } }
+                @for (wait, would_have) in prevented { li { b { (words::to_sentence(would_have, 400)) } br;
+                    small { "pitlane waited " (formatting::format_duration(wait.took.0.as_secs())) ": " (formatting::humanize_times(now, &wait.what)) } } }
             } } }
             @if !report.written.is_empty() { section.card { h2 { "What people wrote" } ul.list {
-                @for line in &report.written { li { "“" (words::short(&line.text, 2000)) "” " small { (when::clock(now, line.at)) } } }
+                @for line in &report.written { li { "“" (words::truncate_line(&line.text, 2000)) "” " small { (formatting::render_time(now, line.at)) } } }
             } } }
             @let file = format!("{base}/cases/{}/report?as=", report.case);
             p.row.screen { a href={ (base) "/cases/" (report.case) } { "The whole case" }
@@ -142,8 +155,8 @@ fn one(base: &str, report: &Report, now: Time) -> Markup {
     }
 }
 
-/// One bar, and what its parts are.
-fn spent(phases: &[PhaseSpan]) -> Markup {
+/// Renders the time spent in each phase as one bar with a legend.
+fn render_phase_durations(phases: &[PhaseSpan]) -> Markup {
     let secs = |span: &PhaseSpan| span.took.0.as_secs();
     let class = |phase: PhaseName| match phase {
         PhaseName::HandedOver => "you",
@@ -152,47 +165,47 @@ fn spent(phases: &[PhaseSpan]) -> Markup {
         _ => "idle",
     };
     let all: u64 = phases.iter().map(secs).sum();
-    let starts = starts(phases.iter().map(secs));
+    let starts = start_offsets(phases.iter().map(secs));
     html! {
         svg.spent aria-hidden="true" { @for (span, start) in phases.iter().zip(starts) {
-            rect class=(class(span.phase)) x=(when::percent(start, all)) width=(when::percent(secs(span), all)) height="28" {}
+            rect class=(class(span.phase)) x=(formatting::format_percent(start, all)) width=(formatting::format_percent(secs(span), all)) height="28" {}
         } }
         dl.facts { @for span in phases {
-            dt { svg.key aria-hidden="true" { rect class=(class(span.phase)) width="12" height="12" rx="3" {} } " " (when::span(secs(span))) }
-            dd { @if span.phase == PhaseName::HandedOver { "The work" } @else { (station(span.phase)) } }
+            dt { svg.key aria-hidden="true" { rect class=(class(span.phase)) width="12" height="12" rx="3" {} } " " (formatting::format_duration(secs(span))) }
+            dd { @if span.phase == PhaseName::HandedOver { "The work" } @else { (phase_label(span.phase)) } }
         } }
     }
 }
 
-fn promises(all: &[Promise], now: Time) -> Markup {
+fn render_promise_table(all: &[PromisedDuration], now: Time) -> Markup {
     html! { table.stack {
         thead { tr { th scope="col" { "What" } th scope="col" { "Promised" } th scope="col" { "Took" } th scope="col" { "Kept?" } } }
         tbody { @for promise in all { tr {
-            th scope="row" { (words::sentence(&promise.what, 200)) }
-            td data-of="Promised" { (when::span(promise.promised.0.as_secs())) @if let Some(by) = promise.by { ", by " (when::clock(now, by)) } }
-            td data-of="Took" { @match promise.took { Some(took) => (when::span(took.0.as_secs())), None => "not finished" } }
-            td { @match promise.kept { Some(true) => (Mark::Good.say("yes")), Some(false) => (Mark::Know.say("no")), None => "open" } }
+            th scope="row" { (words::to_sentence(&promise.what, 200)) }
+            td data-of="Promised" { (formatting::format_duration(promise.promised.0.as_secs())) @if let Some(by) = promise.by { ", by " (formatting::render_time(now, by)) } }
+            td data-of="Took" { @match promise.took { Some(took) => (formatting::format_duration(took.0.as_secs())), None => "not finished" } }
+            td { @match promise.kept { Some(true) => (StatusMark::Good.render_inline("yes")), Some(false) => (StatusMark::Warning.render_inline("no")), None => "open" } }
         } } }
     } }
 }
 
-/// Guests that were off, each with its time. One that only moved live was not noticed.
-fn noticed(report: &Report, now: Time) -> Markup {
+/// Lists the guests that were off, each with its downtime. Guests that only migrated live are left out.
+fn render_guest_downtime(report: &CaseReport, now: Time) -> Markup {
     let died = report.guests.aboard_when_it_died;
     let off = |one: &GuestImpact| one.off.0.as_secs() + one.restarting.0.as_secs();
     let all: Vec<&GuestImpact> = report.touched.iter().filter(|one| off(one) > 0).collect();
     html! {
-        @if died > 0 { p { (Mark::Know.say(&count(died, "server"))) " stopped when the machine died, until they were started elsewhere." } }
-        @if !report.recovered.is_empty() { ul.list { @for one in &report.recovered { li { p { (when::in_text(now, &one.to_string())) } } } } }
-        @if all.is_empty() && died == 0 && report.recovered.is_empty() { p { (Mark::Good.say("Nothing.")) " No server was off." } }
-        @else if !all.is_empty() { ul.list { @for one in all { li.head { b { (one.name) } span { "off for " (when::span(off(one))) } } } } }
+        @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "server"))) " stopped when the machine died, until they were started elsewhere." } }
+        @if !report.recovered.is_empty() { ul.list { @for one in &report.recovered { li { p { (formatting::humanize_times(now, &one.to_string())) } } } } }
+        @if all.is_empty() && died == 0 && report.recovered.is_empty() { p { (StatusMark::Good.render_inline("Nothing.")) " No server was off." } }
+        @else if !all.is_empty() { ul.list { @for one in all { li.head { b { (one.name) } span { "off for " (formatting::format_duration(off(one))) } } } } }
     }
 }
 
 const SPANS: [(&str, &str); 3] = [("7d", "a week"), ("30d", "a month"), ("1y", "a year")];
 
-fn all(base: &str, reports: &Reports, span: &str, now: Time) -> Markup {
-    let sum = |of: fn(&Summary) -> usize| reports.cases.iter().map(of).sum::<usize>();
+fn render_report_list(base: &str, reports: &CaseReportList, span: &str, now: Time) -> Markup {
+    let sum = |of: fn(&CaseSummary) -> usize| reports.cases.iter().map(of).sum::<usize>();
     let (promised, kept) = (sum(|case| case.promised), sum(|case| case.kept));
     html! {
         div.head { h1 { "Reports" } nav.row aria-label="Time" {
@@ -200,7 +213,7 @@ fn all(base: &str, reports: &Reports, span: &str, now: Time) -> Markup {
                 a class={ "btn" @if value == span { " main" } } aria-current=[(value == span).then_some("true")] href={ (base) "/reports?since=" (value) } { (words) }
             }
         } }
-        section.card { div.head { h2 { (when::day(now, reports.since)) " to " (when::day(now, reports.until)) } }
+        section.card { div.head { h2 { (formatting::render_short_date(now, reports.since)) " to " (formatting::render_short_date(now, reports.until)) } }
             dl.nums {
                 div { dt { "cases" } dd.big { (reports.cases.len()) } }
                 div { dt { "guests moved" } dd.big { (sum(|case| case.moved)) } }
@@ -213,15 +226,15 @@ fn all(base: &str, reports: &Reports, span: &str, now: Time) -> Markup {
                 thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Took" } th scope="col" { "Held for" } th scope="col" { "Guests" } } }
                 tbody { @for case in &reports.cases { tr {
                     th scope="row" { a href={ (base) "/cases/" (case.case) "/report" } { (case.node) } }
-                    td { (words::sentence(&case.why, 200)) }
-                    td { @if case.ending.is_empty() { "Open" } @else { (words::sentence(&case.ending, 200)) } @for broken in &case.broken { br; small { "Not kept: " (when::in_text(now, broken.trim_end_matches(": NOT kept"))) } } }
-                    td { @if let Some(at) = case.closed_at.or(case.opened_at) { (when::day(now, at)) } }
-                    td data-of="Took" { (when::span(case.took(now).0.as_secs())) }
-                    td data-of="Held for" { (when::span(case.held_for.0.as_secs())) }
+                    td { (words::to_sentence(&case.why, 200)) }
+                    td { @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) } @for broken in &case.broken { br; small { "Not kept: " (formatting::humanize_times(now, broken.trim_end_matches(": NOT kept"))) } } }
+                    td { @if let Some(at) = case.closed_at.or(case.opened_at) { (formatting::render_short_date(now, at)) } }
+                    td data-of="Took" { (formatting::format_duration(case.total_duration(now).0.as_secs())) }
+                    td data-of="Held for" { (formatting::format_duration(case.held_for.0.as_secs())) }
                     td { (case.moved) " moved" @if case.restarted > 0 { ", " (case.restarted) " restarted" } @if case.shut_down > 0 { ", " (case.shut_down) " shut down" } }
                 } } }
             }
-            p { small { (Summary::TWO_TIMES) } } }
+            p { small { (CaseSummary::DURATIONS_LEGEND) } } }
             @if reports.cut { p.dim { "There are more: ask for a shorter time." } }
             p.row.screen { a href={ (base) "/reports?since=" (span) "&as=markdown" } { "As Markdown" }
                 a href={ (base) "/reports?since=" (span) "&as=json" } { "As JSON" } }

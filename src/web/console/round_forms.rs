@@ -1,35 +1,35 @@
-//! The forms of rounds, and the requests that they write.
+//! The forms for rounds and their handlers.
 
 use axum::Form;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use pitlane_model::ids::{NodeName, PlanHash};
-use pitlane_model::request::{Ask, Reply};
-use pitlane_model::round::{First, Reboot, RoundAsk, RoundFile, RoundView, StopOn, Work};
+use pitlane_model::request::{RequestKind, RequestReply};
+use pitlane_model::round::{FirstNodes, RebootMode, RoundFile, RoundRequest, RoundView, RoundWork, StopOn};
 use pitlane_model::time::Period;
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-use super::forms::key;
-use super::login::{Visitor, same_site};
-use crate::Shared;
-use crate::auth::Who;
-use crate::error::Refusal;
+use super::forms::idempotency_key;
+use super::login::{ConsoleUser, require_same_site};
+use crate::WebState;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::Path;
-use crate::requests::{settled, submit};
+use crate::requests::{submit_request, wait_for_reply};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Fields {
+pub struct RoundForm {
     key: String,
     plan: String,
     text: String,
     node: String,
     round: String,
-    work: Option<Work>,
+    work: Option<RoundWork>,
     script: String,
     when: String,
     order: String,
@@ -41,28 +41,32 @@ pub struct Fields {
     other_packages: Option<String>,
 }
 
-pub async fn start(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn submit_new_round_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    same_site(&headers)?;
-    let file = Box::new(file(&fields).map_err(Refusal::Malformed)?);
+    Form(fields): Form<RoundForm>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    let file = Box::new(parse_round_form(&fields).map_err(HttpRefusal::Malformed)?);
     let name = file.round.clone();
-    let receipt =
-        submit(&shared, &who, Ask::Round(RoundAsk::Start { file, yes: false }), key(&fields.key)).await?;
-    Ok(Redirect::to(&match settled(&shared, &receipt).await {
-        Some(Reply::Accepted { .. }) => format!("{}/rounds/{name}", shared.base()),
-        _ => format!("{}/rounds?request={}", shared.base(), receipt.request),
+    let receipt = submit_request(
+        &shared,
+        &who,
+        RequestKind::Round(RoundRequest::Start { file, yes: false }),
+        idempotency_key(&fields.key),
+    )
+    .await?;
+    Ok(Redirect::to(&match wait_for_reply(&shared, &receipt).await {
+        Some(RequestReply::Accepted { .. }) => format!("{}/rounds/{name}", shared.base_path()),
+        _ => format!("{}/rounds?request={}", shared.base_path(), receipt.request),
     }))
 }
 
-fn file(fields: &Fields) -> Result<RoundFile, String> {
-    let mut file = RoundFile::new(fields.round.trim(), fields.work.unwrap_or(Work::Upgrade));
+fn parse_round_form(fields: &RoundForm) -> Result<RoundFile, String> {
+    let mut file = RoundFile::new(fields.round.trim(), fields.work.unwrap_or(RoundWork::Upgrade));
     let given = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-    let nodes =
-        |text: &str| text.split([',', ' ']).filter(|name| !name.is_empty()).map(NodeName::from).collect();
+    let nodes = |text: &str| text.split([',', ' ']).filter(|name| !name.is_empty()).map(NodeName::from).collect();
     let mut wrong = Vec::new();
     for (span, text) in [
         (&mut file.first.soak, &fields.first_soak),
@@ -76,43 +80,43 @@ fn file(fields: &Fields) -> Result<RoundFile, String> {
         }
     }
     (file.order, file.except) = (nodes(&fields.order), nodes(&fields.except));
-    file.script = given(&fields.script).filter(|_| file.work == Work::Script);
+    file.script = given(&fields.script).filter(|_| file.work == RoundWork::Script);
     file.when = given(&fields.when).map(|name| name.as_str().into());
     file.reboot = serde_json::from_value(fields.reboot.clone().into()).ok();
     file.stop_on.retain(|kind| *kind != StopOn::OtherPackages || fields.other_packages.is_none());
-    wrong.extend(file.mistakes().into_iter().map(|(key, text)| format!("{key}: {text}")));
+    wrong.extend(file.validation_errors().into_iter().map(|(key, text)| format!("{key}: {text}")));
     if wrong.is_empty() { Ok(file) } else { Err(wrong.join(". Also: ")) }
 }
 
-pub async fn about_round(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
-    Path((round, ask)): Path<(String, String)>,
+pub async fn submit_round_action(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((round, kind)): Path<(String, String)>,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
-    same_site(&headers)?;
-    let page = format!("{}/rounds/{round}", shared.base());
+    Form(fields): Form<RoundForm>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    let page = format!("{}/rounds/{round}", shared.base_path());
     let (reason, node) = (fields.text, NodeName(fields.node));
-    let ask = match ask.as_str() {
-        "approve" => RoundAsk::Approve { round, hash: PlanHash(fields.plan) },
-        "pause" => RoundAsk::Pause { round, reason },
-        "resume" => RoundAsk::Resume { round, reason },
-        "stop" => RoundAsk::Stop { round, reason },
-        "skip" => RoundAsk::Skip { round, node, reason },
-        "again" => RoundAsk::Again { round, node },
-        other => return Err(Refusal::Missing(format!("form {other:?}"))),
+    let kind = match kind.as_str() {
+        "approve" => RoundRequest::Approve { round, hash: PlanHash(fields.plan) },
+        "pause" => RoundRequest::Pause { round, reason },
+        "resume" => RoundRequest::Resume { round, reason },
+        "stop" => RoundRequest::Stop { round, reason },
+        "skip" => RoundRequest::Skip { round, node, reason },
+        "again" => RoundRequest::Again { round, node },
+        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    let receipt = submit(&shared, &who, Ask::Round(ask), key(&fields.key)).await?;
-    settled(&shared, &receipt).await;
+    let receipt = submit_request(&shared, &who, RequestKind::Round(kind), idempotency_key(&fields.key)).await?;
+    wait_for_reply(&shared, &receipt).await;
     Ok(Redirect::to(&format!("{page}?request={}", receipt.request)))
 }
 
-/// Filled in like the last round.
-pub fn new_round(shared: &Shared, last: Option<&RoundFile>) -> Markup {
-    let usual = RoundFile::new("", Work::Upgrade);
+/// The form is prefilled with the settings of the last round.
+pub fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Markup {
+    let usual = RoundFile::new("", RoundWork::Upgrade);
     let last = last.unwrap_or(&usual);
-    let First { soak: first_soak, .. } = last.first;
+    let FirstNodes { soak: first_soak, .. } = last.first;
     let names = |nodes: &[NodeName]| nodes.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" ");
     let text = |label: &str, hint: &str, name: &str, value: String| {
         html! {
@@ -121,17 +125,17 @@ pub fn new_round(shared: &Shared, last: Option<&RoundFile>) -> Markup {
     };
     let month = shared.clock.now().strftime("%B-%Y").to_string().to_lowercase();
     let works = [
-        (Work::Upgrade, "upgrade", "Install new packages"),
-        (Work::Reboot, "reboot", "Reboot"),
-        (Work::Script, "script", "Run a script"),
+        (RoundWork::Upgrade, "upgrade", "Install new packages"),
+        (RoundWork::Reboot, "reboot", "Reboot"),
+        (RoundWork::Script, "script", "Run a script"),
     ];
     let reboots = [
-        (Reboot::IfNeeded, "if-needed", "If needed"),
-        (Reboot::Always, "always", "Always"),
-        (Reboot::Never, "never", "Never"),
+        (RebootMode::IfNeeded, "if-needed", "If needed"),
+        (RebootMode::Always, "always", "Always"),
+        (RebootMode::Never, "never", "Never"),
     ];
     html! {
-        section.card.narrow { h2 { "A new round" } (form(&format!("{}/rounds", shared.base()), html! {
+        section.card.narrow { h2 { "A new round" } (render_round_form(&format!("{}/rounds", shared.base_path()), html! {
             label { "Name" input name="round" value=(month) required maxlength="40" pattern=r"[A-Za-z0-9][A-Za-z0-9.\-]*"; }
             label { "Work" select name="work" { @for (work, value, words) in works { option value=(value) selected[last.work == work] { (words) } } } }
             label { "Hours" select name="when" { option value="" { "Any hour" }
@@ -152,26 +156,26 @@ pub fn new_round(shared: &Shared, last: Option<&RoundFile>) -> Markup {
     }
 }
 
-/// The button that lets a waiting round go on.
-pub fn go_on(base: &str, who: &Who, round: &RoundView) -> Markup {
+/// Renders the button that approves or resumes a waiting round.
+pub fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Markup {
     let to = |ask: &str| format!("{base}/rounds/{}/{ask}", round.id);
     html! {
-        @if let Some(hash) = round.to_approve.as_ref().filter(|_| who.role.may(Right::Approve)) {
-            (form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
-        } @else if round.halted && who.role.may(Right::Operate) {
-            (form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
+        @if let Some(hash) = round.to_approve.as_ref().filter(|_| who.role.has_right(AccessRight::Approve)) {
+            (render_round_form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
+        } @else if round.halted && who.role.has_right(AccessRight::Operate) {
+            (render_round_form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
         }
     }
 }
 
-pub fn steer(base: &str, round: &RoundView) -> Markup {
+pub fn render_round_controls(base: &str, round: &RoundView) -> Markup {
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     let node = html! { label { "Node" select name="node" required { option value="" { "Choose one" }
     @for line in &round.nodes { option selected[line.state == "stuck"] { (line.node) } } } } };
     let fold = |ask: &str, title: &str, about: &str, fields: Markup| {
         html! {
             details.fold { summary { (title) }
-                (form(&format!("{base}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
+                (render_round_form(&format!("{base}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
         }
     };
     html! {
@@ -184,6 +188,6 @@ pub fn steer(base: &str, round: &RoundView) -> Markup {
     }
 }
 
-fn form(action: &str, fields: Markup) -> Markup {
+fn render_round_form(action: &str, fields: Markup) -> Markup {
     html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
 }

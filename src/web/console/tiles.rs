@@ -1,39 +1,39 @@
-//! One tile for each node.
+//! The node tiles on the overview.
 
 use maud::{Markup, html};
 use pitlane_model::case::PhaseName;
-use pitlane_model::shown::{LastVerdict, Load, May, NodeLine, NodeState};
 use pitlane_model::time::Time;
-use pitlane_model::words::count;
+use pitlane_model::views::{LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, VerdictOutcome};
+use pitlane_model::words::format_count;
 
-use super::marks::Mark;
-use super::when;
-use super::words::{sentence, short};
+use super::formatting;
+use super::marks::StatusMark;
+use super::words::{to_sentence, truncate_line};
 
-/// From so many nodes on, those in service are one line.
+/// With at least this many nodes, those in service are collapsed into one line.
 const FOLD_FROM: usize = 25;
-/// Up to so many get wide tiles.
-const FEW: usize = 5;
-/// Guests that are drawn one by one.
+/// Up to this many nodes get wide tiles.
+const WIDE_TILES_MAX: usize = 5;
+/// The most guests drawn as individual squares.
 const PIPS_MAX: usize = 24;
-/// Characters of a reason, and of a fault.
-const WHY_MAX: usize = 60;
-const WHAT_MAX: usize = 120;
+/// The most characters of a reason; `FAULT_CHARS_MAX` is the same for a fault.
+const REASON_CHARS_MAX: usize = 60;
+const FAULT_CHARS_MAX: usize = 120;
 
-pub fn state(line: &NodeLine) -> (Mark, &'static str) {
+pub fn node_state_label(line: &NodeSummary) -> (StatusMark, &'static str) {
     match line.state {
-        NodeState::InService => (Mark::Good, "In service"),
-        NodeState::NeedsPerson => (Mark::Person, "Needs you"),
-        NodeState::Out => (Mark::Work, out(line, "Leaving", "Coming back", "In the pit")),
-        NodeState::DiskChange => (Mark::Work, "Disk change"),
-        NodeState::NotSeen => (Mark::Blind, "Not seen"),
-        NodeState::Waits => (Mark::Quiet, "Waits"),
-        NodeState::Watched => (Mark::Quiet, "Watched"),
+        NodeDisplayState::InService => (StatusMark::Good, "In service"),
+        NodeDisplayState::NeedsPerson => (StatusMark::ActionNeeded, "Needs you"),
+        NodeDisplayState::Out => (StatusMark::Working, text_for_phase(line, "Leaving", "Coming back", "In the pit")),
+        NodeDisplayState::DiskChange => (StatusMark::Working, "Disk change"),
+        NodeDisplayState::NotSeen => (StatusMark::Unknown, "Not seen"),
+        NodeDisplayState::Waits => (StatusMark::Idle, "Waits"),
+        NodeDisplayState::Watched => (StatusMark::Idle, "Watched"),
     }
 }
 
-/// By where its case is.
-fn out(line: &NodeLine, leaves: &'static str, comes: &'static str, away: &'static str) -> &'static str {
+/// Picks the text for the phase of the node's case: draining, giving back, or any other.
+fn text_for_phase(line: &NodeSummary, leaves: &'static str, comes: &'static str, away: &'static str) -> &'static str {
     match line.phase {
         Some(PhaseName::Draining) => leaves,
         Some(PhaseName::GivingBack) => comes,
@@ -41,88 +41,93 @@ fn out(line: &NodeLine, leaves: &'static str, comes: &'static str, away: &'stati
     }
 }
 
-/// `paused`: nothing new may begin, whatever was judged.
-pub fn tiles(base: &str, nodes: &[NodeLine], paused: bool, now: Time) -> Markup {
+/// While `paused` is true, no tile says that its node may leave, whatever the verdict.
+pub fn render_node_tiles(base: &str, nodes: &[NodeSummary], paused: bool, now: Time) -> Markup {
     let fold = nodes.len() >= FOLD_FROM;
-    let (calm, marked): (Vec<&NodeLine>, Vec<&NodeLine>) =
-        nodes.iter().partition(|line| fold && line.state == NodeState::InService);
+    let (calm, marked): (Vec<&NodeSummary>, Vec<&NodeSummary>) =
+        nodes.iter().partition(|line| fold && line.state == NodeDisplayState::InService);
     html! {
         @if !marked.is_empty() {
-            ul class={ "tiles" @if nodes.len() <= FEW { " by5" } } data-live="nodes" {
-                @for line in marked { (tile(base, line, paused, now)) }
+            ul class={ "tiles" @if nodes.len() <= WIDE_TILES_MAX { " by5" } } data-live="nodes" {
+                @for line in marked { (render_node_tile(base, line, paused, now)) }
             }
         }
         @if !calm.is_empty() {
             details.fold.card {
-                summary { (count(calm.len(), "node")) " in service" }
+                summary { (format_count(calm.len(), "node")) " in service" }
                 ul.row { @for line in calm { li { a.btn href={ (base) "/nodes/" (line.name) } { (line.name) } } } }
             }
         }
     }
 }
 
-fn tile(base: &str, line: &NodeLine, paused: bool, now: Time) -> Markup {
-    let (mark, word) = state(line);
-    let was = if line.state == NodeState::NotSeen { "was " } else { "" };
+fn render_node_tile(base: &str, line: &NodeSummary, paused: bool, now: Time) -> Markup {
+    let (mark, word) = node_state_label(line);
+    let was = if line.state == NodeDisplayState::NotSeen { "was " } else { "" };
     html! {
-        li class={ "card tile " (mark.class()) } {
-            div.head { h3 { a href={ (base) "/nodes/" (line.name) } { (line.name) } } (mark.tag(word)) }
+        li class={ "card tile " (mark.css_class()) } {
+            div.head { h3 { a href={ (base) "/nodes/" (line.name) } { (line.name) } } (mark.render_tag(word)) }
             @if let Some(load) = &line.load {
-                div { (bar(&[(load.memory_used, "")], load.memory)) small { (was) (when::of_memory(load.memory_used, load.memory)) " memory" } }
-                div { (pips(load)) small { (was) (guests(load)) } }
+                div { (render_stacked_bar(&[(load.memory_used, "")], load.memory)) small { (was) (formatting::format_memory_usage(load.memory_used, load.memory)) " memory" } }
+                div { (render_guest_squares(load)) small { (was) (describe_guest_count(load)) } }
             }
             dl.facts {
                 @if let Some(osds) = line.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 dt { "Last fault" }
                 dd { @match &line.last_fault {
-                    Some(fault) if fault.fires => { (sentence(&fault.what, WHAT_MAX)) ", now" }
-                    Some(fault) => { (sentence(&fault.what, WHAT_MAX)) ", " (when::ago(now, fault.at)) }
+                    Some(fault) if fault.fires => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", now" }
+                    Some(fault) => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", " (formatting::format_time_ago(now, fault.at)) }
                     None => "None in 7 days",
                 } }
             }
-            p.may { small { "May it leave now?" } " " span { (may(base, line, paused, now)) } }
+            p.may { small { "May it leave now?" } " " span { (render_may_leave(base, line, paused, now)) } }
         }
     }
 }
 
-fn may(base: &str, line: &NodeLine, paused: bool, now: Time) -> Markup {
+fn render_may_leave(base: &str, line: &NodeSummary, paused: bool, now: Time) -> Markup {
     if line.out {
-        return Mark::Work.say(out(line, "It is leaving", "It comes back", "It has left"));
+        return StatusMark::Working.render_inline(text_for_phase(
+            line,
+            "It is leaving",
+            "It comes back",
+            "It has left",
+        ));
     }
-    if line.state == NodeState::DiskChange {
-        return Mark::Work.say("It works on");
+    if line.state == NodeDisplayState::DiskChange {
+        return StatusMark::Working.render_inline("It works on");
     }
-    if line.state == NodeState::NotSeen {
-        return Mark::Blind.say("Cannot see");
+    if line.state == NodeDisplayState::NotSeen {
+        return StatusMark::Unknown.render_inline("Cannot see");
     }
     if paused {
-        return html! { (Mark::Quiet.say("Not now")) " " small { "paused" } };
+        return html! { (StatusMark::Idle.render_inline("Not now")) " " small { "paused" } };
     }
     let Some(LastVerdict { at, answer, why }) = &line.verdict else {
         return html! { a href={ (base) "/nodes/" (line.name) } { "Ask" } };
     };
-    let (mark, word) = self::answer(*answer);
-    html! { (mark.say(word)) " " small { @if *answer == May::NotNow { (short(why, WHY_MAX)) } @else { (when::ago(now, *at)) } } }
+    let (mark, word) = self::may_leave_label(*answer);
+    html! { (mark.render_inline(word)) " " small { @if *answer == VerdictOutcome::NotNow { (truncate_line(why, REASON_CHARS_MAX)) } @else { (formatting::format_time_ago(now, *at)) } } }
 }
 
-pub fn answer(answer: May) -> (Mark, &'static str) {
+pub fn may_leave_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {
     match answer {
-        May::Yes => (Mark::Good, "Yes"),
-        May::No => (Mark::Stop, "No"),
-        May::NotNow => (Mark::Quiet, "Not now"),
-        May::Unseen => (Mark::Blind, "Cannot see"),
+        VerdictOutcome::Yes => (StatusMark::Good, "Yes"),
+        VerdictOutcome::No => (StatusMark::Stop, "No"),
+        VerdictOutcome::NotNow => (StatusMark::Idle, "Not now"),
+        VerdictOutcome::Unseen => (StatusMark::Unknown, "Cannot see"),
     }
 }
 
-pub fn guests(load: &Load) -> String {
+pub fn describe_guest_count(load: &NodeLoad) -> String {
     match load.stopped {
-        0 => count(load.guests, "guest"),
-        off => format!("{}, {off} off", count(load.guests, "guest")),
+        0 => format_count(load.guests, "guest"),
+        off => format!("{}, {off} off", format_count(load.guests, "guest")),
     }
 }
 
-/// Where each part begins, if they lie one after the other.
-pub fn starts(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
+/// The start offset of each length when they are laid end to end.
+pub fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
     lengths.scan(0, |sum, length| {
         let start = *sum;
         *sum += length;
@@ -130,19 +135,19 @@ pub fn starts(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
     })
 }
 
-/// Parts of a whole, one after the other, each with its class.
-pub fn bar(parts: &[(u64, &str)], whole: u64) -> Markup {
-    let starts = starts(parts.iter().map(|(part, _)| *part));
+/// Renders a stacked bar. Each part is a size and a CSS class.
+pub fn render_stacked_bar(parts: &[(u64, &str)], whole: u64) -> Markup {
+    let starts = start_offsets(parts.iter().map(|(part, _)| *part));
     html! {
         svg.bar aria-hidden="true" {
             @for ((part, class), start) in parts.iter().zip(starts) {
-                rect x=(when::percent(start, whole)) width=(when::percent(*part, whole)) height="8" rx="2" class=[(!class.is_empty()).then_some(class)] {}
+                rect x=(formatting::format_percent(start, whole)) width=(formatting::format_percent(*part, whole)) height="8" rx="2" class=[(!class.is_empty()).then_some(class)] {}
             }
         }
     }
 }
 
-fn pips(load: &Load) -> Markup {
+fn render_guest_squares(load: &NodeLoad) -> Markup {
     let running = load.guests - load.stopped;
     html! {
         svg.pips aria-hidden="true" {

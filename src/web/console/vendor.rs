@@ -1,4 +1,4 @@
-//! The vendor's clock, on the page of a case and on the technician's sheet.
+//! The vendor's promises and deadlines, as shown on the case page and on the job sheet.
 
 use axum::Form;
 use axum::extract::State;
@@ -6,27 +6,27 @@ use axum::http::HeaderMap;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::access::Right;
+use pitlane_model::access::AccessRight;
 use pitlane_model::case::Case;
 use pitlane_model::ids::CaseId;
 use pitlane_model::recovery::VendorEntry;
-use pitlane_model::request::Ask;
-use pitlane_model::schedule::typed_time;
-use pitlane_model::words::upper;
+use pitlane_model::request::RequestKind;
+use pitlane_model::schedule::parse_typed_time;
+use pitlane_model::words::capitalize_first;
 use serde::Deserialize;
 
-use super::forms::{form, send};
-use super::login::Visitor;
-use super::marks::Mark;
-use super::when;
-use crate::Shared;
-use crate::auth::Who;
-use crate::error::Refusal;
+use super::formatting;
+use super::forms::{render_keyed_form, submit_and_redirect};
+use super::login::ConsoleUser;
+use super::marks::StatusMark;
+use crate::WebState;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
 use crate::extract::Path;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Fields {
+pub struct VendorForm {
     key: String,
     number: Option<String>,
     opened_at: String,
@@ -37,18 +37,18 @@ pub struct Fields {
     delivered: Option<String>,
 }
 
-pub async fn note(
-    State(shared): State<Shared>,
-    Visitor(who): Visitor,
+pub async fn submit_vendor_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
     Path(case): Path<u64>,
     headers: HeaderMap,
-    Form(fields): Form<Fields>,
-) -> Result<Redirect, Refusal> {
+    Form(fields): Form<VendorForm>,
+) -> Result<Redirect, HttpRefusal> {
     let time = |text: &str| {
         (!text.trim().is_empty())
-            .then(|| typed_time(text, &TimeZone::system(), shared.clock.now()))
+            .then(|| parse_typed_time(text, &TimeZone::system(), shared.clock.now()))
             .transpose()
-            .map_err(Refusal::Malformed)
+            .map_err(HttpRefusal::Malformed)
     };
     let entry = Box::new(VendorEntry {
         number: fields.number,
@@ -59,27 +59,27 @@ pub async fn note(
         next_at: time(&fields.next_at)?,
         delivered: fields.delivered.is_some(),
     });
-    send(
+    submit_and_redirect(
         &shared,
         &who,
         &headers,
-        Ask::Vendor { case: CaseId(case), entry },
+        RequestKind::Vendor { case: CaseId(case), entry },
         &fields.key,
         &format!("/cases/{case}"),
     )
     .await
 }
 
-/// Empty while nothing is noted.
-pub fn clock(shared: &Shared, case: CaseId) -> Markup {
-    let (shown, now) = (shared.shown.borrow().clone(), shared.clock.now());
-    html! { section.card data-live="vendor" { @if let Some(entry) = shown.state.vendor(case) {
-        div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (Mark::Know.tag("late")) } }
-        dl.facts { @for (what, text) in entry.facts() { dt { (upper(what)) } dd { (when::in_text(now, &text)) } } }
+/// The card is empty until something about the vendor is recorded.
+pub fn render_vendor_clock(shared: &WebState, case: CaseId) -> Markup {
+    let (snapshot, now) = (shared.last_turn.borrow().clone(), shared.clock.now());
+    html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
+        div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
+        dl.facts { @for (what, text) in entry.labelled_facts() { dt { (capitalize_first(what)) } dd { (formatting::humanize_times(now, &text)) } } }
     } } }
 }
 
-pub fn card(shared: &Shared, who: &Who, case: &Case) -> Markup {
+pub fn render_vendor_card(shared: &WebState, who: &Caller, case: &Case) -> Markup {
     let fields = html! {
         p { small { "What you leave empty stays as it is." } }
         @for (name, label, time, when) in [
@@ -94,9 +94,9 @@ pub fn card(shared: &Shared, who: &Who, case: &Case) -> Markup {
         button.btn.wide { "Set the vendor's clock" }
     };
     html! {
-        (clock(shared, case.id))
-        @if case.open() && who.role.may(Right::Report) {
-            details.fold.card { summary { "The vendor's clock" } (form(&format!("{}/cases/{}/vendor", shared.base(), case.id), fields)) }
+        (render_vendor_clock(shared, case.id))
+        @if case.is_open() && who.role.has_right(AccessRight::Report) {
+            details.fold.card { summary { "The vendor's clock" } (render_keyed_form(&format!("{}/cases/{}/vendor", shared.base_path(), case.id), fields)) }
         }
     }
 }

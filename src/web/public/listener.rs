@@ -1,5 +1,5 @@
-//! Keeps a crowd of visitors away from alerts and turns: the public listener has one thread of its own, at a low priority,
-//! and a part of the file descriptors.
+//! Isolates public traffic from alerts and turns: the public listener runs on one low-priority thread and gets only a
+//! share of the file descriptors.
 
 use std::io;
 use std::sync::Arc;
@@ -16,34 +16,35 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Bounds, Listening, serve_within};
+use crate::{BoundListener, ConnectionLimits, serve_with_limits};
 
 const CONNECTIONS_MAX: u64 = 2_048;
-/// The limit of open files that is asked for. systemd starts services with 1,024.
-const DESCRIPTORS: u64 = 65_536;
-/// Requests of customers that use the store at once.
-const AT_ONCE: usize = 4;
+/// The open file limit that the process requests; systemd starts services with 1,024.
+const OPEN_FILES_WANTED: u64 = 65_536;
+/// The most customer requests that use the store at once.
+const STORE_REQUESTS_MAX: usize = 4;
 const FORM_MAX: usize = 16 << 10;
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Serves until `stop`. `listeners`: how many public listeners this process has.
+/// Serves on a new thread until `stop` is cancelled. `listeners` is the number of public listeners in this process.
 ///
 /// # Errors
-/// The system gives no thread.
-pub fn serve(
-    listening: Listening,
+/// The thread cannot be spawned.
+pub fn spawn_public_listener(
+    listening: BoundListener,
     router: Router,
     listeners: usize,
     stop: CancellationToken,
 ) -> io::Result<()> {
-    let connections_max = (descriptors() / 4 / listeners.max(1) as u64).clamp(4, CONNECTIONS_MAX) as usize;
-    // Many, because behind a proxy all visitors have one address.
-    let bounds = Bounds { connections_max, per_address_max: connections_max / 4, ..Bounds::default() };
+    let connections_max = (raise_open_file_limit() / 4 / listeners.max(1) as u64).clamp(4, CONNECTIONS_MAX) as usize;
+    // The limit per address is high, because behind a proxy all visitors share one address.
+    let bounds =
+        ConnectionLimits { connections_max, per_address_max: connections_max / 4, ..ConnectionLimits::default() };
     let serve = move || -> io::Result<()> {
         #[cfg(target_os = "linux")]
-        give_way();
+        set_idle_priority();
         Builder::new_current_thread().enable_all().build()?.block_on(async {
-            serve_within(bounds, listening.on_this_runtime()?, router, stop).await;
+            serve_with_limits(bounds, listening.move_to_current_runtime()?, router, stop).await;
             Ok(())
         })
     };
@@ -51,25 +52,23 @@ pub fn serve(
     std::thread::Builder::new().name("public".to_owned()).spawn(logged).map(drop)
 }
 
-/// This thread leaves its core as soon as another one wakes. With a high nice value it would first use up its time slice, and each
-/// alert would wait for that.
+/// Uses `SCHED_IDLE`, so that this thread is preempted as soon as another one wakes. With only a high nice value it
+/// would first finish its time slice, delaying alerts.
 #[cfg(target_os = "linux")]
-fn give_way() {
+fn set_idle_priority() {
     // SAFETY: `sched_param` holds only integers, and the call only reads it.
-    let error =
-        unsafe { libc::pthread_setschedparam(libc::pthread_self(), libc::SCHED_IDLE, &std::mem::zeroed()) };
+    let error = unsafe { libc::pthread_setschedparam(libc::pthread_self(), libc::SCHED_IDLE, &std::mem::zeroed()) };
     if error != 0 {
         let why = io::Error::from_raw_os_error(error);
         tracing::debug!("the public listener keeps the priority of the service: {why}");
     }
 }
 
-/// Raises the limit of open files where that is allowed, and returns it.
-fn descriptors() -> u64 {
+/// Raises the open file limit if that is allowed, and returns the resulting limit.
+fn raise_open_file_limit() -> u64 {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let (current, wanted) = (current.unwrap_or(u64::MAX), maximum.unwrap_or(u64::MAX).min(DESCRIPTORS));
-    let raised =
-        current < wanted && setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum }).is_ok();
+    let (current, wanted) = (current.unwrap_or(u64::MAX), maximum.unwrap_or(u64::MAX).min(OPEN_FILES_WANTED));
+    let raised = current < wanted && setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum }).is_ok();
     if raised { wanted } else { current }
 }
 
@@ -80,15 +79,16 @@ pub struct MainRuntime {
 }
 
 impl MainRuntime {
-    pub fn current() -> Self {
-        Self { handle: Handle::current(), slots: Arc::new(Semaphore::new(AT_ONCE)) }
+    pub fn capture_current() -> Self {
+        Self { handle: Handle::current(), slots: Arc::new(Semaphore::new(STORE_REQUESTS_MAX)) }
     }
 }
 
-/// For handlers that use the store: a thread of low priority must not hold its locks or own its connections.
-pub async fn on_main_runtime(State(main): State<MainRuntime>, request: Request, next: Next) -> Response {
+/// Middleware that runs a handler on the main runtime, because a low-priority thread must not hold the store's locks or
+/// own its connections.
+pub async fn run_on_main_runtime(State(main): State<MainRuntime>, request: Request, next: Next) -> Response {
     let answer = async {
-        // The body is read first, so that a slow visitor holds no slot.
+        // Read the body first, so that a slow client does not hold a slot.
         let (parts, body) = request.into_parts();
         let body = to_bytes(body, FORM_MAX).await.map_err(|_| StatusCode::PAYLOAD_TOO_LARGE)?;
         let slot = main.slots.acquire_owned().await;
@@ -98,5 +98,5 @@ pub async fn on_main_runtime(State(main): State<MainRuntime>, request: Request, 
         });
         handler.await.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
     };
-    tokio::time::timeout(ANSWER_WITHIN, answer).await.map_err(|_| StatusCode::GATEWAY_TIMEOUT).into_response()
+    tokio::time::timeout(RESPONSE_TIMEOUT, answer).await.map_err(|_| StatusCode::GATEWAY_TIMEOUT).into_response()
 }

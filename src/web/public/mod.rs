@@ -1,10 +1,10 @@
-//! The pages for customers, on a listener of their own. They have no login, no cookie and no script.
+//! The pages for customers, served on a separate listener. They use no login, cookies or scripts.
 
-mod answer;
 mod answer_page;
-mod edition;
-mod frame;
+mod customer_links;
+mod layout;
 mod listener;
+mod rendered;
 mod site;
 
 use std::sync::Arc;
@@ -15,55 +15,55 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-pub use edition::{Edition, StatusPage};
-pub use frame::Frame;
-pub use listener::serve;
+pub use layout::PublicLayout;
+pub use listener::spawn_public_listener;
 use maud::html;
-use pitlane_model::public::Provider;
-use pitlane_model::texts::Texts;
-pub use site::render;
+use pitlane_model::provider::HostingProvider;
+use pitlane_model::translations::Translations;
+pub use rendered::{StatusPageSnapshot, StatusPageState};
+pub use site::render_site_files;
 use tower_http::catch_panic::CatchPanicLayer;
 
-use super::{App, error};
+use super::{WebContext, error};
 
-/// What the handlers share. It is made anew when the configuration is read again.
-pub struct Public {
-    pub app: App,
-    pub provider: Provider,
-    pub texts: Arc<Texts>,
+/// The state of the public handlers. It is rebuilt when the configuration is reloaded.
+pub struct PublicWebState {
+    pub app: WebContext,
+    pub provider: HostingProvider,
+    pub texts: Arc<Translations>,
 }
 
-/// To be called within the service's own runtime.
-pub fn router(public: Public) -> Router {
-    answer::routes()
-        .layer(from_fn_with_state(listener::MainRuntime::current(), listener::on_main_runtime))
-        .fallback(get(status_page))
-        .layer(CatchPanicLayer::custom(error::broken))
-        .layer(map_response(harden))
+/// Must be called on the service's main runtime, which it captures for the handlers that use the store.
+pub fn public_router(public: PublicWebState) -> Router {
+    customer_links::customer_link_routes()
+        .layer(from_fn_with_state(listener::MainRuntime::capture_current(), listener::run_on_main_runtime))
+        .fallback(get(serve_status_page))
+        .layer(CatchPanicLayer::custom(error::panic_response))
+        .layer(map_response(add_public_headers))
         .with_state(Arc::new(public))
 }
 
-async fn status_page(State(public): State<Arc<Public>>, request: Request) -> Response {
+async fn serve_status_page(State(public): State<Arc<PublicWebState>>, request: Request) -> Response {
     let path = request.uri().path();
-    let Some(edition) = public.app.status_page.edition.borrow().clone() else {
-        return public.refusal(path, StatusCode::SERVICE_UNAVAILABLE, "status.unavailable");
+    let Some(edition) = public.app.status_page.rendered.borrow().clone() else {
+        return public.render_error_page(path, StatusCode::SERVICE_UNAVAILABLE, "status.unavailable");
     };
-    let answer = edition.answer(path, request.headers());
-    answer.unwrap_or_else(|| public.refusal(path, StatusCode::NOT_FOUND, "status.missing"))
+    let answer = edition.serve_file(path, request.headers());
+    answer.unwrap_or_else(|| public.render_error_page(path, StatusCode::NOT_FOUND, "status.missing"))
 }
 
-impl Public {
-    /// A page at `path` that says only the text of this key.
-    pub fn refusal(&self, path: &str, status: StatusCode, key: &str) -> Response {
-        let (provider, language) = (&self.provider, self.texts.language(&self.provider.language));
+impl PublicWebState {
+    /// Renders an error page for `path` that shows only the translated text of `key`.
+    pub fn render_error_page(&self, path: &str, status: StatusCode, key: &str) -> Response {
+        let (provider, language) = (&self.provider, self.texts.language_or_default(&self.provider.language));
         let root = "../".repeat(path.matches('/').count().clamp(1, 9) - 1);
-        let frame = Frame { provider, language, zone: provider.zone.time_zone(), root: &root };
-        (status, frame.page(language.text(key), html! { h1 { (language.text(key)) } })).into_response()
+        let frame = PublicLayout { provider, language, zone: provider.zone.time_zone(), root: &root };
+        (status, frame.render_page(language.raw_text(key), html! { h1 { (language.raw_text(key)) } })).into_response()
     }
 }
 
-/// Headers of every answer that has not set them itself.
-async fn harden(mut response: Response) -> Response {
+/// Adds each security header that the response does not set itself.
+async fn add_public_headers(mut response: Response) -> Response {
     const HEADERS: [(header::HeaderName, &str); 4] = [
         (
             header::CONTENT_SECURITY_POLICY,

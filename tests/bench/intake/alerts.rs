@@ -1,19 +1,20 @@
-//! Alerts as a cluster with management controllers tells them: distinct label sets, the same for both receivers.
+//! Generates alerts like those from a cluster with BMCs. Each has a distinct label set, and both receivers get the same
+//! ones.
 
 use std::fmt::Write;
 
 #[derive(Clone, Copy, PartialEq)]
-pub enum Size {
+pub enum AlertSize {
     /// Eleven labels and three annotations.
     Usual,
     /// Four labels.
     Short,
 }
 
-/// Label sets and annotations of one alert; `n` makes it distinct.
-fn labels(n: usize, size: Size, out: &mut String) {
+/// Appends the labels and annotations of one alert to `out`. `n` makes the alert distinct.
+fn write_labels(n: usize, size: AlertSize, out: &mut String) {
     let (node, fan) = (n / 8, n % 8);
-    if size == Size::Short {
+    if size == AlertSize::Short {
         let _ = write!(
             out,
             r#""labels":{{"alertname":"IpmiFanFailed","alarm_class":"fan","node":"pve{node}","name":"FAN{fan}"}}"#
@@ -35,31 +36,31 @@ fn labels(n: usize, size: Size, out: &mut String) {
     );
 }
 
-const LINK: &str = "http://prometheus.example.net:9090/graph?g0.expr=ipmi_fan_speed_state+%3D%3D+2&g0.tab=1";
+const GENERATOR_URL: &str = "http://prometheus.example.net:9090/graph?g0.expr=ipmi_fan_speed_state+%3D%3D+2&g0.tab=1";
 
-/// What Alertmanager takes: `POST /api/v2/alerts`.
-pub fn posted(size: Size, first: usize, count: usize, starts_at: &str) -> String {
+/// Returns a body for Alertmanager's `POST /api/v2/alerts`.
+pub fn alertmanager_api_body(size: AlertSize, first: usize, count: usize, starts_at: &str) -> String {
     let mut out = String::from("[");
     for n in first..first + count {
         out.push_str(if n > first { ",{" } else { "{" });
-        labels(n, size, &mut out);
-        let _ = write!(out, ",\"startsAt\":\"{starts_at}\",\"generatorURL\":\"{LINK}\"}}");
+        write_labels(n, size, &mut out);
+        let _ = write!(out, ",\"startsAt\":\"{starts_at}\",\"generatorURL\":\"{GENERATOR_URL}\"}}");
     }
     out.push(']');
     out
 }
 
-/// What Alertmanager sends to a webhook, and pitlane takes.
-pub fn delivered(size: Size, first: usize, count: usize, starts_at: &str) -> String {
+/// Returns a webhook body as Alertmanager sends it to pitlane.
+pub fn webhook_body(size: AlertSize, first: usize, count: usize, starts_at: &str) -> String {
     let mut out = String::from("{\"receiver\":\"pitlane\",\"status\":\"firing\",\"alerts\":[");
     for n in first..first + count {
         out.push_str(if n > first { ",{\"status\":\"firing\"," } else { "{\"status\":\"firing\"," });
-        labels(n, size, &mut out);
+        write_labels(n, size, &mut out);
         let _ = write!(
             out,
-            ",\"startsAt\":\"{starts_at}\",\"endsAt\":\"0001-01-01T00:00:00Z\",\"generatorURL\":\"{LINK}\",\
+            ",\"startsAt\":\"{starts_at}\",\"endsAt\":\"0001-01-01T00:00:00Z\",\"generatorURL\":\"{GENERATOR_URL}\",\
              \"fingerprint\":\"{:016x}\"}}",
-            scattered(n)
+            fake_fingerprint(n)
         );
     }
     out.push_str(
@@ -72,8 +73,9 @@ pub fn delivered(size: Size, first: usize, count: usize, starts_at: &str) -> Str
     out
 }
 
-/// Fingerprints are hashes: neighbours in time are none in order, which is what a tree of keys pays for.
-fn scattered(n: usize) -> u64 {
+/// Returns a hash-like fingerprint for alert `n`. Real fingerprints arrive in no key order, which makes inserts into a
+/// B-tree more expensive.
+fn fake_fingerprint(n: usize) -> u64 {
     let mut x = (n as u64).wrapping_add(0x9e37_79b9_7f4a_7c15);
     x = (x ^ (x >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     x = (x ^ (x >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

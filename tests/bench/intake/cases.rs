@@ -1,4 +1,4 @@
-//! A state with open cases, as the real loop leaves it: each node of a simulated cluster has alarmed.
+//! Creates a store with open cases, by running the real loop on a simulated cluster in which every node alarms.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -6,42 +6,42 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use pitlane::adapters::{alertmanager, store};
 use pitlane::model::time::Time;
-use pitlane::ports::{Clock, Store};
+use pitlane::ports::{Clock, StorePort};
 use pitlane::reconcile::Reconciler;
 use pitlane::sim::{self, SimulatedPorts};
 use tokio::sync::Notify;
 
-use super::{alerts, now};
-use crate::plain::outside;
-use crate::rules::rules;
+use super::{alerts, now_rfc3339};
+use crate::plain::minimal_ports;
+use crate::rules::bench_rules;
 
-/// More than enough: all of them are opened in the turn after the alarms.
+/// A generous limit: all cases normally open in the first turn after the alarms.
 const TURNS_MAX: usize = 20;
 
-/// Makes `state`, with so many cases open in it.
-pub fn open(state: &Path, cases: usize) {
+/// Creates a store in the directory `state` with `cases` open cases.
+pub fn create_store_with_cases(state: &Path, cases: usize) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(alarmed(state, cases));
+    runtime.block_on(open_cases_by_alarm(state, cases));
 }
 
-async fn alarmed(state: &Path, cases: usize) {
+async fn open_cases_by_alarm(state: &Path, cases: usize) {
     let present = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let present = Time::from_second(present as i64).expect("a near instant");
     let nodes = u32::try_from(cases).expect("few");
-    let ports = SimulatedPorts::new(sim::World::builder(nodes).at(present).build());
+    let ports = SimulatedPorts::new(sim::SimCluster::builder(nodes).starting_at(present).build());
     let clock: Arc<dyn Clock> = Arc::new(ports.clone());
-    let store = store::open(state, clock.clone()).expect("a store");
-    let reconciler = Reconciler::new(outside(&ports, &store), rules(), Arc::new(Notify::new()));
-    let began = now();
-    // The first alert of each node: eight fans each.
+    let store = store::open_store(state, clock.clone()).expect("a store");
+    let reconciler = Reconciler::new(minimal_ports(&ports, &store), bench_rules(), Arc::new(Notify::new()));
+    let began = now_rfc3339();
+    // Send the first alert of each node. Alerts are numbered with eight fans per node.
     for node in 1..=cases {
-        let body = alerts::delivered(alerts::Size::Usual, node * 8, 1, &began);
-        let told = alertmanager::parse(body.as_bytes(), present).expect("good");
-        store.ingest(told.episodes).await.expect("stored");
+        let body = alerts::webhook_body(alerts::AlertSize::Usual, node * 8, 1, &began);
+        let delivery = alertmanager::parse_delivery(body.as_bytes(), present).expect("good");
+        store.ingest_alerts(delivery.episodes).await.expect("stored");
     }
     for _ in 0..TURNS_MAX {
-        reconciler.turn().await.expect("a turn");
-        if store.load().await.expect("loads").cases.len() == cases {
+        reconciler.run_turn().await.expect("a turn");
+        if store.load_state().await.expect("loads").cases.len() == cases {
             return;
         }
     }

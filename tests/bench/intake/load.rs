@@ -1,4 +1,4 @@
-//! Sends bodies over connections that stay open, and takes the time of each answer. The clients' own CPU is nobody's.
+//! Sends requests over persistent connections and times each response. The clients' own CPU time is not measured.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -6,27 +6,26 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-/// Where requests go, and with which head.
+/// Where to send requests, and with which bearer token.
 #[derive(Clone)]
-pub struct Target {
+pub struct LoadTarget {
     pub address: SocketAddr,
     pub path: &'static str,
     pub token: Option<&'static str>,
 }
 
-/// One connection.
-pub struct Line {
+/// One persistent HTTP connection.
+pub struct HttpConnection {
     stream: BufReader<TcpStream>,
     head: String,
 }
 
-impl Line {
-    pub fn to(target: &Target) -> std::io::Result<Self> {
+impl HttpConnection {
+    pub fn connect_to(target: &LoadTarget) -> std::io::Result<Self> {
         let stream = TcpStream::connect(target.address)?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(Duration::from_secs(60)))?;
-        let token =
-            target.token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
+        let token = target.token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
         let head = format!(
             "POST {} HTTP/1.1\r\nHost: localhost\r\nUser-Agent: Alertmanager/0.25.0\r\n{token}Content-Type: \
              application/json\r\nContent-Length: ",
@@ -35,8 +34,8 @@ impl Line {
         Ok(Self { stream: BufReader::new(stream), head })
     }
 
-    /// The answer's status and its text.
-    pub fn ask(&mut self, body: &str) -> std::io::Result<(u16, String)> {
+    /// Posts `body` and returns the response's status and text.
+    pub fn post_body(&mut self, body: &str) -> std::io::Result<(u16, String)> {
         let request = format!("{}{}\r\n\r\n{body}", self.head, body.len());
         self.stream.get_mut().write_all(request.as_bytes())?;
         let bad = || std::io::Error::from(std::io::ErrorKind::InvalidData);
@@ -64,29 +63,29 @@ impl Line {
     }
 }
 
-/// What was seen of a load.
-pub struct Seen {
+/// The timings of one load run.
+pub struct LoadTimings {
     pub took: Duration,
-    /// Sorted.
-    pub answers: Vec<Duration>,
+    /// The latency of each response, in ascending order.
+    pub latencies: Vec<Duration>,
 }
 
-impl Seen {
-    /// The time within which this share of all answers came.
-    pub fn within(&self, share: f64) -> Duration {
-        let at = (self.answers.len() as f64 * share).ceil() as usize;
-        self.answers[at.clamp(1, self.answers.len()) - 1]
+impl LoadTimings {
+    /// Returns the latency within which this share (0 to 1) of the responses arrived.
+    pub fn latency_quantile(&self, share: f64) -> Duration {
+        let at = (self.latencies.len() as f64 * share).ceil() as usize;
+        self.latencies[at.clamp(1, self.latencies.len()) - 1]
     }
 }
 
-/// Sends `count` bodies over `lines` connections at once. Every answer has to be 200.
-pub fn send(
-    target: &Target,
+/// Sends `count` requests over `lines` concurrent connections. Every response must be 200.
+pub fn send_load(
+    target: &LoadTarget,
     lines: usize,
     count: usize,
     body: impl Fn(usize) -> String + Send + Sync + 'static,
-) -> Seen {
-    // Made before the clock runs, in pieces: the clients share the machine with the server.
+) -> LoadTimings {
+    // Build the bodies before timing starts, because the clients share the machine with the server.
     let bodies: Arc<Vec<String>> = Arc::new((0..count).map(body).collect());
     let next = Arc::new(AtomicUsize::new(0));
     let began = Instant::now();
@@ -94,19 +93,19 @@ pub fn send(
         .map(|_| {
             let (target, bodies, next) = (target.clone(), bodies.clone(), next.clone());
             std::thread::spawn(move || {
-                let mut line = Line::to(&target).expect("the server listens");
-                let mut answers = Vec::new();
+                let mut line = HttpConnection::connect_to(&target).expect("the server listens");
+                let mut latencies = Vec::new();
                 while let Some(body) = bodies.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let asked = Instant::now();
-                    let (status, _) = line.ask(body).expect("an answer");
+                    let (status, _) = line.post_body(body).expect("an answer");
                     assert_eq!(status, 200, "{} says {status}", target.path);
-                    answers.push(asked.elapsed());
+                    latencies.push(asked.elapsed());
                 }
-                answers
+                latencies
             })
         })
         .collect();
-    let mut answers: Vec<Duration> = threads.into_iter().flat_map(|t| t.join().expect("a sender")).collect();
-    answers.sort_unstable();
-    Seen { took: began.elapsed(), answers }
+    let mut latencies: Vec<Duration> = threads.into_iter().flat_map(|t| t.join().expect("a sender")).collect();
+    latencies.sort_unstable();
+    LoadTimings { took: began.elapsed(), latencies }
 }

@@ -1,12 +1,14 @@
-//! How much alerts cost: pitlane's webhook beside Alertmanager's own intake, the same label sets, in turns on the same
-//! machine. Prints a table; docs/PERFORMANCE.md tells how to repeat it.
+//! Compares the cost of alert intake in pitlane's webhook and in Alertmanager, with the same label sets, alternating on
+//! the same machine. It prints a table; docs/PERFORMANCE.md explains how to reproduce it.
 //!
-//!   cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--short] [WHAT ...]
+//! `cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--short]
+//! [WHAT ...]`
 //!
-//! WHAT: `batches` (64 a request), `singles` (one a request), `body` (10,000 in one), `rest` (start, memory, idling),
-//! and when asked for, `overload` (100 senders at once, 10,000 alerts each) and `kills` (200 kills under load; nothing that was
-//! acknowledged may be lost).
-//! It must never be run by a test: what it prints is about the machine as well.
+//! WHAT is `batches` (64 alerts per request), `singles` (one per request), `body` (10,000 in one request) or `rest`
+//! (startup, memory and idle CPU). Two more run only on request: `overload` (100 senders at once, 10,000 alerts each)
+//! and `kills` (200 kills under load; no acknowledged alert may be lost).
+//!
+//! No test may run it, because its results also depend on the machine.
 
 mod alerts;
 mod cases;
@@ -23,31 +25,30 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use load::{Seen, Target, send};
-use server::Server;
+use load::{LoadTarget, LoadTimings, send_load};
+use server::ServerProcess;
 
-/// Connections at once.
-const LINES: usize = 16;
-/// What is still to be done after the last answer is counted, too: the last turn may begin two seconds later.
-const SETTLES: Duration = Duration::from_secs(3);
+const DEFAULT_CONNECTIONS: usize = 16;
+/// How long CPU time is still counted after the last response, because the last turn may begin two seconds later.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
 
-struct Asked {
+struct IntakeBenchArgs {
     pitlane: PathBuf,
     alertmanager: PathBuf,
     runs: usize,
     connections: usize,
-    size: alerts::Size,
+    size: alerts::AlertSize,
     what: Vec<String>,
     dir: PathBuf,
 }
 
-fn asked() -> Asked {
-    let mut asked = Asked {
+fn parse_args() -> IntakeBenchArgs {
+    let mut args = IntakeBenchArgs {
         pitlane: option_env!("CARGO_BIN_EXE_pitlane").unwrap_or("target/release/pitlane").into(),
         alertmanager: "/usr/bin/prometheus-alertmanager".into(),
         runs: 5,
-        connections: LINES,
-        size: alerts::Size::Usual,
+        connections: DEFAULT_CONNECTIONS,
+        size: alerts::AlertSize::Usual,
         what: Vec::new(),
         dir: std::env::temp_dir().join(format!("pitlane-bench-{}", std::process::id())),
     };
@@ -55,46 +56,46 @@ fn asked() -> Asked {
     while let Some(word) = words.next() {
         let mut value = || words.next().unwrap_or_else(|| panic!("{word} needs a value"));
         match word.as_str() {
-            "--pitlane" => asked.pitlane = std::path::absolute(value()).expect("a path"),
-            "--alertmanager" => asked.alertmanager = value().into(),
-            "--runs" => asked.runs = value().parse().expect("a number"),
-            "--connections" => asked.connections = value().parse().expect("a number"),
-            "--short" => asked.size = alerts::Size::Short,
-            // What cargo adds by itself.
+            "--pitlane" => args.pitlane = std::path::absolute(value()).expect("a path"),
+            "--alertmanager" => args.alertmanager = value().into(),
+            "--runs" => args.runs = value().parse().expect("a number"),
+            "--connections" => args.connections = value().parse().expect("a number"),
+            "--short" => args.size = alerts::AlertSize::Short,
+            // Cargo adds this argument itself.
             "--bench" => {}
-            _ => asked.what.push(word),
+            _ => args.what.push(word),
         }
     }
-    if asked.what.is_empty() {
-        asked.what = ["batches", "singles", "body", "rest"].map(String::from).into();
+    if args.what.is_empty() {
+        args.what = ["batches", "singles", "body", "rest"].map(String::from).into();
     }
-    asked
+    args
 }
 
 fn main() {
-    let asked = asked();
-    std::fs::create_dir_all(&asked.dir).expect("a directory");
+    let args = parse_args();
+    std::fs::create_dir_all(&args.dir).expect("a directory");
     println!(
         "{:<26} {:>10} {:>10} {:>9} {:>9} {:>9} {:>9} {:>9}",
         "", "alerts/s", "per CPU s", "CPU s", "p50 ms", "p99 ms", "RSS MiB", "peak MiB"
     );
-    for what in &asked.what {
+    for what in &args.what {
         match what.as_str() {
-            "batches" => side_by_side(&asked, what, 64, 800),
-            "singles" => side_by_side(&asked, what, 1, 20_000),
-            "body" => side_by_side(&asked, what, 10_000, 1),
-            "rest" => rest(&asked),
-            "overload" => overload(&asked),
-            "kills" => kills::kills(&asked.pitlane, &asked.dir, 200),
+            "batches" => compare_servers(&args, what, 64, 800),
+            "singles" => compare_servers(&args, what, 1, 20_000),
+            "body" => compare_servers(&args, what, 10_000, 1),
+            "rest" => measure_idle(&args),
+            "overload" => measure_overload(&args),
+            "kills" => kills::check_kills_lose_nothing(&args.pitlane, &args.dir, 200),
             other => panic!("{other} is not measured here"),
         }
     }
-    let _ = std::fs::remove_dir_all(&asked.dir);
+    let _ = std::fs::remove_dir_all(&args.dir);
 }
 
-/// What one server did with one load.
+/// The figures of one server under one load.
 #[derive(Clone)]
-struct Did {
+struct IntakeFigures {
     rate: f64,
     per_cpu: f64,
     cpu: f64,
@@ -104,37 +105,37 @@ struct Did {
     peak: f64,
 }
 
-fn millis(span: Duration) -> f64 {
+fn to_millis(span: Duration) -> f64 {
     span.as_secs_f64() * 1e3
 }
 
-fn did(server: &Server, alerts: usize, load: impl FnOnce(&Target) -> Seen) -> Did {
-    let before = server.cpu();
+fn measure_load(server: &ServerProcess, alerts: usize, load: impl FnOnce(&LoadTarget) -> LoadTimings) -> IntakeFigures {
+    let before = server.cpu_seconds();
     let seen = load(&server.target);
-    std::thread::sleep(SETTLES);
-    let cpu = server.cpu() - before;
-    Did {
+    std::thread::sleep(SETTLE_TIME);
+    let cpu = server.cpu_seconds() - before;
+    IntakeFigures {
         rate: alerts as f64 / seen.took.as_secs_f64(),
         per_cpu: alerts as f64 / cpu,
         cpu,
-        p50: millis(seen.within(0.5)),
-        p99: millis(seen.within(0.99)),
-        resident: server.resident(),
-        peak: server.peak(),
+        p50: to_millis(seen.latency_quantile(0.5)),
+        p99: to_millis(seen.latency_quantile(0.99)),
+        resident: server.resident_mib(),
+        peak: server.peak_resident_mib(),
     }
 }
 
-/// Each figure's own median: runs on a busy machine are told apart by their figures, not by their order.
-fn medians(all: &[Did]) -> Did {
-    let of = |figure: fn(&Did) -> f64| median(all.iter().map(figure));
-    Did {
-        rate: of(|did| did.rate),
-        per_cpu: of(|did| did.per_cpu),
-        cpu: of(|did| did.cpu),
-        p50: of(|did| did.p50),
-        p99: of(|did| did.p99),
-        resident: of(|did| did.resident),
-        peak: of(|did| did.peak),
+/// Returns the median of each figure separately, so the result may mix figures from different runs.
+fn median_figures(all: &[IntakeFigures]) -> IntakeFigures {
+    let of = |figure: fn(&IntakeFigures) -> f64| median(all.iter().map(figure));
+    IntakeFigures {
+        rate: of(|result| result.rate),
+        per_cpu: of(|result| result.per_cpu),
+        cpu: of(|result| result.cpu),
+        p50: of(|result| result.p50),
+        p99: of(|result| result.p99),
+        resident: of(|result| result.resident),
+        peak: of(|result| result.peak),
     }
 }
 
@@ -144,23 +145,23 @@ fn median(figures: impl Iterator<Item = f64>) -> f64 {
     all[all.len() / 2]
 }
 
-fn side_by_side(asked: &Asked, what: &str, each: usize, requests: usize) {
+fn compare_servers(args: &IntakeBenchArgs, what: &str, each: usize, requests: usize) {
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-    let (lines, size) = (asked.connections.min(requests), asked.size);
-    for _ in 0..asked.runs {
-        let at = now();
-        let server = server::pitlane(&asked.pitlane, &asked.dir, false);
-        let body = move |n: usize| alerts::delivered(size, n * each, each, &at);
-        ours.push(did(&server, each * requests, |target| send(target, lines, requests, body)));
+    let (lines, size) = (args.connections.min(requests), args.size);
+    for _ in 0..args.runs {
+        let at = now_rfc3339();
+        let server = server::start_pitlane(&args.pitlane, &args.dir, false);
+        let body = move |n: usize| alerts::webhook_body(size, n * each, each, &at);
+        ours.push(measure_load(&server, each * requests, |target| send_load(target, lines, requests, body)));
         drop(server);
-        let at = now();
-        let server = server::alertmanager(&asked.alertmanager, &asked.dir);
-        let body = move |n: usize| alerts::posted(size, n * each, each, &at);
-        theirs.push(did(&server, each * requests, |target| send(target, lines, requests, body)));
+        let at = now_rfc3339();
+        let server = server::start_alertmanager(&args.alertmanager, &args.dir);
+        let body = move |n: usize| alerts::alertmanager_api_body(size, n * each, each, &at);
+        theirs.push(measure_load(&server, each * requests, |target| send_load(target, lines, requests, body)));
     }
-    let (ours, theirs) = (medians(&ours), medians(&theirs));
-    line(&format!("{what}: pitlane"), &ours);
-    line(&format!("{what}: alertmanager"), &theirs);
+    let (ours, theirs) = (median_figures(&ours), median_figures(&theirs));
+    print_row(&format!("{what}: pitlane"), &ours);
+    print_row(&format!("{what}: alertmanager"), &theirs);
     println!(
         "{:<26} {:>10.2} {:>10.2} {:>9.2} {:>9.2} {:>9.2} {:>9.2} {:>9.2}",
         format!("{what}: ratio"),
@@ -174,79 +175,76 @@ fn side_by_side(asked: &Asked, what: &str, each: usize, requests: usize) {
     );
 }
 
-fn line(name: &str, did: &Did) {
+fn print_row(name: &str, result: &IntakeFigures) {
     println!(
         "{name:<26} {:>10.0} {:>10.0} {:>9.2} {:>9.2} {:>9.2} {:>9.1} {:>9.1}",
-        did.rate, did.per_cpu, did.cpu, did.p50, did.p99, did.resident, did.peak
+        result.rate, result.per_cpu, result.cpu, result.p50, result.p99, result.resident, result.peak
     );
 }
 
-/// More than it takes in at once: how it answers, and what that costs in memory.
-fn overload(asked: &Asked) {
+/// Sends more than pitlane accepts at once, and prints how it responds and its peak memory.
+fn measure_overload(args: &IntakeBenchArgs) {
     const SENDERS: usize = 100;
-    let server = server::pitlane(&asked.pitlane, &asked.dir, false);
-    let body = Arc::new(alerts::delivered(alerts::Size::Usual, 0, 10_000, &now()));
+    let server = server::start_pitlane(&args.pitlane, &args.dir, false);
+    let body = Arc::new(alerts::webhook_body(alerts::AlertSize::Usual, 0, 10_000, &now_rfc3339()));
     let senders: Vec<_> = (0..SENDERS)
         .map(|_| {
             let (target, body) = (server.target.clone(), body.clone());
-            // A sender that is turned away comes to no answer.
-            std::thread::spawn(move || load::Line::to(&target)?.ask(&body).map(|(status, _)| status))
+            // A sender whose connection is refused gets an error instead of a status.
+            std::thread::spawn(move || {
+                load::HttpConnection::connect_to(&target)?.post_body(&body).map(|(status, _)| status)
+            })
         })
         .collect();
     let mut answers: BTreeMap<String, usize> = BTreeMap::new();
     for sender in senders {
-        let answer = sender
-            .join()
-            .expect("a sender")
-            .map_or_else(|e| e.kind().to_string(), |status| status.to_string());
+        let answer =
+            sender.join().expect("a sender").map_or_else(|e| e.kind().to_string(), |status| status.to_string());
         *answers.entry(answer).or_default() += 1;
     }
     println!(
         "overload: {SENDERS} bodies of {:.1} MiB at once: {answers:?}, peak {:.0} MiB",
         body.len() as f64 / f64::from(1 << 20),
-        server.peak()
+        server.peak_resident_mib()
     );
 }
 
-/// Starting, memory and CPU of a service whose cluster does not answer: empty, with 100,000 alerts, and with 1,000 open cases
-/// beside them.
-fn rest(asked: &Asked) {
+/// Measures startup time, memory and idle CPU while the cluster is unreachable: with an empty store, with 100,000
+/// alerts, and with 1,000 open cases as well.
+fn measure_idle(args: &IntakeBenchArgs) {
     const ALERTS: usize = 100_000;
     const CASES: usize = 1_000;
-    const WATCHED: Duration = Duration::from_secs(20);
-    let kinds = [
-        ("rest: empty", 0, 0),
-        ("rest: 100,000 alerts", ALERTS, 0),
-        ("rest: 1,000 cases as well", ALERTS, CASES),
-    ];
-    let mut told = [const { Vec::new() }; 3];
-    for _ in 0..asked.runs {
-        for ((_, alerts, cases), told) in kinds.iter().zip(&mut told) {
+    const IDLE_SAMPLE_TIME: Duration = Duration::from_secs(20);
+    let kinds =
+        [("rest: empty", 0, 0), ("rest: 100,000 alerts", ALERTS, 0), ("rest: 1,000 cases as well", ALERTS, CASES)];
+    let mut samples = [const { Vec::new() }; 3];
+    for _ in 0..args.runs {
+        for ((_, alerts, cases), samples) in kinds.iter().zip(&mut samples) {
             if *alerts > 0 {
                 if *cases > 0 {
-                    let dir = server::fresh(&asked.dir, "pitlane");
-                    cases::open(&dir.join("state"), *cases);
+                    let dir = server::create_empty_dir(&args.dir, "pitlane");
+                    cases::create_store_with_cases(&dir.join("state"), *cases);
                 }
-                let server = server::pitlane(&asked.pitlane, &asked.dir, *cases > 0);
-                let at = now();
-                // Behind those that the cases are about.
+                let server = server::start_pitlane(&args.pitlane, &args.dir, *cases > 0);
+                let at = now_rfc3339();
+                // Number these alerts after those that the cases are about.
                 let first = CASES * 8 + 8;
-                send(&server.target, 1, alerts / 500, move |n| {
-                    alerts::delivered(alerts::Size::Usual, first + n * 500, 500, &at)
+                send_load(&server.target, 1, alerts / 500, move |n| {
+                    alerts::webhook_body(alerts::AlertSize::Usual, first + n * 500, 500, &at)
                 });
             }
-            let server = server::pitlane(&asked.pitlane, &asked.dir, *alerts > 0);
-            let ready = millis(server.ready_after);
-            // The first turns are the start's.
+            let server = server::start_pitlane(&args.pitlane, &args.dir, *alerts > 0);
+            let ready = to_millis(server.ready_after);
+            // Skip the first turns, which belong to startup.
             std::thread::sleep(Duration::from_secs(5));
-            let (before, began) = (server.cpu(), std::time::Instant::now());
-            std::thread::sleep(WATCHED);
-            let idle = (server.cpu() - before) / began.elapsed().as_secs_f64() * 100.0;
-            told.push([ready, server.resident(), server.own(), server.peak(), idle]);
+            let (before, began) = (server.cpu_seconds(), std::time::Instant::now());
+            std::thread::sleep(IDLE_SAMPLE_TIME);
+            let idle = (server.cpu_seconds() - before) / began.elapsed().as_secs_f64() * 100.0;
+            samples.push([ready, server.resident_mib(), server.anonymous_mib(), server.peak_resident_mib(), idle]);
         }
     }
-    for ((name, ..), told) in kinds.iter().zip(&told) {
-        let of = |n: usize| median(told.iter().map(|figures: &[f64; 5]| figures[n]));
+    for ((name, ..), samples) in kinds.iter().zip(&samples) {
+        let of = |n: usize| median(samples.iter().map(|figures: &[f64; 5]| figures[n]));
         println!(
             "{name:<26} ready {:.0} ms, RSS {:.1} MiB (its own {:.1}), peak {:.1} MiB, idle CPU {:.2} % of a core",
             of(0),
@@ -258,10 +256,10 @@ fn rest(asked: &Asked) {
     }
 }
 
-/// The present, as Prometheus writes it.
-fn now() -> String {
+/// Returns the current time, formatted as Prometheus writes it.
+fn now_rfc3339() -> String {
     let secs = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs() as i64;
-    // Civil from days, after Hinnant: the bench uses the standard library alone.
+    // Howard Hinnant's civil-from-days algorithm, so that this needs only the standard library.
     let (days, rest) = (secs.div_euclid(86_400) + 719_468, secs.rem_euclid(86_400));
     let era = days.div_euclid(146_097);
     let doe = days.rem_euclid(146_097);

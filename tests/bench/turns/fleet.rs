@@ -1,4 +1,5 @@
-//! Many clusters at the transport port of the Proxmox adapter, and a real loop for each. No TLS, no sockets.
+//! Serves generated clusters through the Proxmox adapter's transport trait, without TLS or sockets, and builds a real
+//! loop for each.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
@@ -9,112 +10,112 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use http::{Request, Response};
 use pitlane::adapters::pve::{
-    ApiToken, Endpoint, HttpTransport, Member, Proxmox, Settings, TransportError, Trust,
+    ApiToken, HttpTransport, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveEndpoint, TlsTrust, TransportError,
 };
 use pitlane::adapters::store::{self, MemoryStore};
 use pitlane::model::time::Time;
-use pitlane::ports::{Clock, Records, Store, Tickets};
-use pitlane::reconcile::{Reconciler, World};
-use pitlane::service::telemetry::Metrics;
+use pitlane::ports::{Clock, RecordPort, StorePort, TicketPort};
+use pitlane::reconcile::{Ports, Reconciler};
+use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::SimulatedPorts;
 use tokio::sync::Notify;
 
-use super::bodies::Cluster;
-use super::spent::preparing;
-use crate::rules::rules;
+use super::bodies::GeneratedCluster;
+use super::spent::run_unmeasured;
+use crate::rules::bench_rules;
 
-/// Seconds since 1970, stepped by the bench.
-pub struct Stepped(AtomicI64);
+/// A clock in Unix seconds that the benchmark advances.
+pub struct SteppedClock(AtomicI64);
 
-const BEGAN: i64 = 1_795_302_400;
+const START_SECS: i64 = 1_795_302_400;
 
-impl Stepped {
-    pub fn new() -> Arc<Stepped> {
-        Arc::new(Stepped(AtomicI64::new(BEGAN)))
+impl SteppedClock {
+    pub fn new() -> Arc<SteppedClock> {
+        Arc::new(SteppedClock(AtomicI64::new(START_SECS)))
     }
 
-    pub fn step(&self, secs: i64) {
+    pub fn advance_secs(&self, secs: i64) {
         self.0.fetch_add(secs, Relaxed);
     }
 
-    fn turn(&self) -> u64 {
-        ((self.0.load(Relaxed) - BEGAN) / 60) as u64
+    fn turn_number(&self) -> u64 {
+        ((self.0.load(Relaxed) - START_SECS) / 60) as u64
     }
 }
 
-impl Clock for Stepped {
+impl Clock for SteppedClock {
     fn now(&self) -> Time {
         Time::from_second(self.0.load(Relaxed)).expect("a near instant")
     }
 
-    fn ran(&self) -> Duration {
-        Duration::from_secs((self.0.load(Relaxed) - BEGAN) as u64)
+    fn monotonic_elapsed(&self) -> Duration {
+        Duration::from_secs((self.0.load(Relaxed) - START_SECS) as u64)
     }
 }
 
-/// What was asked of all clusters.
+/// Counts the calls to all clusters, and the bytes of their responses.
 #[derive(Default)]
-pub struct Asked {
+pub struct CallCounters {
     pub calls: AtomicU64,
     pub bytes: AtomicU64,
-    pub other: Mutex<Vec<String>>,
+    pub unexpected_paths: Mutex<Vec<String>>,
 }
 
-struct Answers {
-    cluster: Cluster,
-    clock: Arc<Stepped>,
-    asked: Arc<Asked>,
+struct GeneratedTransport {
+    cluster: GeneratedCluster,
+    clock: Arc<SteppedClock>,
+    counters: Arc<CallCounters>,
 }
 
 #[async_trait]
-impl HttpTransport for Answers {
-    async fn call(&self, at: &Endpoint, request: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
-        self.asked.calls.fetch_add(1, Relaxed);
-        // A network takes its time: the answers of one look never arrive in one go.
+impl HttpTransport for GeneratedTransport {
+    async fn send_request(&self, at: &PveEndpoint, request: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
+        self.counters.calls.fetch_add(1, Relaxed);
+        // Yield as a network would, so that the responses of one poll never arrive all at once.
         tokio::task::yield_now().await;
-        let body = preparing(|| match request.uri().path().trim_start_matches("/api2/json") {
-            "/cluster/status" => self.cluster.status(&at.node),
-            "/cluster/resources" => self.cluster.resources(self.clock.turn()),
-            "/cluster/ha/status/manager_status" => self.cluster.manager(self.clock.now().as_second()),
-            "/access/permissions" => Cluster::permissions(),
+        let body = run_unmeasured(|| match request.uri().path().trim_start_matches("/api2/json") {
+            "/cluster/status" => self.cluster.status_body(&at.node),
+            "/cluster/resources" => self.cluster.resources_body(self.clock.turn_number()),
+            "/cluster/ha/status/manager_status" => self.cluster.ha_status_body(self.clock.now().as_second()),
+            "/access/permissions" => GeneratedCluster::permissions_body(),
             other => {
-                self.asked.other.lock().expect("nobody panics while holding it").push(other.to_owned());
+                self.counters.unexpected_paths.lock().expect("nobody panics while holding it").push(other.to_owned());
                 String::new()
             }
         });
-        self.asked.bytes.fetch_add(body.len() as u64, Relaxed);
+        self.counters.bytes.fetch_add(body.len() as u64, Relaxed);
         Ok(Response::new(Bytes::from(body)))
     }
 }
 
-/// One cluster's loop. `state`: a directory for its SQLite file, or `None` for a store in memory.
-pub fn reconciler(
-    cluster: Cluster,
-    clock: &Arc<Stepped>,
-    asked: &Arc<Asked>,
+/// Builds one cluster's loop. `state` is the directory for its SQLite file, or `None` for a store in memory.
+pub fn build_reconciler(
+    cluster: GeneratedCluster,
+    clock: &Arc<SteppedClock>,
+    counters: &Arc<CallCounters>,
     state: Option<&Path>,
 ) -> Reconciler {
-    let members = (0..3).map(|at| Member {
-        node: cluster.node(at).as_str().into(),
-        url: format!("https://{}:8006", cluster.node(at)),
-        trust: Trust::System,
+    let members = (0..3).map(|at| ProxmoxMember {
+        node: cluster.node_name(at).as_str().into(),
+        url: format!("https://{}:8006", cluster.node_name(at)),
+        trust: TlsTrust::System,
     });
-    let settings = Settings::new(members.collect(), ApiToken::new("pitlane@pve!ctl", "secret"));
-    let answers = Answers { cluster, clock: clock.clone(), asked: asked.clone() };
-    let pve = Proxmox::through(Arc::new(answers), settings, clock.clone());
-    let (store, records, tickets): (Arc<dyn Store>, Arc<dyn Records>, Arc<dyn Tickets>) = match state {
+    let settings = ProxmoxOptions::new(members.collect(), ApiToken::new("pitlane@pve!ctl", "secret"));
+    let answers = GeneratedTransport { cluster, clock: clock.clone(), counters: counters.clone() };
+    let pve = ProxmoxAdapter::with_transport(Arc::new(answers), settings, clock.clone());
+    let (store, records, tickets): (Arc<dyn StorePort>, Arc<dyn RecordPort>, Arc<dyn TicketPort>) = match state {
         Some(dir) => {
             std::fs::create_dir_all(dir).expect("a directory for the state");
-            let store = store::open(dir, clock.clone()).expect("a store");
-            let board = store.board();
+            let store = store::open_store(dir, clock.clone()).expect("a store");
+            let board = store.ticket_board();
             (Arc::new(store.clone()), Arc::new(store), Arc::new(board))
         }
         None => {
             let store = Arc::new(MemoryStore::in_memory(clock.clone()));
-            (store.clone(), store, Arc::new(SimulatedPorts::new(pitlane::sim::World::builder(1).build())))
+            (store.clone(), store, Arc::new(SimulatedPorts::new(pitlane::sim::SimCluster::builder(1).build())))
         }
     };
-    let world = World {
+    let world = Ports {
         pve: Arc::new(pve),
         helper: None,
         ceph: None,
@@ -127,11 +128,11 @@ pub fn reconciler(
         store,
         fleet: None,
         clock: clock.clone(),
-        meter: Arc::new(Metrics::new().expect("metrics")),
-        // As an installation has them: one of the cluster, one of all.
+        meter: Arc::new(ServiceMetrics::new().expect("metrics")),
+        // As in a real installation, `kill_files` below has one file for this cluster and one for all clusters.
         records,
         mailing: None,
         kill_files: vec!["/run/pitlane/turns-bench-cluster".into(), "/run/pitlane/turns-bench".into()],
     };
-    Reconciler::new(world, rules(), Arc::new(Notify::new()))
+    Reconciler::new(world, bench_rules(), Arc::new(Notify::new()))
 }

@@ -1,5 +1,6 @@
-//! The pages that lead from nothing to a working pitlane, carried out: every command that they show runs, in its order, on a machine of
-//! its own (`machine`) beside a simulated cluster, and prints what the page says. Proxmox's programs are small ones in `bin`. Needs root.
+//! Executes the setup guides in `docs`. Every command that they show runs in order, in a sandbox (see the `machine`
+//! script) next to a simulated cluster, and must print what the guide says. Stubs in `bin` replace Proxmox's programs.
+//! Needs root.
 
 mod blocks;
 
@@ -12,26 +13,26 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pitlane::model::time::Time;
-use pitlane::sim::World;
-use pitlane::sim::http::{Options, Running, Token, serve};
+use pitlane::sim::SimCluster;
+use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};
 use tokio::io::AsyncWriteExt as _;
 
-use self::blocks::{Block, Kind};
-use crate::end_to_end::proxy::Proxy;
-use crate::end_to_end::site::MANUAL;
+use self::blocks::{DocBlock, DocBlockKind};
+use crate::end_to_end::proxy::FaultProxy;
+use crate::end_to_end::site::MANUAL_POLICY;
 
-/// Set in the process that has the machine.
-const INSIDE: &str = "PITLANE_TEST_PAGES";
-/// For one block of commands.
-const BLOCK_MAX: Duration = Duration::from_secs(180);
-/// Within this a look shows what the page says: alarms and guests need their time.
-const SEEN_MAX: Duration = Duration::from_secs(90);
-/// Spans short enough for a test.
-const QUICK: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
+/// An environment variable that is set in the test process inside the sandbox.
+const IN_SANDBOX_ENV: &str = "PITLANE_TEST_PAGES";
+/// The time limit for one block of commands.
+const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
+/// How long a read-only command is repeated until it prints the documented output; alarms and migrations take time.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(90);
+/// Configuration that shortens pitlane's intervals for tests.
+const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
 #[test]
 fn from_nothing_to_the_service_and_back() {
-    carried_out(
+    follow_guides_in_sandbox(
         "from_nothing_to_the_service_and_back",
         &["FIRST-VERDICT.md", "ACCESS.md#The program", "INTO-SERVICE.md"],
     );
@@ -39,74 +40,72 @@ fn from_nothing_to_the_service_and_back() {
 
 #[test]
 fn access_by_hand() {
-    carried_out("access_by_hand", &["ACCESS.md", "CONFIGURATION.md", "ALERTS.md"]);
+    follow_guides_in_sandbox("access_by_hand", &["ACCESS.md", "CONFIGURATION.md", "ALERTS.md"]);
 }
 
-/// Runs the test once more, on its machine.
-fn carried_out(test: &str, pages: &[&str]) {
-    if std::env::var_os(INSIDE).is_some() {
+/// Re-executes the named test inside the sandbox, where it follows these guides.
+fn follow_guides_in_sandbox(test: &str, pages: &[&str]) {
+    if std::env::var_os(IN_SANDBOX_ENV).is_some() {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        return runtime.block_on(read(pages));
+        return runtime.block_on(follow_guides(pages));
     }
     let dir = tempfile::tempdir().expect("a directory");
     let machine = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/end_to_end/pages/machine");
     let mut inside = Command::new(machine);
     inside.arg(dir.path()).arg(std::env::current_exe().expect("this test"));
-    inside.args(["--nocapture", "--exact", &format!("end_to_end::pages::{test}")]).env(INSIDE, "yes");
-    inside
-        .env("PITLANE_PROGRAM", env!("CARGO_BIN_EXE_pitlane"))
-        .env("PITLANE_SOURCE", env!("CARGO_MANIFEST_DIR"));
+    inside.args(["--nocapture", "--exact", &format!("end_to_end::pages::{test}")]).env(IN_SANDBOX_ENV, "yes");
+    inside.env("PITLANE_PROGRAM", env!("CARGO_BIN_EXE_pitlane")).env("PITLANE_SOURCE", env!("CARGO_MANIFEST_DIR"));
     inside.env("CARGO", std::env::var_os("CARGO").unwrap_or_else(|| env!("CARGO").into()));
     let out = inside.stdin(Stdio::null()).output().expect("it starts");
-    let said = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
-    assert!(out.status.success(), "{said}");
+    let output = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
+    assert!(out.status.success(), "{output}");
 }
 
-/// Does what the pages say, from top to bottom.
-async fn read(pages: &[&str]) {
-    let site = Site::open().await;
-    let mut said = String::new();
+/// Executes and checks the guides' code blocks from top to bottom.
+async fn follow_guides(pages: &[&str]) {
+    let site = GuideCluster::start().await;
+    let mut output = String::new();
     let mut before = String::new();
-    for block in pages.iter().flat_map(|page| blocks::of(page)) {
+    for block in pages.iter().flat_map(|page| blocks::read_doc_blocks(page)) {
         match block.kind {
-            Kind::Commands => {
-                let commands = filled(&block, &said);
-                said = site.run(&block.at, &commands).await;
+            DocBlockKind::Commands => {
+                let commands = fill_placeholders(&block, &output);
+                output = site.run_in_terminal(&block.location, &commands).await;
                 before = commands;
             }
-            Kind::Output => {
-                let end = Instant::now() + SEEN_MAX;
-                while let Some(line) = block.missing_in(&said) {
-                    let again = last_look(&before).filter(|_| Instant::now() < end);
-                    let again = again
-                        .unwrap_or_else(|| panic!("{}: nothing printed {line:?}, but:\n{said}", block.at));
+            DocBlockKind::Output => {
+                let end = Instant::now() + OUTPUT_TIMEOUT;
+                while let Some(line) = block.first_line_missing_in(&output) {
+                    let again = last_read_only_command(&before).filter(|_| Instant::now() < end);
+                    let again =
+                        again.unwrap_or_else(|| panic!("{}: nothing printed {line:?}, but:\n{output}", block.location));
                     tokio::time::sleep(Duration::from_secs(1)).await;
-                    said = site.run(&block.at, again).await;
+                    output = site.run_in_terminal(&block.location, again).await;
                 }
             }
-            Kind::File => {
-                if let Some((path, text)) = block.file() {
+            DocBlockKind::File => {
+                if let Some((path, text)) = block.file_addition() {
                     let old = fs::read_to_string(path).unwrap_or_default();
                     fs::write(path, format!("{old}{text}"))
-                        .unwrap_or_else(|why| panic!("{}: {path}: {why}", block.at));
+                        .unwrap_or_else(|why| panic!("{}: {path}: {why}", block.location));
                 }
             }
         }
-        assert_eq!(site.api.violation(), None, "{}", block.at);
+        assert_eq!(site.api.safety_violation(), None, "{}", block.location);
     }
 }
 
-/// The last command, if it only looks: then it may be repeated until there is something to see.
-fn last_look(commands: &str) -> Option<&str> {
+/// The last command, if it is read-only and may therefore be repeated until its output matches.
+fn last_read_only_command(commands: &str) -> Option<&str> {
     let last = commands.lines().last()?;
     let looks = ["alerts", "cases", "check", "owed", "plan", "show", "status"];
     let command = last.strip_prefix("pitlane ")?.split_whitespace().next()?;
     looks.contains(&command).then_some(last)
 }
 
-/// What a person puts in the place of a word in capitals: the plan's hash, as it was just shown.
-fn filled(block: &Block, said: &str) -> String {
-    let hash = said
+/// The block's commands, with the placeholder `HASH` replaced by the plan hash from the previous output.
+fn fill_placeholders(block: &DocBlock, output: &str) -> String {
+    let hash = output
         .split(|c: char| !c.is_ascii_alphanumeric())
         .find(|word| word.len() >= 12 && word.chars().all(|c| c.is_ascii_hexdigit()));
     match hash {
@@ -115,47 +114,47 @@ fn filled(block: &Block, said: &str) -> String {
     }
 }
 
-/// The simulated cluster at the members' addresses.
-struct Site {
-    api: Running,
-    _members: Vec<Proxy>,
+/// The simulated cluster, reachable at the member addresses that the guides use.
+struct GuideCluster {
+    api: SimApiServer,
+    _members: Vec<FaultProxy>,
 }
 
-impl Site {
-    async fn open() -> Self {
+impl GuideCluster {
+    async fn start() -> Self {
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let mut world = World::builder(3)
-            .at(Time::now())
-            .vm(101, "pve1")
-            .vm(201, "pve2")
-            .guest(202, "pve2", |guest| guest.devices = vec!["hostpci0".to_owned()])
-            .vm(301, "pve3")
-            .ct(302, "pve3")
-            .ceph(1)
+        let mut world = SimCluster::builder(3)
+            .starting_at(Time::now())
+            .with_vm(101, "pve1")
+            .with_vm(201, "pve2")
+            .with_guest(202, "pve2", |guest| guest.devices = vec!["hostpci0".to_owned()])
+            .with_vm(301, "pve3")
+            .with_container(302, "pve3")
+            .with_ceph(1)
             .build();
         for (node, host) in world.nodes.values_mut().zip(11..) {
             node.address = format!("192.0.2.{host}");
         }
         let world = Arc::new(Mutex::new(world));
-        // pitlane's token may do what the page's commands allow, and nothing else.
+        // pitlane's token gets exactly the privileges that the guide's `pveum` commands grant.
         let asked = Arc::clone(&world);
         tokio::spawn(async move {
             loop {
-                asked.lock().expect("unhurt").token = rights(&asked_of_pveum());
+                asked.lock().expect("unhurt").token = granted_privileges(&logged_pveum_calls());
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         });
-        let options = Options { speed: 10.0, tokens: vec![Token::pitlane("secret")], ..Options::default() };
-        let api = serve(Arc::clone(&world), options).await.expect("loopback has free ports");
+        let options =
+            SimApiOptions { speed: 10.0, tokens: vec![SimApiToken::for_pitlane("secret")], ..SimApiOptions::default() };
+        let api = serve_sim_api(Arc::clone(&world), options).await.expect("loopback has free ports");
         let mut members = Vec::new();
         for ((node, url), host) in api.endpoints.iter().zip(11..) {
             let target: SocketAddr = url.trim_start_matches("https://").parse().expect("an address");
-            members.push(Proxy::at(&format!("192.0.2.{host}:8006"), target).await);
+            members.push(FaultProxy::listen_at(&format!("192.0.2.{host}:8006"), target).await);
             if host == 11 {
-                members.push(Proxy::at("192.0.2.21:443", target).await);
+                members.push(FaultProxy::listen_at("192.0.2.21:443", target).await);
             }
-            api.prepare_root(node, &Path::new("/var/lib/members").join(node.as_str()))
-                .expect("our own machine");
+            api.write_member_root(node, &Path::new("/var/lib/members").join(node.as_str())).expect("our own machine");
         }
         let put = |path: &str, text: &str| fs::write(path, text).expect("our own machine");
         put("/usr/lib/member/sim", &format!("{} {} pve1\n", api.control_url, api.control_token));
@@ -166,57 +165,55 @@ impl Site {
         Self { api, _members: members }
     }
 
-    /// Runs the commands in a terminal, and says yes if it is asked, twice at most; what they print.
-    async fn run(&self, at: &str, commands: &str) -> String {
-        let script = format!(
-            "stty cols 160\nset -eu -o pipefail\ntrap 'echo \"in line $((LINENO - 3))\"' ERR\n{commands}"
-        );
+    /// Runs the commands in a terminal, answers up to two prompts with "y", and returns the output.
+    async fn run_in_terminal(&self, at: &str, commands: &str) -> String {
+        let script =
+            format!("stty cols 160\nset -eu -o pipefail\ntrap 'echo \"in line $((LINENO - 3))\"' ERR\n{commands}");
         fs::write("/run/commands", script).expect("our own machine");
         let mut shell = tokio::process::Command::new("script");
         shell.args(["--quiet", "--return", "--command", "bash /run/commands", "/dev/null"]);
-        shell.env("NO_COLOR", "1").env("TERM", "dumb").env_remove(INSIDE);
-        let mut shell =
-            shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script, of util-linux");
+        shell.env("NO_COLOR", "1").env("TERM", "dumb").env_remove(IN_SANDBOX_ENV);
+        let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script, of util-linux");
         let mut stdin = shell.stdin.take().expect("piped");
         stdin.write_all(b"y\ny\n").await.expect("it listens");
-        let out = tokio::time::timeout(BLOCK_MAX, shell.wait_with_output()).await;
+        let out = tokio::time::timeout(BLOCK_TIMEOUT, shell.wait_with_output()).await;
         drop(stdin);
         let out = out.unwrap_or_else(|_| panic!("{at}: this does not end:\n{commands}")).expect("it started");
-        let said = String::from_utf8_lossy(&out.stdout).replace('\r', "");
-        // A look also says no, or that there is nothing to see yet.
-        let done =
-            out.status.success() || last_look(commands).is_some() && matches!(out.status.code(), Some(3 | 4));
+        let output = String::from_utf8_lossy(&out.stdout).replace('\r', "");
+        // A read-only command may also exit with 3 (refused) or 4 (not observed yet).
+        let done = out.status.success()
+            || last_read_only_command(commands).is_some() && matches!(out.status.code(), Some(3 | 4));
         assert!(
             done,
-            "{at}: the commands fail:\n{commands}\n{said}\nIf a program is not found, tests/end_to_end/pages/bin needs one in its place."
+            "{at}: the commands fail:\n{commands}\n{output}\nIf a program is not found, tests/end_to_end/pages/bin needs one in its place."
         );
-        println!("{at}\n{commands}{said}");
-        self.as_a_person_does();
-        said
+        println!("{at}\n{commands}{output}");
+        self.apply_manual_steps();
+        output
     }
 
-    /// What the pages say in words, and what only a test needs.
-    fn as_a_person_does(&self) {
+    /// Performs the steps that the guides describe only in prose, and adds the settings that the test needs.
+    fn apply_manual_steps(&self) {
         let secret = Path::new("/etc/pitlane/secrets/proxmox");
-        if asked_of_pveum().contains("token add") && !secret.exists() {
+        if logged_pveum_calls().contains("token add") && !secret.exists() {
             let _ = fs::write(secret, "pitlane@pve!ctl=secret\n");
         }
         let config = Path::new("/etc/pitlane/pitlane.yaml");
         if let Ok(text) = fs::read_to_string(config)
-            && !text.contains(QUICK)
+            && !text.contains(QUICK_LIMITS)
         {
-            fs::write(config, text + QUICK).expect("our own machine");
-            let _ = fs::write("/etc/pitlane/policies/manual.yaml", MANUAL);
+            fs::write(config, text + QUICK_LIMITS).expect("our own machine");
+            let _ = fs::write("/etc/pitlane/policies/manual.yaml", MANUAL_POLICY);
         }
     }
 }
 
-fn asked_of_pveum() -> String {
+fn logged_pveum_calls() -> String {
     fs::read_to_string("/var/lib/pveum/asked").unwrap_or_default()
 }
 
-/// What `pveum` was asked to allow: path → privileges.
-fn rights(asked: &str) -> BTreeMap<String, BTreeSet<String>> {
+/// The privileges that the logged `pveum` calls grant, by ACL path.
+fn granted_privileges(asked: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut roles = BTreeMap::<&str, BTreeSet<String>>::new();
     let mut rights = BTreeMap::<String, BTreeSet<String>>::new();
     for line in asked.lines() {

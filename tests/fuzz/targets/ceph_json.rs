@@ -1,11 +1,11 @@
-//! A Ceph that answers one of our questions with anything. It is seen whole and with its majority, or it is not seen; and
-//! "may be stopped" is believed only of what was asked, with the exit code that says so.
+//! Fuzzes the reply to one Ceph command. The client must return either a complete view with monitor quorum or
+//! "unknown", and may accept `ok-to-stop` only for the requested OSDs and with exit code 0.
 //!
-//! The first byte chooses the question and the exit code; the rest is the answer. All other answers are a healthy
-//! cluster's, as recorded.
+//! The first input byte chooses the command and its exit code; the rest is its output. All other commands return the
+//! recorded output of a healthy cluster.
 #![no_main]
 
-/// The same cluster that the contract tests ask.
+/// The healthy cluster that the contract tests also use.
 #[path = "../../contracts/ceph_healthy.rs"]
 mod ceph_healthy;
 
@@ -45,7 +45,7 @@ struct Odd {
 
 #[async_trait]
 impl Runner for Odd {
-    async fn run(&self, command: &Command, _: Duration) -> Result<Answer, CephError> {
+    async fn run_command(&self, command: &Command, _: Duration) -> Result<Answer, CephError> {
         let asked = command.text();
         if asked.starts_with(self.question) {
             return Ok(Answer { rc: self.rc, stdout: self.said.clone(), stderr: String::new() });
@@ -55,7 +55,7 @@ impl Runner for Odd {
                 let osds: Vec<_> = ids.iter().map(|id| id.0).collect();
                 json!({"ok_to_stop": true, "osds": osds, "num_ok_pgs": 1, "num_not_ok_pgs": 0}).to_string()
             }
-            // Without a word about filesystems the dump is asked for.
+            // The client runs `fs dump` only if the status has no `fsmap`.
             Command::Status if self.question == "fs dump" => {
                 let mut status = HEALTHY["status"].clone();
                 status.as_object_mut().expect("an object").remove("fsmap");

@@ -1,4 +1,5 @@
-//! A configuration as somebody wrote it, with the files that it may name beside it: settings, or mistakes with places.
+//! Fuzzes the configuration file, in a directory with the files that it may refer to. Loading must yield either a
+//! configuration or errors with line and column.
 #![no_main]
 
 use std::cell::RefCell;
@@ -27,7 +28,7 @@ fn dir() -> tempfile::TempDir {
 }
 
 fuzz_target!(|text: &str| {
-    // Special files of this machine are the machine's affair; some of them never end.
+    // Skip inputs that name special files, because reading some of them never ends.
     if text.contains("/dev") || text.contains("/proc") || text.contains("/sys") {
         return;
     }

@@ -1,4 +1,4 @@
-//! A list of customers as another program wrote it; and the same text as a guest's notes, a holiday and a typed time.
+//! Fuzzes the customer list parser, and feeds the same text to the parsers for guest notes, holidays and typed times.
 #![no_main]
 
 use std::sync::LazyLock;

@@ -1,4 +1,4 @@
-//! The log of a migration: text from a member, read for forecasts. No figure may come out that a forecast chokes on.
+//! Fuzzes the parser of migration task logs. No parsed value may make the forecast panic.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -25,7 +25,7 @@ fuzz_target!(|text: &str| {
         let stored = serde_json::to_string(&told).expect("a measurement can be written");
         let back: Measured = serde_json::from_str(&stored).expect("what was written can be read");
         assert_eq!(back, told);
-        // Many of them, as a forecast takes them.
+        // Forecasts aggregate several measurements, so try that too.
         let many = vec![told.clone(); 5];
         let _ = Rates::of(&many, ended);
         let _ = Rates::of(&[told], ended);

@@ -1,5 +1,5 @@
-//! An instance from anybody: refused with a reason, or planned, and then the planner's own check of its plan agrees. A plan
-//! that its check refuses is a finding.
+//! Fuzzes the planner's input. It must either be rejected with a reason, or yield a plan that passes the planner's own
+//! check.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! A policy file or a calendar as somebody wrote it: a policy, or mistakes with places, never both and never neither.
+//! Fuzzes policy and calendar files. Parsing must yield exactly one of a value or errors with line and column.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -17,7 +17,7 @@ fuzz_target!(|text: &str| {
     let mut mistakes = Mistakes::of("policy.yaml");
     let parsed = policy::parse(text, &mut mistakes);
     assert_eq!(parsed.is_some(), mistakes.is_empty(), "{mistakes}");
-    // YAML's lines end at a carriage return as well.
+    // In YAML a carriage return also ends a line.
     let lines = text.split(['\n', '\r']).count();
     for mistake in mistakes.list() {
         assert!(mistake.place.line >= 1 && mistake.place.column >= 1, "{mistake}");

@@ -1,4 +1,4 @@
-//! The name of a task. What is read can be written, and is the same task then.
+//! Fuzzes the UPID parser. A parsed UPID must survive being printed and parsed again.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -8,6 +8,6 @@ fuzz_target!(|text: &str| {
     let Ok(task) = text.parse::<Upid>() else { return };
     let again: Upid = task.to_string().parse().expect("what was written can be read");
     assert_eq!(again, task);
-    // It becomes a part of a path.
+    // UPIDs are used in URL paths.
     assert!(!task.to_string().contains(char::is_whitespace));
 });

@@ -1,33 +1,33 @@
-//! A cluster from a seed, as the setting of a story script.
+//! Generates a cluster from a seed, in the form of a story script's setup lines.
 
 use pitlane::model::ids::NodeName;
 use pitlane::model::rules::Rules;
-use pitlane::sim::World;
-use pitlane::sim::world::Chance;
-use pitlane::sim::world::served_storage::Provider;
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::SeededRng;
+use pitlane::sim::world::served_storage::SimStorageProvider;
 
 use super::features::FEATURES;
-use crate::stories::{script, setting::setting};
+use crate::stories::{script, setup::build_cluster_and_rules};
 
 /// How often a feature is drawn again when its lines do not fit the cluster.
 const DRAWS_PER_FEATURE: usize = 3;
 
 #[derive(Clone, Debug)]
-pub struct Cluster {
+pub struct GeneratedCluster {
     /// Lines that every trial needs.
     header: String,
-    /// Guests and features.
+    /// The script lines for guests and features, which minimization may remove.
     pub lines: Vec<String>,
-    /// The node that leaves or dies.
+    /// The node that is drained or dies.
     pub subject: NodeName,
 }
 
 /// Random choices among the nodes and guests of one cluster.
-pub struct Dice {
-    chance: Chance,
+pub struct ClusterRng {
+    rng: SeededRng,
     pub nodes: Vec<String>,
     pub subject: String,
-    /// Running guests of the subject.
+    /// The running guests on the `subject` node.
     pub guests: Vec<GuestDraft>,
 }
 
@@ -38,77 +38,76 @@ pub struct GuestDraft {
     pub has_ha: bool,
 }
 
-impl Cluster {
-    pub fn generate(seed: u64) -> Self {
-        let mut dice =
-            Dice { chance: Chance::new(seed), nodes: Vec::new(), subject: String::new(), guests: Vec::new() };
-        let count = dice.pick(&[2, 3, 3, 3, 3, 4, 4, 5, 6, 7, 8]);
-        dice.nodes = (1..=count).map(|number| format!("pve{number}")).collect();
-        dice.subject = dice.pick(&dice.nodes.clone());
+impl GeneratedCluster {
+    pub fn from_seed(seed: u64) -> Self {
+        let mut rng =
+            ClusterRng { rng: SeededRng::new(seed), nodes: Vec::new(), subject: String::new(), guests: Vec::new() };
+        let count = rng.pick_one(&[2, 3, 3, 3, 3, 4, 4, 5, 6, 7, 8]);
+        rng.nodes = (1..=count).map(|number| format!("pve{number}")).collect();
+        rng.subject = rng.pick_one(&rng.nodes.clone());
         let header = format!("nodes {count} gib 64\nchannels pager ops\nsoak 10s\n");
-        let mut cluster = Self { header, lines: Vec::new(), subject: dice.subject.as_str().into() };
-        for (number, node) in (1..).zip(dice.nodes.clone()) {
-            let is_subject = node == dice.subject;
-            let guests = if is_subject { dice.pick(&[1, 2, 3, 4]) } else { dice.pick(&[0, 1, 1, 2]) };
+        let mut cluster = Self { header, lines: Vec::new(), subject: rng.subject.as_str().into() };
+        for (number, node) in (1..).zip(rng.nodes.clone()) {
+            let is_subject = node == rng.subject;
+            let guests = if is_subject { rng.pick_one(&[1, 2, 3, 4]) } else { rng.pick_one(&[0, 1, 1, 2]) };
             for id in (1..=guests).map(|nth| number * 100 + nth) {
-                let guest = GuestDraft { id, is_vm: dice.percent(75), has_ha: dice.percent(30) };
-                let (kind, ha) =
-                    (if guest.is_vm { "vm" } else { "ct" }, if guest.has_ha { " ha" } else { "" });
-                cluster.lines.push(format!("{kind} {id} on {node} gib {}{ha}", dice.pick(&[2, 4, 8, 14])));
-                dice.guests.extend(is_subject.then_some(guest));
+                let guest = GuestDraft { id, is_vm: rng.roll_percent(75), has_ha: rng.roll_percent(30) };
+                let (kind, ha) = (if guest.is_vm { "vm" } else { "ct" }, if guest.has_ha { " ha" } else { "" });
+                cluster.lines.push(format!("{kind} {id} on {node} gib {}{ha}", rng.pick_one(&[2, 4, 8, 14])));
+                rng.guests.extend(is_subject.then_some(guest));
             }
         }
-        // Few features at a time: with all of them every verdict would be a NO.
-        let percent = dice.pick(&[5, 10, 20]);
+        // Use only a few features per cluster; with all of them, every verdict would be NO.
+        let percent = rng.pick_one(&[5, 10, 20]);
         for feature in FEATURES {
-            if dice.percent(percent) {
-                let mut draws = (0..DRAWS_PER_FEATURE).filter_map(|_| feature(&mut dice));
-                cluster = draws.find_map(|lines| cluster.with(&lines)).unwrap_or(cluster);
+            if rng.roll_percent(percent) {
+                let mut draws = (0..DRAWS_PER_FEATURE).filter_map(|_| feature(&mut rng));
+                cluster = draws.find_map(|lines| cluster.with_lines(&lines)).unwrap_or(cluster);
             }
         }
-        if count == 2 && dice.percent(60) {
+        if count == 2 && rng.roll_percent(60) {
             cluster.lines.push("qdevice 1".to_owned());
         }
         cluster
     }
 
-    /// The setting of its story.
-    pub fn text(&self) -> String {
+    pub fn to_script(&self) -> String {
         format!("{}{}\n", self.header, self.lines.join("\n"))
     }
 
-    /// `None`: what remains could not exist.
-    pub fn without(&self, line: usize) -> Option<Self> {
+    /// This cluster without one script line, or `None` if the result could not exist.
+    pub fn without_line(&self, line: usize) -> Option<Self> {
         let mut smaller = self.clone();
         smaller.lines.remove(line);
-        smaller.build().is_ok_and(|(world, rules)| could_exist(&world, &rules)).then_some(smaller)
+        smaller.build_simulation().is_ok_and(|(world, rules)| could_exist(&world, &rules)).then_some(smaller)
     }
 
-    fn with(&self, lines: &str) -> Option<Self> {
+    fn with_lines(&self, lines: &str) -> Option<Self> {
         let mut larger = self.clone();
         larger.lines.extend(lines.lines().map(str::to_owned));
-        let (world, rules) = larger.build().unwrap_or_else(|why| panic!("{why}\n{}", larger.text()));
+        let (world, rules) = larger.build_simulation().unwrap_or_else(|why| panic!("{why}\n{}", larger.to_script()));
         could_exist(&world, &rules).then_some(larger)
     }
 
-    fn build(&self) -> Result<(World, Rules), String> {
-        setting(&script::parse(&self.text())?)
+    fn build_simulation(&self) -> Result<(SimCluster, Rules), String> {
+        build_cluster_and_rules(&script::parse_story_script(&self.to_script())?)
     }
 }
 
-/// Every guest could have been started where it is, HA would leave it there, and the configuration tells the truth.
-fn could_exist(world: &World, rules: &Rules) -> bool {
+/// Whether every guest could have been started on its node, HA would leave it there, and the configuration matches the
+/// cluster.
+fn could_exist(world: &SimCluster, rules: &Rules) -> bool {
     let has_memory = world.nodes.iter().all(|(name, node)| {
         world.memory_needed(name) + node.host_memory.cache <= node.memory
             && rules.packing.reclaimable_memory <= node.host_memory.cache
     });
     let has_servers = world.served.storages.values().all(|storage| match storage.provider {
-        Provider::Guest(id) => {
+        SimStorageProvider::Guest(id) => {
             world.guests.contains_key(&id) && world.served.guest_addresses.contains_key(&id)
         }
         _ => true,
     });
-    let has_ha = |id| world.ha.manages(id);
+    let has_ha = |id| world.ha.is_managed(id);
     has_memory
         && has_servers
         && world.ha.node_rules.iter().flat_map(|rule| &rule.guests).all(|id| has_ha(*id))
@@ -118,50 +117,49 @@ fn could_exist(world: &World, rules: &Rules) -> bool {
             world.start_refusal(*id, &guest.node).is_none()
                 && guest.memory_used <= guest.memory
                 && guest.machine.as_ref().is_none_or(|machine| revisions.contains(machine))
-                && (!has_ha(*id) || world.ha.candidates(*id).contains(&guest.node))
+                && (!has_ha(*id) || world.ha.candidate_nodes(*id).contains(&guest.node))
         })
 }
 
-impl Dice {
-    pub fn pick<T: Clone>(&mut self, among: &[T]) -> T {
-        among[self.chance.below(among.len() as u64) as usize].clone()
+impl ClusterRng {
+    pub fn pick_one<T: Clone>(&mut self, among: &[T]) -> T {
+        among[self.rng.next_below(among.len() as u64) as usize].clone()
     }
 
-    pub fn percent(&mut self, share: u8) -> bool {
-        self.chance.percent(share)
+    pub fn roll_percent(&mut self, share: u8) -> bool {
+        self.rng.roll_percent(share)
     }
 
-    /// A guest of the subject, if one is like this.
-    pub fn guest(&mut self, is_wanted: impl Fn(&GuestDraft) -> bool) -> Option<u32> {
-        let ids: Vec<u32> =
-            self.guests.iter().filter(|guest| is_wanted(guest)).map(|guest| guest.id).collect();
-        (!ids.is_empty()).then(|| self.pick(&ids))
+    /// Picks a guest on the `subject` node that satisfies the predicate.
+    pub fn pick_guest_where(&mut self, is_wanted: impl Fn(&GuestDraft) -> bool) -> Option<u32> {
+        let ids: Vec<u32> = self.guests.iter().filter(|guest| is_wanted(guest)).map(|guest| guest.id).collect();
+        (!ids.is_empty()).then(|| self.pick_one(&ids))
     }
 
-    pub fn any_guest(&mut self) -> Option<u32> {
-        self.guest(|_| true)
+    pub fn pick_guest(&mut self) -> Option<u32> {
+        self.pick_guest_where(|_| true)
     }
 
-    pub fn vm(&mut self) -> Option<u32> {
-        self.guest(|guest| guest.is_vm)
+    pub fn pick_vm(&mut self) -> Option<u32> {
+        self.pick_guest_where(|guest| guest.is_vm)
     }
 
-    /// None, some or all of the other nodes.
-    pub fn others(&mut self) -> Vec<String> {
-        let percent = self.pick(&[30, 60, 100]);
+    /// Picks a random subset of the nodes other than `subject`; it may be empty.
+    pub fn pick_other_nodes(&mut self) -> Vec<String> {
+        let percent = self.pick_one(&[30, 60, 100]);
         let mut nodes = self.nodes.clone();
-        nodes.retain(|node| *node != self.subject && self.percent(percent));
+        nodes.retain(|node| *node != self.subject && self.roll_percent(percent));
         nodes
     }
 
-    /// The subject and [`Dice::others`], as words.
+    /// The `subject` node and a random subset of the others, separated by spaces.
     pub fn subject_and_others(&mut self) -> String {
-        let others = self.others();
+        let others = self.pick_other_nodes();
         std::iter::once(self.subject.clone()).chain(others).collect::<Vec<_>>().join(" ")
     }
 
-    /// Lines for each of [`Dice::others`].
-    pub fn for_others(&mut self, lines: impl Fn(&mut Self, &str) -> String) -> String {
-        self.others().iter().map(|node| lines(self, node) + "\n").collect()
+    /// Concatenates the script lines that `lines` returns for a random subset of the other nodes.
+    pub fn lines_for_other_nodes(&mut self, lines: impl Fn(&mut Self, &str) -> String) -> String {
+        self.pick_other_nodes().iter().map(|node| lines(self, node) + "\n").collect()
     }
 }

@@ -1,11 +1,13 @@
-//! Generated clusters: 2 to 8 nodes with a random mix of what makes real clusters hard. The simulation is the judge.
+//! Property tests on generated clusters of 2 to 8 nodes with a random mix of complications. The simulated cluster
+//! decides what is true.
 //!
-//! - After YES the drain and the return finish, Proxmox refuses nothing, and no node runs out of memory ([`drain`]).
-//! - A NO names an obstacle that is really there ([`obstacles`]).
-//! - A guest with a green card runs again after its node's death, by the printed plan or by HA ([`death`]).
+//! - After a YES verdict the drain and the return finish, Proxmox refuses nothing, and no node runs out of memory
+//!   ([`drain`]).
+//! - A NO verdict names an obstacle that really exists ([`obstacles`]).
+//! - A guest with a green card runs again after its node dies, through the printed plan or HA ([`death`]).
 //!
-//! `PITLANE_CLUSTERS=5000` tries that many seeds, from `PITLANE_CLUSTERS_FROM` on. A failure prints its seed and a story
-//! script, without the lines that it does not need.
+//! `PITLANE_CLUSTERS=5000` sets the number of seeds and `PITLANE_CLUSTERS_FROM` the first one. A failure prints its
+//! seed and a minimized story script.
 
 mod cluster;
 mod death;
@@ -17,27 +19,27 @@ mod trial;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use cluster::Cluster;
-use trial::{Failure, Outcome, Trial};
+use cluster::GeneratedCluster;
+use trial::{TrialFailure, TrialFn, TrialOutcome};
 
-const SEEDS: u64 = 50;
+const DEFAULT_SEED_COUNT: u64 = 50;
 /// Shortening a script takes one trial for each of its lines, so only the first failures of each kind are shortened.
 const SCRIPTS_PER_KIND: usize = 4;
-/// Fewer seeds say nothing about shares.
-const SEEDS_FOR_SHARES: u64 = 50;
+/// With fewer seeds, the share of each outcome is not meaningful and is not checked.
+const MIN_SEEDS_FOR_SHARES: u64 = 50;
 
 #[test]
 fn yes_comes_true_and_no_names_a_real_obstacle() {
     let outcomes = try_seeds(drain::try_drain);
-    assert_share(&outcomes, Outcome::Drained, 20);
-    assert_share(&outcomes, Outcome::Refused, 15);
+    assert_share(&outcomes, TrialOutcome::Drained, 20);
+    assert_share(&outcomes, TrialOutcome::Refused, 15);
 }
 
 #[test]
 fn a_guest_with_a_green_card_comes_back() {
-    let outcomes = try_seeds(death::try_death);
-    assert_share(&outcomes, Outcome::Recovered, 40);
-    assert_share(&outcomes, Outcome::NoGreenCard, 5);
+    let outcomes = try_seeds(death::try_node_death);
+    assert_share(&outcomes, TrialOutcome::Recovered, 40);
+    assert_share(&outcomes, TrialOutcome::NoGreenCard, 5);
 }
 
 fn number_from_env(name: &str) -> Option<u64> {
@@ -45,16 +47,16 @@ fn number_from_env(name: &str) -> Option<u64> {
 }
 
 /// Runs the trial on the cluster of each seed, on all cores, and fails if any breaks a property.
-fn try_seeds(trial: Trial) -> Vec<Outcome> {
+fn try_seeds(trial: TrialFn) -> Vec<TrialOutcome> {
     let first = number_from_env("PITLANE_CLUSTERS_FROM").unwrap_or(0);
-    let end = first + number_from_env("PITLANE_CLUSTERS").unwrap_or(SEEDS);
+    let end = first + number_from_env("PITLANE_CLUSTERS").unwrap_or(DEFAULT_SEED_COUNT);
     let next = AtomicU64::new(first);
     let work = || -> Vec<_> {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-        seeds.take_while(|seed| *seed < end).map(|seed| (seed, trial(&Cluster::generate(seed)))).collect()
+        seeds.take_while(|seed| *seed < end).map(|seed| (seed, trial(&GeneratedCluster::from_seed(seed)))).collect()
     };
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let results: BTreeMap<u64, Result<Outcome, Failure>> = std::thread::scope(|scope| {
+    let results: BTreeMap<u64, Result<TrialOutcome, TrialFailure>> = std::thread::scope(|scope| {
         let workers: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
         workers.into_iter().flat_map(|worker| worker.join().expect("a trial catches its panics")).collect()
     });
@@ -68,7 +70,7 @@ fn try_seeds(trial: Trial) -> Vec<Outcome> {
                 let count: &mut usize = printed.entry(failure.kind).or_default();
                 *count += 1;
                 if *count <= SCRIPTS_PER_KIND {
-                    let short = shorten(Cluster::generate(*seed), failure.clone(), trial);
+                    let short = minimize_failure(GeneratedCluster::from_seed(*seed), failure.clone(), trial);
                     println!("# {short}\n{}", short.script);
                 }
             }
@@ -78,21 +80,21 @@ fn try_seeds(trial: Trial) -> Vec<Outcome> {
     outcomes
 }
 
-/// Leaves out each line without which the same failure remains.
-fn shorten(mut cluster: Cluster, mut failure: Failure, trial: Trial) -> Failure {
+/// Minimizes the cluster by removing every script line that is not needed to reproduce the failure.
+fn minimize_failure(mut cluster: GeneratedCluster, mut failure: TrialFailure, trial: TrialFn) -> TrialFailure {
     for line in (0..cluster.lines.len()).rev() {
-        let Some(smaller) = cluster.without(line) else { continue };
-        if let Some(again) = trial(&smaller).err().filter(|again| again.is_like(&failure)) {
+        let Some(smaller) = cluster.without_line(line) else { continue };
+        if let Some(again) = trial(&smaller).err().filter(|again| again.is_similar_to(&failure)) {
             (cluster, failure) = (smaller, again);
         }
     }
     failure
 }
 
-/// A property that no seed reaches would hold whatever pitlane does.
-fn assert_share(outcomes: &[Outcome], wanted: Outcome, percent_min: usize) {
+/// Asserts that enough seeds end with this outcome; a property that no seed exercises would hold vacuously.
+fn assert_share(outcomes: &[TrialOutcome], wanted: TrialOutcome, percent_min: usize) {
     let count = outcomes.iter().filter(|outcome| **outcome == wanted).count();
     println!("{wanted:?}: {count} of {} seeds", outcomes.len());
-    let is_enough = (outcomes.len() as u64) < SEEDS_FOR_SHARES || count * 100 >= outcomes.len() * percent_min;
+    let is_enough = (outcomes.len() as u64) < MIN_SEEDS_FOR_SHARES || count * 100 >= outcomes.len() * percent_min;
     assert!(is_enough, "fewer than {percent_min} % of the seeds end as {wanted:?}");
 }

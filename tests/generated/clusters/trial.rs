@@ -1,23 +1,23 @@
-//! One run of the real loop on a generated cluster. Everything that happens in it is a line of a script, so a failure can be
-//! kept as a story.
+//! Runs the real loop once on a generated cluster. Every event is a script line, so that a failure can be saved as a
+//! story.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use pitlane::model::time::age;
-use pitlane::sim::World;
+use pitlane::model::time::age_at;
+use pitlane::sim::SimCluster;
 
-use super::cluster::Cluster;
-use crate::stories::deadly::Scythe;
-use crate::stories::harness::Teller;
-use crate::stories::script::{self, Until};
+use super::cluster::GeneratedCluster;
+use crate::stories::crash_injection::CrashInjector;
+use crate::stories::harness::StoryRunner;
+use crate::stories::script::{self, StoryEnd};
 
-pub type Trial = fn(&Cluster) -> Result<Outcome, Failure>;
+pub type TrialFn = fn(&GeneratedCluster) -> Result<TrialOutcome, TrialFailure>;
 
-/// How a trial ended that broke no property.
+/// How a trial ended if it violated no property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum TrialOutcome {
     Drained,
     Refused,
     Recovered,
@@ -25,11 +25,12 @@ pub enum Outcome {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FailureKind {
-    /// The simulation panicked at something unsafe, or pitlane panicked.
+pub enum TrialFailureKind {
+    /// The simulated cluster panicked at an unsafe action, or pitlane panicked.
     Panic,
-    /// The story could not go on: an unknown command, a page that never says "safe".
-    StoryBroke,
+    /// The script could not continue, for example because of an unknown command or a node that never became safe to
+    /// power off.
+    ScriptFailed,
     RefusedByProxmox,
     OutOfMemory,
     LostProcessorFeature,
@@ -41,81 +42,80 @@ pub enum FailureKind {
 }
 
 #[derive(Clone, Debug)]
-pub struct Failure {
-    pub kind: FailureKind,
+pub struct TrialFailure {
+    pub kind: TrialFailureKind,
     pub text: String,
     pub script: String,
 }
 
-impl Failure {
-    /// The same but for numbers, which change when a cluster is made smaller.
-    pub fn is_like(&self, other: &Self) -> bool {
+impl TrialFailure {
+    /// Whether both failures are equal apart from numbers, which change when a cluster is minimized.
+    pub fn is_similar_to(&self, other: &Self) -> bool {
         let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
         self.kind == other.kind && without_numbers(&self.text) == without_numbers(&other.text)
     }
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for TrialFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}: {}", self.kind, self.text)
     }
 }
 
-/// A broken property, before its script is known.
-pub struct Violation(pub FailureKind, pub String);
+/// A violated property; it becomes a [`TrialFailure`] once its script is attached.
+pub struct PropertyViolation(pub TrialFailureKind, pub String);
 
-impl From<String> for Violation {
+impl From<String> for PropertyViolation {
     fn from(text: String) -> Self {
-        Self(FailureKind::StoryBroke, text)
+        Self(TrialFailureKind::ScriptFailed, text)
     }
 }
 
-pub struct Story {
-    pub teller: Teller,
+pub struct TrialStory {
+    pub teller: StoryRunner,
     script: String,
 }
 
-/// Begins a story with this setting and lets `steps` continue it.
-pub fn run(
+/// Starts a story with these setup lines and lets `steps` continue it. A panic becomes a failure.
+pub fn run_trial(
     setting: String,
-    steps: impl AsyncFnOnce(&mut Story) -> Result<Outcome, Violation>,
-) -> Result<Outcome, Failure> {
-    let teller = script::parse(&setting).and_then(|script| Teller::new(&script, Scythe::idle()));
-    let mut story =
-        Story { teller: teller.unwrap_or_else(|why| panic!("{why}\n{setting}")), script: setting };
+    steps: impl AsyncFnOnce(&mut TrialStory) -> Result<TrialOutcome, PropertyViolation>,
+) -> Result<TrialOutcome, TrialFailure> {
+    let teller = script::parse_story_script(&setting)
+        .and_then(|script| StoryRunner::new(&script, CrashInjector::never_crashing()));
+    let mut story = TrialStory { teller: teller.unwrap_or_else(|why| panic!("{why}\n{setting}")), script: setting };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    let result =
-        catch_unwind(AssertUnwindSafe(|| runtime.block_on(steps(&mut story)))).unwrap_or_else(|panic| {
-            let text = panic.downcast_ref::<String>().cloned().unwrap_or_else(|| "see above".to_owned());
-            Err(Violation(FailureKind::Panic, text))
-        });
-    result.map_err(|Violation(kind, text)| Failure {
+    let result = catch_unwind(AssertUnwindSafe(|| runtime.block_on(steps(&mut story)))).unwrap_or_else(|panic| {
+        let text = panic.downcast_ref::<String>().cloned().unwrap_or_else(|| "see above".to_owned());
+        Err(PropertyViolation(TrialFailureKind::Panic, text))
+    });
+    result.map_err(|PropertyViolation(kind, text)| TrialFailure {
         kind,
         text,
-        script: format!("{}until {}s\n", story.script, story.elapsed().as_secs() + 30),
+        script: format!("{}until {}s\n", story.script, story.elapsed_time().as_secs() + 30),
     })
 }
 
-impl Story {
-    /// Adds lines that begin with `at` or `after`.
+impl TrialStory {
+    /// Adds script lines, each of which must begin with `at` or `after`.
     pub fn add_events(&mut self, lines: &str) -> Result<(), String> {
-        self.teller.events.extend(script::parse(lines)?.events);
+        self.teller.events.extend(script::parse_story_script(lines)?.events);
         self.script += &format!("{}\n", lines.trim_end());
         Ok(())
     }
 
-    /// Runs at least one turn.
+    /// Runs the loop for `secs` seconds of simulated time, and for at least one turn.
     pub async fn run_for(&mut self, secs: u64) -> Result<(), String> {
-        let end = self.elapsed() + Duration::from_secs(secs);
-        self.teller.run(&Until::At(end)).await
+        let end = self.elapsed_time() + Duration::from_secs(secs);
+        self.teller.run_until(&StoryEnd::At(end)).await
     }
 
-    pub fn elapsed(&self) -> Duration {
-        age(self.teller.now(), self.teller.began)
+    pub fn elapsed_time(&self) -> Duration {
+        age_at(self.teller.now(), self.teller.began)
     }
 
-    /// A copy of the cluster as it is.
-    pub fn world(&self) -> World {
-        self.teller.ports.world().clone()
+    /// A copy of the simulated cluster's current state.
+    pub fn cluster_copy(&self) -> SimCluster {
+        self.teller.ports.lock_cluster().clone()
     }
 }

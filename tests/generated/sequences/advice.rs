@@ -1,4 +1,4 @@
-//! A `pitlane` command that a message advises is one that the command line reads, and that the service accepts.
+//! Every `pitlane` command that a message suggests must parse, and the service must accept it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,30 +6,33 @@ use std::time::Duration;
 use pitlane::decide::decide;
 use pitlane::model::ids::{CaseId, NodeName, RequestId};
 use pitlane::model::note::Noted;
-use pitlane::model::request::{Ask, Reply, Request};
-use pitlane::model::shown::Judged;
-use pitlane::model::state::State;
-use pitlane::model::time::{after, to_the_second};
+use pitlane::model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane::model::state::StoredState;
+use pitlane::model::time::{format_timestamp, time_after};
+use pitlane::model::views::VerdictWithPlan;
 
-use super::Property;
-use super::run::Run;
-use crate::stories::operator::{is_subcommand, parse};
+use super::SequenceProperty;
+use super::run::SequenceRun;
+use crate::stories::operator::{is_subcommand, parse_command_line};
 
-/// Returns the commands that ask for something and are accepted now.
-pub async fn check(run: &mut Run<'_>, judged: &BTreeMap<NodeName, Judged>) -> Result<Vec<String>, String> {
+/// Checks all suggested commands. Returns those that submit a request and would currently be accepted.
+pub async fn check_advice(
+    run: &mut SequenceRun<'_>,
+    judged: &BTreeMap<NodeName, VerdictWithPlan>,
+) -> Result<Vec<String>, String> {
     // Notices and refusals are about an earlier moment, so their commands are only parsed.
-    for text in earlier_messages(run).await? {
-        commands_in(run, &text);
+    for text in take_unchecked_messages(run).await? {
+        extract_commands(run, &text);
     }
     let mut accepted = Vec::new();
     for text in current_advice(run, judged) {
-        for line in commands_in(run, &text) {
-            let answer = match run.teller.request_for(parse(&line)?).await {
+        for line in extract_commands(run, &text) {
+            let answer = match run.teller.request_for(parse_command_line(&line)?).await {
                 Ok(None) => continue,
-                Ok(Some(ask)) => submit(run, ask),
+                Ok(Some(kind)) => dry_run_request(run, kind),
                 Err(why) => Err(why),
             };
-            run.findings.expect(Property::AdviceIsAccepted, answer.is_ok(), || {
+            run.findings.record_check(SequenceProperty::AdviceIsAccepted, answer.is_ok(), || {
                 format!("\"{text}\", but `{line}` gets {answer:?}")
             });
             accepted.extend(answer.is_ok().then_some(line));
@@ -38,13 +41,13 @@ pub async fn check(run: &mut Run<'_>, judged: &BTreeMap<NodeName, Judged>) -> Re
     Ok(accepted)
 }
 
-/// What `show`, `check` and `round show` advise, with NODE and CASE filled in as their reader would.
-fn current_advice(run: &Run, judged: &BTreeMap<NodeName, Judged>) -> Vec<String> {
-    let cases = &run.shown().state.cases;
+/// The remedies that `show`, `check` and `round show` print, with `NODE` and `CASE` filled in.
+fn current_advice(run: &SequenceRun, judged: &BTreeMap<NodeName, VerdictWithPlan>) -> Vec<String> {
+    let cases = &run.turn_snapshot().state.cases;
     let mut all = Vec::from_iter(run.round_view().and_then(|view| view.remedy));
     for (node, judged) in judged {
         let case = cases.iter().find(|case| &case.node == node);
-        let waits = judged.verdict.reasons().into_iter().chain(case.and_then(|case| case.wait.clone()));
+        let waits = judged.verdict.blocking_reasons().into_iter().chain(case.and_then(|case| case.wait.clone()));
         let id = case.map_or(CaseId(0), |case| case.id);
         all.extend(waits.map(|wait| wait.remedy_for(id).replace("NODE", node.as_str())));
     }
@@ -53,20 +56,21 @@ fn current_advice(run: &Run, judged: &BTreeMap<NodeName, Judged>) -> Vec<String>
     all
 }
 
-/// Those that no earlier check has read.
-async fn earlier_messages(run: &mut Run<'_>) -> Result<Vec<String>, String> {
-    let journal = run.teller.store.journal(None, 0, 10_000).await.map_err(|why| why.to_string())?;
-    let refusals = journal.into_iter().filter_map(|(_, note)| match note.what {
+/// The texts of the refusals and notices that no earlier check has seen.
+async fn take_unchecked_messages(run: &mut SequenceRun<'_>) -> Result<Vec<String>, String> {
+    let journal = run.teller.store.read_journal(None, 0, 10_000).await.map_err(|why| why.to_string())?;
+    let refusals = journal.into_iter().filter_map(|(_, entry)| match entry.what {
         Noted::Refused { why, .. } => Some(why),
         _ => None,
     });
-    let notices = run.teller.store.notices().into_iter().map(|notice| notice.body);
+    let notices = run.teller.store.recorded_notices().into_iter().map(|notice| notice.body);
     Ok(refusals.chain(notices).filter(|text| run.messages_read.insert(text.clone())).collect())
 }
 
-/// A command ends with its clause, and prose may follow it there: the longest beginning that parses counts.
-fn commands_in(run: &mut Run, text: &str) -> Vec<String> {
-    let time = to_the_second(after(run.teller.now(), Duration::from_secs(7 * 24 * 3600))).to_string();
+/// Extracts the `pitlane` commands from a message. Prose may follow a command within its clause, so the longest prefix
+/// that parses is taken.
+fn extract_commands(run: &mut SequenceRun, text: &str) -> Vec<String> {
+    let time = format_timestamp(time_after(run.teller.now(), Duration::from_secs(7 * 24 * 3600))).to_string();
     let mut all = Vec::new();
     for rest in text.split("pitlane ").skip(1) {
         let clause = rest.split([';', ',', ':', '.', '`', '\n']).next().unwrap_or_default();
@@ -76,21 +80,22 @@ fn commands_in(run: &mut Run, text: &str) -> Vec<String> {
             continue;
         }
         let mut lines = (1..=words.len()).rev().map(|end| format!("pitlane {}", words[..end].join(" ")));
-        let line = lines.find(|line| parse(line).is_ok());
-        run.findings.expect(Property::AdviceParses, line.is_some(), || format!("`pitlane {clause}`"));
+        let line = lines.find(|line| parse_command_line(line).is_ok());
+        run.findings.record_check(SequenceProperty::AdviceParses, line.is_some(), || format!("`pitlane {clause}`"));
         all.extend(line);
     }
     all
 }
 
-/// Decides the last turn again with this request, and stores nothing: every advice is tried on the same state.
-fn submit(run: &Run, ask: Ask) -> Result<(), String> {
-    let (shown, id) = (run.shown(), RequestId::from("advised"));
-    let request = Request { id: id.clone(), by: "colleague".into(), at: run.teller.now(), ask };
-    let state = State { requests: vec![request], ..State::clone(&shown.state) };
-    match decide(&state, &shown.observed, &run.teller.rules).replies.remove(&id) {
-        Some(Reply::Accepted { .. }) => Ok(()),
-        Some(Reply::Refused { why }) => Err(why),
+/// Decides the last turn again with this request added. Nothing is stored, so every suggested command is tried on the
+/// same state.
+fn dry_run_request(run: &SequenceRun, kind: RequestKind) -> Result<(), String> {
+    let (snapshot, id) = (run.turn_snapshot(), RequestId::from("advised"));
+    let request = OperatorRequest { id: id.clone(), by: "colleague".into(), at: run.teller.now(), ask: kind };
+    let state = StoredState { requests: vec![request], ..StoredState::clone(&snapshot.state) };
+    match decide(&state, &snapshot.observed, &run.teller.rules).replies.remove(&id) {
+        Some(RequestReply::Accepted { .. }) => Ok(()),
+        Some(RequestReply::Refused { why }) => Err(why),
         None => Err("no reply".to_owned()),
     }
 }

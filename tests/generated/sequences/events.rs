@@ -1,32 +1,32 @@
-//! The cluster of a seed, and what happens to it next.
+//! Generates a seed's cluster and its random events.
 
 use pitlane::model::case::Phase;
 use pitlane::model::ids::NodeName;
-use pitlane::sim::world::Chance;
+use pitlane::sim::world::SeededRng;
 
 use super::agreement;
-use super::run::Run;
+use super::run::SequenceRun;
 
-/// The first lines of the script.
-pub fn cluster(seed: u64, chance: &mut Chance) -> String {
+/// The script lines that set up the seed's cluster.
+pub fn cluster_setup_lines(seed: u64, rng: &mut SeededRng) -> String {
     let nodes = [3, 2, 5, 3][(seed % 4) as usize];
     let mut lines = vec![format!("nodes {nodes}")];
     let always = ["channels oncall ops", "soak 1m", "rounds", "alertmanagers 1", "recovery"];
     lines.extend(always.map(str::to_owned));
     let optional = [
-        ("qdevice 1", nodes == 2 && chance.percent(85)),
-        ("ceph 1", nodes > 2 && chance.percent(40)),
-        ("mode approve", chance.percent(60)),
-        ("budget nodes 2", nodes == 5 && chance.percent(40)),
-        ("budget drains 9", chance.percent(70)),
-        ("ct 250 on pve2", chance.percent(40)),
-        ("customer acme owns 250", chance.percent(50)),
+        ("qdevice 1", nodes == 2 && rng.roll_percent(85)),
+        ("ceph 1", nodes > 2 && rng.roll_percent(40)),
+        ("mode approve", rng.roll_percent(60)),
+        ("budget nodes 2", nodes == 5 && rng.roll_percent(40)),
+        ("budget drains 9", rng.roll_percent(70)),
+        ("ct 250 on pve2", rng.roll_percent(40)),
+        ("customer acme owns 250", rng.roll_percent(50)),
     ];
     let has_container = optional[5].1;
     let chosen = optional.iter().filter(|(line, on)| *on && (has_container || !line.starts_with("customer")));
     lines.extend(chosen.map(|(line, _)| (*line).to_owned()));
     for node in 1..=nodes {
-        let ha = if nodes > 2 && chance.percent(30) { " ha" } else { "" };
+        let ha = if nodes > 2 && rng.roll_percent(30) { " ha" } else { "" };
         lines.push(format!("vm {node}01 on pve{node} gib 2{ha}"));
     }
     let updates = ["offers kernel 7.0.14-2-pve", "works for 20", "boots in 30"];
@@ -34,28 +34,28 @@ pub fn cluster(seed: u64, chance: &mut Chance) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Lets one event happen. `advised`: commands that pitlane's messages name now.
-pub async fn next(run: &mut Run<'_>, advised: &[String]) -> Result<(), String> {
+/// Plays one random event. `advised` holds the commands that pitlane's messages currently suggest.
+pub async fn play_random_event(run: &mut SequenceRun<'_>, advised: &[String]) -> Result<(), String> {
     loop {
-        let nodes: Vec<NodeName> = run.teller.ports.world().nodes.keys().cloned().collect();
-        let node = run.pick(&nodes).ok_or("a cluster without nodes")?;
-        let yes = run.chance.percent(60);
-        let lines = match run.chance.below(100) {
-            0..18 => alarm(run, &node),
-            18..32 => return agreement::drain(run, &node, yes).await,
+        let nodes: Vec<NodeName> = run.teller.ports.lock_cluster().nodes.keys().cloned().collect();
+        let node = run.pick_one(&nodes).ok_or("a cluster without nodes")?;
+        let yes = run.rng.roll_percent(60);
+        let lines = match run.rng.next_below(100) {
+            0..18 => alarm_lines(run, &node),
+            18..32 => return agreement::drain_and_compare_verdict(run, &node, yes).await,
             32..46 => {
-                let ahead = run.pick(&["7d", "7d", "30d", "6m"]).unwrap_or_default();
+                let ahead = run.pick_one(&["7d", "7d", "30d", "6m"]).unwrap_or_default();
                 vec![format!("ask plan {node} in {ahead} for 1h{}", if yes { " yes" } else { "" })]
             }
-            46..62 => round(run, &node),
-            62..71 => death_or_boot(run, &node),
-            71..76 if run.shown().state.paused.is_none() => vec!["ask pause drill".to_owned()],
-            71..80 => Vec::from_iter(run.shown().state.paused.as_ref().map(|_| "ask resume".to_owned())),
-            80..85 => abort(run, &node),
-            _ => follow_advice(run, advised),
+            46..62 => round_lines(run, &node),
+            62..71 => death_or_boot_lines(run, &node),
+            71..76 if run.turn_snapshot().state.paused.is_none() => vec!["ask pause drill".to_owned()],
+            71..80 => Vec::from_iter(run.turn_snapshot().state.paused.as_ref().map(|_| "ask resume".to_owned())),
+            80..85 => abort_lines(run, &node),
+            _ => advice_lines(run, advised),
         };
         for line in &lines {
-            run.happen(line).await?;
+            run.play_line(line).await?;
         }
         if !lines.is_empty() {
             return Ok(());
@@ -63,47 +63,48 @@ pub async fn next(run: &mut Run<'_>, advised: &[String]) -> Result<(), String> {
     }
 }
 
-/// A fan that flaps is confirmed at once; one that fails steadily after ten minutes.
-fn alarm(run: &mut Run, node: &NodeName) -> Vec<String> {
+/// Script lines that raise or clear a fan alarm. A flapping fan is confirmed at once, a steadily failed one after ten
+/// minutes.
+fn alarm_lines(run: &mut SequenceRun, node: &NodeName) -> Vec<String> {
     let (fires, clears) = (format!("alarm {node} FAN3"), format!("clears {node} FAN3"));
     if run.teller.firing.keys().any(|fault| &fault.node == node) {
         return vec![clears];
     }
     let flaps = format!("flaps {node} FAN3 times 3 every 2");
-    match run.chance.below(6) {
+    match run.rng.next_below(6) {
         0 => vec![fires],
         1 | 2 => vec![fires, clears],
-        // Delivered, and not listed by Alertmanager.
+        // The alerts arrive by webhook, but Alertmanager does not list them.
         3 => vec![flaps],
         _ => vec![flaps, fires],
     }
 }
 
-fn round(run: &mut Run, first: &NodeName) -> Vec<String> {
-    if run.shown().state.round.is_some() {
+fn round_lines(run: &mut SequenceRun, first: &NodeName) -> Vec<String> {
+    if run.turn_snapshot().state.round.is_some() {
         return Vec::new();
     }
-    let how = run.pick(&["begin", "begin", "begin", "start"]).unwrap_or_default();
-    let soak = run.pick(&["0s", "0s", "1d"]).unwrap_or_default();
+    let how = run.pick_one(&["begin", "begin", "begin", "start"]).unwrap_or_default();
+    let soak = run.pick_one(&["0s", "0s", "1d"]).unwrap_or_default();
     vec![format!("round {how} \"order: [{first}]\" \"first: {{soak: {soak}}}\"")]
 }
 
-/// One node is dead at a time.
-fn death_or_boot(run: &Run, node: &NodeName) -> Vec<String> {
-    let world = run.teller.ports.world();
-    match world.nodes.iter().find(|(_, machine)| !machine.powered()) {
+/// Boots the dead node if there is one, and otherwise kills `node`.
+fn death_or_boot_lines(run: &SequenceRun, node: &NodeName) -> Vec<String> {
+    let world = run.teller.ports.lock_cluster();
+    match world.nodes.iter().find(|(_, machine)| !machine.is_powered()) {
         Some((dead, _)) => vec![format!("boots {dead}")],
         None => vec![format!("dies {node}")],
     }
 }
 
-fn abort(run: &Run, node: &NodeName) -> Vec<String> {
-    let shown = run.shown();
-    let case = shown.state.cases.iter().find(|case| &case.node == node);
+fn abort_lines(run: &SequenceRun, node: &NodeName) -> Vec<String> {
+    let snapshot = run.turn_snapshot();
+    let case = snapshot.state.cases.iter().find(|case| &case.node == node);
     let case = case.filter(|case| !matches!(case.phase, Phase::GivingBack { .. }));
     Vec::from_iter(case.map(|case| format!("ask case {} abort later", case.id)))
 }
 
-fn follow_advice(run: &mut Run, advised: &[String]) -> Vec<String> {
-    Vec::from_iter(run.pick(advised).map(|line| format!("types \"{line}\"")))
+fn advice_lines(run: &mut SequenceRun, advised: &[String]) -> Vec<String> {
+    Vec::from_iter(run.pick_one(advised).map(|line| format!("types \"{line}\"")))
 }

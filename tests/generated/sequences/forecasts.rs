@@ -1,51 +1,51 @@
-//! No forecast ends before a known blocker does, and none is given where the end depends on a person.
+//! A forecast must not end before a known blocker does, and there must be none if the end depends on a person.
 
 use pitlane::model::case::Case;
 use pitlane::model::round::Round;
 use pitlane::model::time::Time;
 use pitlane::model::wait::Wait;
 
-use super::Property;
-use super::run::Run;
+use super::SequenceProperty;
+use super::run::SequenceRun;
 
-pub fn check(run: &mut Run) {
-    let shown = run.shown();
-    for case in &shown.state.cases {
-        let home = shown.show.time_boxes.get(&case.id).and_then(|time_box| time_box.home);
+pub fn check_forecasts(run: &mut SequenceRun) {
+    let snapshot = run.turn_snapshot();
+    for case in &snapshot.state.cases {
+        let home = snapshot.display.time_boxes.get(&case.id).and_then(|time_box| time_box.home);
         if let (Some(home), Some(Wait::Soaking { until })) = (home, &case.wait) {
-            run.findings.expect(Property::ForecastFollowsBlockers, home >= *until, || {
+            run.findings.record_check(SequenceProperty::ForecastFollowsBlockers, home >= *until, || {
                 format!("case {} is home at {home}, and soaks until {until}", case.id)
             });
         }
     }
-    let (Some(round), Some(view)) = (&shown.state.round, run.round_view()) else { return };
-    for (until, what) in blockers(round, &shown.state.cases) {
-        run.findings.expect(
-            Property::ForecastFollowsBlockers,
+    let (Some(round), Some(view)) = (&snapshot.state.round, run.round_view()) else { return };
+    for (until, what) in timed_blockers(round, &snapshot.state.cases) {
+        run.findings.record_check(
+            SequenceProperty::ForecastFollowsBlockers,
             view.over_by.is_none_or(|end| end >= until),
             || format!("\"{}\", but {what} until {until}", view.line),
         );
     }
-    if let Some(why) = open_end(round, &shown.state.cases) {
-        run.findings.expect(Property::NoForecastBehindAPerson, view.over_by.is_none(), || {
+    if let Some(why) = why_end_is_unknown(round, &snapshot.state.cases) {
+        run.findings.record_check(SequenceProperty::NoForecastBehindAPerson, view.over_by.is_none(), || {
             format!("\"{}\", but {why}", view.line)
         });
     }
 }
 
 /// What the round has to wait for, and until when.
-fn blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
+fn timed_blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
     let mut all = Vec::new();
     if let Some(Wait::FirstSoak { until }) = round.wait {
         all.push((until, "the first nodes are watched".to_owned()));
     }
     let has_work = |case: &&Case| {
         round
-            .waiting()
+            .remaining_nodes()
             .any(|entry| entry.node == case.node && entry.plan.as_ref().is_some_and(|plan| !plan.idle))
     };
     for case in cases.iter().filter(has_work) {
-        if let Some(date) = case.schedule.awaited() {
+        if let Some(date) = case.schedule.pending_date() {
             all.push((date.begins, format!("case {} of {} waits for its date", case.id, case.node)));
         }
         if let Some(Wait::Soaking { until }) = case.wait {
@@ -55,8 +55,8 @@ fn blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
     all
 }
 
-/// Why nobody can know when an approved round ends.
-fn open_end(round: &Round, cases: &[Case]) -> Option<String> {
+/// The reason, if any, why the end of an approved round cannot be forecast.
+fn why_end_is_unknown(round: &Round, cases: &[Case]) -> Option<String> {
     round.approved.as_ref()?;
     let own = cases.iter().find(|case| case.work.is_some());
     let waits = round.wait.iter().chain(own.and_then(|case| case.wait.as_ref()));

@@ -1,8 +1,9 @@
-//! Features that meet: random sequences of alarms, manual drains, planned work, rolling updates, node deaths and pauses.
+//! Tests how features interact, with random sequences of alarms, manual drains, planned work, rolling updates, node
+//! deaths and pauses.
 //!
-//! After every event the properties in `agreement`, `forecasts` and `advice` are checked, and at the end those in `endless`.
-//! `PITLANE_SEQUENCES=2000` runs more seeds, `PITLANE_SEQUENCE=17` only that one. A failure prints its seed, and the sequence as a
-//! story script.
+//! The properties in `agreement`, `forecasts` and `advice` are checked after every event, and those in `endless` at the
+//! end. `PITLANE_SEQUENCES=2000` sets the number of seeds, and `PITLANE_SEQUENCE=17` runs a single one. A failure
+//! prints its seed and the sequence as a story script.
 
 mod advice;
 mod agreement;
@@ -14,13 +15,13 @@ mod run;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
-use crate::stories::beside;
+use crate::stories::check_in_parallel;
 
-const SEEDS: u64 = 16;
+const DEFAULT_SEED_COUNT: u64 = 16;
 
-/// What a property can be checked on. The quick run must meet each of them, or the property would hold for lack of cases.
+/// The properties that are checked. The default run must exercise each of them, so that none holds vacuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Property {
+enum SequenceProperty {
     LoopAgreesWithCheck,
     PlanCanBeApproved,
     PagesAgreeWithCheck,
@@ -36,7 +37,7 @@ enum Property {
     AdviceIsAccepted,
 }
 
-impl Property {
+impl SequenceProperty {
     const ALL: [Self; 13] = [
         Self::LoopAgreesWithCheck,
         Self::PlanCanBeApproved,
@@ -54,15 +55,15 @@ impl Property {
     ];
 }
 
-/// What one sequence showed.
+/// How often each property was checked in one sequence, and the violations found.
 #[derive(Default)]
-struct Findings {
-    checked: BTreeMap<Property, u64>,
+struct SequenceFindings {
+    checked: BTreeMap<SequenceProperty, u64>,
     violations: Vec<String>,
 }
 
-impl Findings {
-    fn expect(&mut self, property: Property, holds: bool, otherwise: impl FnOnce() -> String) {
+impl SequenceFindings {
+    fn record_check(&mut self, property: SequenceProperty, holds: bool, otherwise: impl FnOnce() -> String) {
         *self.checked.entry(property).or_default() += 1;
         if !holds {
             self.violations.push(format!("{property:?}: {}", otherwise()));
@@ -70,41 +71,34 @@ impl Findings {
     }
 }
 
-fn number_in(variable: &str) -> Option<u64> {
+fn number_from_env(variable: &str) -> Option<u64> {
     let text = std::env::var(variable).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{variable}={text}: write a number")))
 }
 
 #[test]
-fn features_that_meet_give_true_answers() {
-    let seeds: Vec<u64> = match number_in("PITLANE_SEQUENCE") {
+fn interacting_features_give_consistent_answers() {
+    let seeds: Vec<u64> = match number_from_env("PITLANE_SEQUENCE") {
         Some(seed) => vec![seed],
-        None => (0..number_in("PITLANE_SEQUENCES").unwrap_or(SEEDS)).collect(),
+        None => (0..number_from_env("PITLANE_SEQUENCES").unwrap_or(DEFAULT_SEED_COUNT)).collect(),
     };
-    let checked = Mutex::new(BTreeMap::<Property, u64>::new());
-    let failures = beside(&seeds, |seed| {
-        let (findings, script) = run::sequence(*seed);
+    let checked = Mutex::new(BTreeMap::<SequenceProperty, u64>::new());
+    let failures = check_in_parallel(&seeds, |seed| {
+        let (findings, script) = run::run_sequence(*seed);
         let mut checked = checked.lock().expect("no thread panics while it counts");
         for (property, times) in findings.checked {
             *checked.entry(property).or_default() += times;
         }
         let mut seen = BTreeSet::new();
-        let distinct: Vec<String> =
-            findings.violations.into_iter().filter(|text| seen.insert(text.clone())).collect();
+        let distinct: Vec<String> = findings.violations.into_iter().filter(|text| seen.insert(text.clone())).collect();
         let lines: String = distinct.iter().map(|text| format!("seed {seed}: {text}\n")).collect();
         (!lines.is_empty()).then(|| format!("{lines}{script}"))
     });
     let checked = checked.into_inner().expect("no thread panics while it counts");
     println!("{} sequences; checks of each property: {checked:#?}", seeds.len());
-    assert!(
-        failures.is_empty(),
-        "{} of {} sequences fail:\n\n{}",
-        failures.len(),
-        seeds.len(),
-        failures.join("\n")
-    );
-    if seeds.len() as u64 >= SEEDS {
-        let idle: Vec<_> = Property::ALL.iter().filter(|property| !checked.contains_key(property)).collect();
+    assert!(failures.is_empty(), "{} of {} sequences fail:\n\n{}", failures.len(), seeds.len(), failures.join("\n"));
+    if seeds.len() as u64 >= DEFAULT_SEED_COUNT {
+        let idle: Vec<_> = SequenceProperty::ALL.iter().filter(|property| !checked.contains_key(property)).collect();
         assert!(idle.is_empty(), "no sequence exercised {idle:?}");
     }
 }

@@ -1,7 +1,7 @@
-//! IPMI over the network, through FreeIPMI's own programs: they know the workarounds that each vendor needs.
+//! IPMI over the network, through FreeIPMI's programs, which know the workarounds that each vendor needs.
 //!
-//! The account goes into a file of ours that nobody else may read, never on a command line. A locate LED is lit only on
-//! controllers that say whether it is lit: what cannot be read back cannot be owed.
+//! The credentials go into a file that only we can read, never on a command line. A locator LED is lit only if the BMC
+//! reports its state, because a debt must be observable.
 
 mod parse;
 
@@ -13,65 +13,65 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{BmcView, Inventory, LocateTarget};
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_model::step::Switch;
+use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
+use pitlane_model::step::OnOff;
 
 use super::error::BmcError;
-use super::exclusive::{self, Exclusive};
-use super::{LIST_MAX, VIEW_MAX};
-use crate::child::{self, Output, Run, last_words};
+use super::exclusive::{self, BmcLock};
+use super::{INVENTORY_TIMEOUT, STATUS_TIMEOUT};
+use crate::child::{self, ChildInvocation, ChildOutput, last_error_line};
 
-/// Two programs for a lamp; a step of the loop takes 75 s at most.
-const LOCATE_MAX: Duration = Duration::from_secs(35);
-/// A large machine has some 300 sensors of 100 bytes.
+/// The deadline for switching an LED. That runs two programs, and a step of the loop may take 75 s at most.
+const LOCATE_TIMEOUT: Duration = Duration::from_secs(35);
+/// The size limit for a program's output. A large machine has about 300 sensors of 100 bytes each.
 const OUTPUT_MAX: usize = 1 << 20;
 
-/// How a controller is reached.
+/// How a BMC is reached over IPMI.
 #[derive(Clone, Debug)]
 pub struct IpmiConfig {
-    /// `10.0.0.21`, or with a port.
+    /// An address such as `10.0.0.21`, optionally with a port.
     pub address: String,
     pub user: String,
     pub password: String,
-    /// How a session is protected; FreeIPMI's own choice (3) if not given. New controllers take 17 alone.
+    /// The session's cipher suite; FreeIPMI uses 3 if it is not given. New BMCs accept only 17.
     pub cipher_suite: Option<u8>,
     /// FreeIPMI's workaround flags, such as `opensesspriv`.
     pub workarounds: Vec<String>,
-    /// Where FreeIPMI's programs are; found in the usual places if not given.
+    /// The directory of FreeIPMI's programs; if not given, they are searched in the usual places.
     pub programs: Option<PathBuf>,
 }
 
-pub(super) struct Ipmi {
+pub(super) struct IpmiClient {
     config: IpmiConfig,
-    account: PathBuf,
-    cache: PathBuf,
-    exclusive: Arc<Exclusive>,
+    account_file: PathBuf,
+    cache_dir: PathBuf,
+    bmc_lock: Arc<BmcLock>,
 }
 
-/// Instances made by this process.
-static MADE: AtomicU64 = AtomicU64::new(0);
+/// Counts the clients that this process has created, to give each its own account file.
+static CLIENTS_CREATED: AtomicU64 = AtomicU64::new(0);
 
-impl Drop for Ipmi {
+impl Drop for IpmiClient {
     fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.account);
+        let _ = std::fs::remove_file(&self.account_file);
     }
 }
 
-/// A program, and what is asked of it.
-type Words = (&'static str, &'static [&'static str]);
+/// A FreeIPMI program and its arguments.
+type IpmiCommand = (&'static str, &'static [&'static str]);
 
-/// What the account must be allowed to. A controller opens no session above an account's level.
+/// The privilege level that a command needs. A BMC opens no session above the account's level.
 #[derive(Clone, Copy)]
-enum Level {
+enum IpmiPrivilege {
     User,
     Operator,
 }
 
-impl Level {
-    fn of(words: Words) -> Self {
-        if matches!(words, LIGHT | DARK) { Self::Operator } else { Self::User }
+impl IpmiPrivilege {
+    fn required_for(command: IpmiCommand) -> Self {
+        if matches!(command, LED_ON | LED_OFF) { Self::Operator } else { Self::User }
     }
 
     fn name(self) -> &'static str {
@@ -82,143 +82,144 @@ impl Level {
     }
 }
 
-const STATUS: Words = ("ipmi-chassis", &["--get-chassis-status"]);
-const SENSORS: Words = (
+const STATUS: IpmiCommand = ("ipmi-chassis", &["--get-chassis-status"]);
+const SENSORS: IpmiCommand = (
     "ipmi-sensors",
     &["--comma-separated-output", "--no-header-output", "--output-sensor-state", "--sdr-cache-recreate"],
 );
-const SERIALS: Words = ("ipmi-fru", &["--sdr-cache-recreate"]);
-const LIGHT: Words = ("ipmi-chassis", &["--chassis-identify=FORCE"]);
-const DARK: Words = ("ipmi-chassis", &["--chassis-identify=TURN-OFF"]);
+const SERIALS: IpmiCommand = ("ipmi-fru", &["--sdr-cache-recreate"]);
+const LED_ON: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=FORCE"]);
+const LED_OFF: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=TURN-OFF"]);
 
-/// What pitlane can say to a controller that speaks IPMI.
-pub fn statement() -> Vec<Call> {
-    let describe = |words: Words, effect| {
-        let only = if effect == Effect::Read { "" } else { "; only with respond.locate" };
-        let needs = format!("privilege level {}{only}", Level::of(words).name());
-        Call::new(System::Bmc, "run", format!("{} {}", words.0, words.1.join(" ")), effect, needs)
+/// Returns every command that pitlane can send to a BMC over IPMI.
+pub fn list_calls() -> Vec<ExternalCall> {
+    let describe = |command: IpmiCommand, effect| {
+        let only = if effect == CallEffect::Read { "" } else { "; only with respond.locate" };
+        let needs = format!("privilege level {}{only}", IpmiPrivilege::required_for(command).name());
+        ExternalCall::new(ExternalSystem::Bmc, "run", format!("{} {}", command.0, command.1.join(" ")), effect, needs)
     };
-    let mut all = [STATUS, SENSORS, SERIALS].map(|words| describe(words, Effect::Read)).to_vec();
-    all.extend([LIGHT, DARK].map(|words| describe(words, Effect::Change)));
+    let mut all = [STATUS, SENSORS, SERIALS].map(|command| describe(command, CallEffect::Read)).to_vec();
+    all.extend([LED_ON, LED_OFF].map(|command| describe(command, CallEffect::Change)));
     all
 }
 
-impl Ipmi {
-    /// Writes the account's file below `private`.
+impl IpmiClient {
+    /// Writes the credentials file into the directory `private`.
     pub fn new(node: &NodeName, config: IpmiConfig, private: &Path) -> Result<Self, BmcError> {
-        let cache = private.join("sdr");
-        // Of this instance alone: one that is made for a configuration that is then refused must not change the account
-        // that the running one logs in with. The next process begins with the same names, so none is left for ever.
-        let account = private.join(format!("{node}.{}.account", MADE.fetch_add(1, Ordering::Relaxed)));
+        let cache_dir = private.join("sdr");
+        // Each client has its own file, so that one created for a configuration that is then rejected cannot change the
+        // running client's credentials. The next process reuses the same names, so files do not pile up.
+        let account_file = private.join(format!("{node}.{}.account", CLIENTS_CREATED.fetch_add(1, Ordering::Relaxed)));
         let failed = |path: &Path| {
             let path = path.to_owned();
             |source| BmcError::File { path, source }
         };
-        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&cache).map_err(failed(&cache))?;
-        write_account(&account, &account_lines(&config)?).map_err(failed(&account))?;
-        let exclusive = exclusive::of(&config.address);
-        Ok(Self { config, account, cache, exclusive })
+        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&cache_dir).map_err(failed(&cache_dir))?;
+        write_account_file(&account_file, &format_account_file(&config)?).map_err(failed(&account_file))?;
+        let bmc_lock = exclusive::lock_for_address(&config.address);
+        Ok(Self { config, account_file, cache_dir, bmc_lock })
     }
 
     /// # Errors
     /// See [`BmcError`].
-    pub async fn look(&self) -> Result<BmcView, BmcError> {
-        let status = self.run(STATUS, VIEW_MAX).await?;
-        parse::chassis(&status)
+    pub async fn read_status(&self) -> Result<BmcView, BmcError> {
+        let status = self.run_checked(STATUS, STATUS_TIMEOUT).await?;
+        parse::parse_chassis_status(&status)
     }
 
-    /// Sensors first: they say which places are filled. Then what carries a serial.
+    /// Reads the sensors, which show the occupied slots, and then the serial numbers.
     ///
     /// # Errors
-    /// See [`BmcError`]; half a list is none.
-    pub async fn inventory(&self) -> Result<Inventory, BmcError> {
+    /// See [`BmcError`]; a partial list is an error too.
+    pub async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
         let both = async {
-            // The first time it fetches all sensor records, which takes a slow controller minutes.
-            let sensors = good(SENSORS.0, self.run_cached(SENSORS).await?)?;
-            let serials = self.serials().await?;
-            let mut parts = parse::sensors(&sensors)?;
-            parts.extend(parse::serials(&serials));
-            Ok(Inventory { parts, ..Inventory::default() })
+            // The first run fetches all sensor records, which takes minutes on a slow BMC.
+            let sensors = stdout_if_successful(SENSORS.0, self.run_with_sdr_cache(SENSORS).await?)?;
+            let serials = self.read_serials().await?;
+            let mut parts = parse::parse_sensors(&sensors)?;
+            parts.extend(parse::parse_serials(&serials));
+            Ok(PartInventory { parts, ..PartInventory::default() })
         };
-        tokio::time::timeout(LIST_MAX, both).await.map_err(|_| BmcError::TooSlow(LIST_MAX))?
+        tokio::time::timeout(INVENTORY_TIMEOUT, both).await.map_err(|_| BmcError::TooSlow(INVENTORY_TIMEOUT))?
     }
 
-    /// What carries a serial. A supply that was pulled takes its own record along, and a worn one cannot be read: the
-    /// program says so, ends unhappily, and has told all others. That is no reason to hold the whole controller to be
-    /// silent; the device that cannot be read has no serial then, which is for the comparison of parts to miss.
-    async fn serials(&self) -> Result<String, BmcError> {
+    /// Runs `ipmi-fru`, and tolerates single unreadable devices. If a power supply is pulled or worn, the program exits
+    /// with an error but still lists all other devices. The unreadable one then has no serial, which the comparison of
+    /// parts notices.
+    async fn read_serials(&self) -> Result<String, BmcError> {
         const PROGRAM: &str = SERIALS.0;
-        let output = self.run_cached(SERIALS).await?;
-        let complete = output.stdout.contains(parse::DEVICE);
+        let output = self.run_with_sdr_cache(SERIALS).await?;
+        let complete = output.stdout.contains(parse::DEVICE_HEADING);
         match output.rc {
             0 => Ok(output.stdout),
             _ if complete => {
-                let why = words(&output.stderr, PROGRAM);
+                let why = error_message(&output.stderr, PROGRAM);
                 tracing::info!("{PROGRAM}: some of the machine's parts do not tell their serials: {why}");
                 Ok(output.stdout)
             }
-            _ => Err(BmcError::ProgramFailed { program: PROGRAM, words: words(&output.stderr, PROGRAM) }),
+            _ => Err(BmcError::ProgramFailed { program: PROGRAM, words: error_message(&output.stderr, PROGRAM) }),
         }
     }
 
     /// # Errors
-    /// See [`BmcError`]; after a deadline it may have happened.
-    pub async fn locate(&self, target: &LocateTarget, to: Switch) -> Result<(), BmcError> {
-        if *target != LocateTarget::Chassis || !self.look().await?.lit.contains_key(target) {
-            return Err(BmcError::NoLamp(target.to_string()));
+    /// See [`BmcError`]; after a timeout the LED may have been switched anyway.
+    pub async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
+        if *target != LocateTarget::Chassis || !self.read_status().await?.lit.contains_key(target) {
+            return Err(BmcError::NoLocatorLed(target.to_string()));
         }
         let how = match to {
-            Switch::On => LIGHT,
-            Switch::Off => DARK,
+            OnOff::On => LED_ON,
+            OnOff::Off => LED_OFF,
         };
-        self.run(how, LOCATE_MAX).await.map(drop)
+        self.run_checked(how, LOCATE_TIMEOUT).await.map(drop)
     }
 
-    async fn run_cached(&self, words: Words) -> Result<Output, BmcError> {
-        let directory = format!("--sdr-cache-directory={}", self.cache.display());
-        self.output_of(words, &["--quiet-cache", directory.as_str()], LIST_MAX).await
+    async fn run_with_sdr_cache(&self, command: IpmiCommand) -> Result<ChildOutput, BmcError> {
+        let directory = format!("--sdr-cache-directory={}", self.cache_dir.display());
+        self.run_command(command, &["--quiet-cache", directory.as_str()], INVENTORY_TIMEOUT).await
     }
 
-    async fn run(&self, words: Words, limit: Duration) -> Result<String, BmcError> {
-        good(words.0, self.output_of(words, &[], limit).await?)
+    async fn run_checked(&self, command: IpmiCommand, limit: Duration) -> Result<String, BmcError> {
+        stdout_if_successful(command.0, self.run_command(command, &[], limit).await?)
     }
 
-    async fn output_of(&self, words: Words, more: &[&str], limit: Duration) -> Result<Output, BmcError> {
-        let (program, asked) = words;
+    async fn run_command(&self, command: IpmiCommand, more: &[&str], limit: Duration) -> Result<ChildOutput, BmcError> {
+        let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));
         let mut all: Vec<OsString> = vec![
-            format!("--config-file={}", self.account.display()).into(),
+            format!("--config-file={}", self.account_file.display()).into(),
             "--driver-type=LAN_2_0".into(),
             format!("--hostname={}", self.config.address).into(),
-            format!("--privilege-level={}", Level::of(words).name()).into(),
+            format!("--privilege-level={}", IpmiPrivilege::required_for(command).name()).into(),
         ];
         all.extend(self.config.cipher_suite.map(|id| format!("--cipher-suite-id={id}").into()));
         if !self.config.workarounds.is_empty() {
             all.push(format!("--workaround-flags={}", self.config.workarounds.join(",")).into());
         }
         all.extend(more.iter().chain(asked).map(Into::into));
-        let run = Run { program: &path, args: all, input: "", limit, output_max: OUTPUT_MAX };
-        let _alone = self.exclusive.lock().await;
-        child::run(run).await.map_err(|source| BmcError::Program { program, source })
+        let run = ChildInvocation { program: &path, args: all, input: "", limit, output_max: OUTPUT_MAX };
+        let _alone = self.bmc_lock.lock().await;
+        child::run_child(run).await.map_err(|source| BmcError::Program { program, source })
     }
 }
 
-fn good(program: &'static str, output: Output) -> Result<String, BmcError> {
+fn stdout_if_successful(program: &'static str, output: ChildOutput) -> Result<String, BmcError> {
     match output.rc {
         0 => Ok(output.stdout),
-        _ => Err(BmcError::ProgramFailed { program, words: words(&output.stderr, program) }),
+        _ => Err(BmcError::ProgramFailed { program, words: error_message(&output.stderr, program) }),
     }
 }
 
-/// `ipmi-sensors: connection timeout` without the program's own name, which is told already.
-fn words(stderr: &str, program: &str) -> String {
-    let last = last_words(stderr);
+/// Returns the last error line, such as `ipmi-sensors: connection timeout`, without the program name, which our message
+/// already has.
+fn error_message(stderr: &str, program: &str) -> String {
+    let last = last_error_line(stderr);
     last.strip_prefix(program).and_then(|rest| rest.strip_prefix(": ")).map_or(last.clone(), str::to_owned)
 }
 
-/// FreeIPMI's file knows quotes, and a backslash before a quote, a hash or itself. Always quoted: a backslash at the end of a
-/// line would join the next one to it.
-fn account_lines(config: &IpmiConfig) -> Result<String, BmcError> {
+/// Formats the credentials for FreeIPMI's configuration file, in which a backslash escapes a quote, a hash or itself.
+/// Values are always quoted, because a backslash at the end of a line would join the next line to it.
+fn format_account_file(config: &IpmiConfig) -> Result<String, BmcError> {
     let quoted = |text: &str| {
         let escape = |c| if matches!(c, '"' | '#' | '\\') { vec!['\\', c] } else { vec![c] };
         format!("\"{}\"", text.chars().flat_map(escape).collect::<String>())
@@ -231,8 +232,8 @@ fn account_lines(config: &IpmiConfig) -> Result<String, BmcError> {
     Ok(format!("username {}\npassword {}\n", quoted(&config.user), quoted(&config.password)))
 }
 
-/// Readable by us alone from its first byte on; complete or not there.
-fn write_account(path: &Path, lines: &str) -> std::io::Result<()> {
+/// Writes the file atomically, readable only by us from the start.
+fn write_account_file(path: &Path, lines: &str) -> std::io::Result<()> {
     let new = path.with_extension("account.new");
     match std::fs::remove_file(&new) {
         Err(e) if e.kind() != std::io::ErrorKind::NotFound => return Err(e),
@@ -252,7 +253,7 @@ mod tests {
 
     use super::*;
 
-    fn config(password: &str) -> IpmiConfig {
+    fn config_with_password(password: &str) -> IpmiConfig {
         IpmiConfig {
             address: "127.0.0.1".into(),
             user: "pitlane".into(),
@@ -264,16 +265,21 @@ mod tests {
     }
 
     #[test]
-    fn the_account_is_ours_alone_and_what_ipmi_cannot_take_is_refused() {
+    fn the_account_file_is_private_and_invalid_passwords_are_refused() {
         let dir = tempfile::tempdir().expect("a directory");
         for password in ["two\nlines", ""] {
-            assert!(Ipmi::new(&"pve1".into(), config(password), dir.path()).is_err(), "{password:?}");
+            assert!(
+                IpmiClient::new(&"pve1".into(), config_with_password(password), dir.path()).is_err(),
+                "{password:?}"
+            );
         }
         let private = dir.path().join("bmc");
-        // A second one, of a configuration that may yet be refused, leaves the first one's account alone and takes its own away.
-        let running = Ipmi::new(&"pve1".into(), config("first"), &private).expect("a good account");
-        let refused = Ipmi::new(&"pve1".into(), config("second"), &private).expect("a good account");
-        let accounts = [running.account.clone(), refused.account.clone()];
+        // A second client, whose configuration may still be rejected, leaves the first one's file alone and removes its
+        // own.
+        let running = IpmiClient::new(&"pve1".into(), config_with_password("first"), &private).expect("a good account");
+        let refused =
+            IpmiClient::new(&"pve1".into(), config_with_password("second"), &private).expect("a good account");
+        let accounts = [running.account_file.clone(), refused.account_file.clone()];
         drop(refused);
         let mode = std::fs::metadata(&accounts[0]).expect("it is written").permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
@@ -285,17 +291,17 @@ mod tests {
 
     #[test]
     fn what_freeipmis_file_would_misread_is_escaped() {
-        let lines = account_lines(&config(r#"a#b\c "d" "#)).expect("a good account");
+        let lines = format_account_file(&config_with_password(r#"a#b\c "d" "#)).expect("a good account");
         assert_eq!(lines, "username \"pitlane\"\npassword \"a\\#b\\\\c \\\"d\\\" \"\n");
     }
 
     #[test]
     fn the_program_name_is_printed_once() {
-        assert_eq!(words("ipmi-fru: connection timeout\n", "ipmi-fru"), "connection timeout");
+        assert_eq!(error_message("ipmi-fru: connection timeout\n", "ipmi-fru"), "connection timeout");
     }
 
-    /// A controller whose programs say this; `fru`: what `ipmi-fru` does.
-    fn saying(dir: &Path, fru: &str) -> Ipmi {
+    /// Creates a client with fake FreeIPMI programs. `fru` is the shell script for `ipmi-fru`.
+    fn client_with_fake_programs(dir: &Path, fru: &str) -> IpmiClient {
         let programs = dir.join("bin");
         std::fs::create_dir_all(&programs).expect("writable");
         let sensors = "echo \"1,FAN1,Fan,Nominal,8000.00,RPM,'OK'\"";
@@ -304,43 +310,38 @@ mod tests {
             std::fs::write(&file, format!("#!/bin/sh\n{does}\n")).expect("writable");
             std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o755)).expect("ours");
         }
-        let config = IpmiConfig { programs: Some(programs), ..config("secret") };
-        Ipmi::new(&"pve1".into(), config, &dir.join("private")).expect("a good account")
+        let config = IpmiConfig { programs: Some(programs), ..config_with_password("secret") };
+        IpmiClient::new(&"pve1".into(), config, &dir.join("private")).expect("a good account")
     }
 
     #[tokio::test]
-    async fn one_device_that_cannot_be_read_does_not_silence_the_controller() {
+    async fn one_unreadable_device_does_not_fail_the_inventory() {
         let dir = tempfile::tempdir().expect("a directory");
         let one = "echo 'FRU Inventory Device: PSU 1 (ID 03h)'; echo '  FRU Product Serial Number: P1'; \
                    echo 'FRU Inventory Device: PSU 2 (ID 04h)'; echo 'ipmi-fru: FRU read error' >&2; exit 1";
-        let inventory = saying(dir.path(), one).inventory().await.expect("a list");
+        let inventory = client_with_fake_programs(dir.path(), one).read_inventory().await.expect("a list");
         let there: Vec<String> = inventory.parts.keys().map(ToString::to_string).collect();
         assert_eq!(there, ["fan FAN1", "board PSU 1", "board PSU 2"]);
         let serial = |slot| inventory.parts[&PartKey::new(PartKind::Board, slot)].serial.clone();
         assert_eq!((serial("PSU 1"), serial("PSU 2")), (Some("P1".to_owned()), None));
     }
 
-    /// A controller opens no session above its account's level, and new ones take cipher suite 17 alone.
+    /// A BMC opens no session above its account's level, and new BMCs accept only cipher suite 17.
     #[tokio::test]
-    async fn reading_asks_for_the_least_level_and_a_lamp_for_more() {
+    async fn reads_use_the_user_level_and_led_switches_the_operator_level() {
         let dir = tempfile::tempdir().expect("a directory");
         let log = dir.path().join("log");
-        let said = format!(
-            "echo \"$@\" >>'{}'; echo 'System Power : on'; echo 'Chassis Identify state : off'",
-            log.display()
-        );
-        let mut ipmi = saying(dir.path(), "true");
+        let script =
+            format!("echo \"$@\" >>'{}'; echo 'System Power : on'; echo 'Chassis Identify state : off'", log.display());
+        let mut ipmi = client_with_fake_programs(dir.path(), "true");
         let program = dir.path().join("bin/ipmi-chassis");
-        std::fs::write(&program, format!("#!/bin/sh\n{said}\n")).expect("writable");
+        std::fs::write(&program, format!("#!/bin/sh\n{script}\n")).expect("writable");
         std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).expect("ours");
         ipmi.config.cipher_suite = Some(17);
-        ipmi.locate(&LocateTarget::Chassis, Switch::On).await.expect("it is lit");
+        ipmi.switch_locator_led(&LocateTarget::Chassis, OnOff::On).await.expect("it is lit");
         let log = std::fs::read_to_string(&log).expect("it was run");
         let lines: Vec<&str> = log.lines().collect();
-        assert!(
-            lines[0].contains("--privilege-level=USER") && lines[0].contains("--get-chassis-status"),
-            "{log}"
-        );
+        assert!(lines[0].contains("--privilege-level=USER") && lines[0].contains("--get-chassis-status"), "{log}");
         assert!(lines[1].contains("--privilege-level=OPERATOR") && lines[1].contains("=FORCE"), "{log}");
         assert!(lines.iter().all(|line| line.contains("--cipher-suite-id=17")), "{log}");
     }
@@ -348,8 +349,8 @@ mod tests {
     #[tokio::test]
     async fn an_inventory_without_devices_is_an_error() {
         let dir = tempfile::tempdir().expect("a directory");
-        let silent = saying(dir.path(), "echo 'ipmi-fru: connection timeout' >&2; exit 1");
-        let why = silent.inventory().await.expect_err("half a list is none");
+        let silent = client_with_fake_programs(dir.path(), "echo 'ipmi-fru: connection timeout' >&2; exit 1");
+        let why = silent.read_inventory().await.expect_err("half a list is none");
         assert!(matches!(&why, BmcError::ProgramFailed { program: "ipmi-fru", .. }), "{why}");
     }
 }

@@ -1,29 +1,29 @@
-//! What FreeIPMI's programs print, as parts. Pure.
+//! Parses the output of FreeIPMI's programs into parts, without any I/O.
 //!
-//! The traps: a power supply that is out of the machine is still listed, in state "Nominal", without the event
-//! "Presence detected"; and a sensor that cannot be read is listed with "N/A". Neither is a part that is there.
+//! Two pitfalls: a removed power supply is still listed, in the state "Nominal" but without the event "Presence
+//! detected"; and an unreadable sensor is listed with "N/A". Neither counts as a present part.
 
 use std::collections::BTreeMap;
 
-use pitlane_model::observed::{BmcView, LocateTarget, Part, PartKey, PartKind};
-use pitlane_model::step::Switch;
+use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartKey, PartKind};
+use pitlane_model::step::OnOff;
 
 use crate::bmc::error::BmcError;
 
-/// Columns: id, name, type, state, reading, units, event. An event may have commas; nothing before it has.
+/// The columns are id, name, type, state, reading, units and event. Only the event may contain commas.
 const COLUMNS: usize = 7;
 
-/// Lines of `ipmi-sensors --comma-separated-output --no-header-output --output-sensor-state`.
-pub(super) fn sensors(text: &str) -> Result<BTreeMap<PartKey, Part>, BmcError> {
+/// Parses the output of `ipmi-sensors --comma-separated-output --no-header-output --output-sensor-state`.
+pub(super) fn parse_sensors(text: &str) -> Result<BTreeMap<PartKey, HardwarePart>, BmcError> {
     let mut parts = BTreeMap::new();
     let mut lines = 0;
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
         lines += 1;
         let columns: Vec<&str> = line.splitn(COLUMNS, ',').collect();
         let [id, name, class, state, reading, units, event] = columns.as_slice() else {
-            return Err(BmcError::Garbled(format!("a sensor's line has {} columns", columns.len())));
+            return Err(BmcError::BadResponse(format!("a sensor's line has {} columns", columns.len())));
         };
-        if let Some((kind, part)) = sensor(class, state, reading, units, event) {
+        if let Some((kind, part)) = part_from_sensor(class, state, reading, units, event) {
             let mut key = PartKey::new(kind, *name);
             if parts.contains_key(&key) {
                 key.slot = format!("{name} #{id}");
@@ -31,14 +31,20 @@ pub(super) fn sensors(text: &str) -> Result<BTreeMap<PartKey, Part>, BmcError> {
             parts.insert(key, part);
         }
     }
-    // Every controller has sensors: none at all is a cache or a right that is missing.
+    // Every BMC has sensors, so an empty list means a missing cache or privilege.
     if lines == 0 {
-        return Err(BmcError::Garbled("it lists no sensor at all".to_owned()));
+        return Err(BmcError::BadResponse("it lists no sensor at all".to_owned()));
     }
     Ok(parts)
 }
 
-fn sensor(class: &str, state: &str, reading: &str, units: &str, event: &str) -> Option<(PartKind, Part)> {
+fn part_from_sensor(
+    class: &str,
+    state: &str,
+    reading: &str,
+    units: &str,
+    event: &str,
+) -> Option<(PartKind, HardwarePart)> {
     let measured = reading != "N/A";
     let kind = match class {
         "Fan" => PartKind::Fan,
@@ -49,10 +55,10 @@ fn sensor(class: &str, state: &str, reading: &str, units: &str, event: &str) -> 
         _ => PartKind::Sensor,
     };
     let events = event.trim_matches('\'');
-    let there = match kind {
+    let present = match kind {
         PartKind::PowerSupply | PartKind::Disk => !matches!(events, "OK" | "" | "N/A"),
         PartKind::Fan => measured,
-        // A sensor of events has no reading; it is there if it has a state.
+        // An event sensor has no reading; it is present if it has a state.
         _ => state != "N/A",
     };
     let good = match state {
@@ -61,21 +67,21 @@ fn sensor(class: &str, state: &str, reading: &str, units: &str, event: &str) -> 
         _ => None,
     };
     let text = if measured { format!("{reading} {units}, {state}") } else { format!("{events}, {state}") };
-    there.then(|| (kind, Part { good, text, ..Part::default() }))
+    present.then(|| (kind, HardwarePart { good, text, ..HardwarePart::default() }))
 }
 
-/// The heading of a device.
-pub(super) const DEVICE: &str = "FRU Inventory Device: ";
+/// The prefix of the line that starts a device in `ipmi-fru`'s output.
+pub(super) const DEVICE_HEADING: &str = "FRU Inventory Device: ";
 
-/// What `ipmi-fru` prints: a heading for each device, and its serials below.
-pub(super) fn serials(text: &str) -> BTreeMap<PartKey, Part> {
-    let mut parts = BTreeMap::<PartKey, Part>::new();
+/// Parses the output of `ipmi-fru`: a heading for each device, with its serial numbers below.
+pub(super) fn parse_serials(text: &str) -> BTreeMap<PartKey, HardwarePart> {
+    let mut parts = BTreeMap::<PartKey, HardwarePart>::new();
     let mut device = None;
     for line in text.lines().map(str::trim) {
-        if let Some(name) = line.strip_prefix(DEVICE) {
+        if let Some(name) = line.strip_prefix(DEVICE_HEADING) {
             let name = name.split(" (ID ").next().unwrap_or(name).trim();
             device = Some(name);
-            // Named, and perhaps it tells no more: without this line it would look like a part that is not there.
+            // Record the device even if no details follow; otherwise it would look like a missing part.
             parts.entry(PartKey::new(PartKind::Board, name)).or_default().text = "listed".to_owned();
             continue;
         }
@@ -89,7 +95,7 @@ pub(super) fn serials(text: &str) -> BTreeMap<PartKey, Part> {
         if serial || model {
             let part = parts.entry(PartKey::new(PartKind::Board, name)).or_default();
             match serial {
-                // The product's own serial is told after the board's, and is the one on the sticker.
+                // The product's serial comes after the board's and overwrites it; it is the one on the label.
                 true => part.serial = Some(value.to_owned()),
                 false => part.model = value.to_owned(),
             }
@@ -98,25 +104,24 @@ pub(super) fn serials(text: &str) -> BTreeMap<PartKey, Part> {
     parts
 }
 
-/// What `ipmi-chassis --get-chassis-status` prints.
-pub(super) fn chassis(text: &str) -> Result<BmcView, BmcError> {
+/// Parses the output of `ipmi-chassis --get-chassis-status`.
+pub(super) fn parse_chassis_status(text: &str) -> Result<BmcView, BmcError> {
     let value = |name: &str| {
         let lines = text.lines().filter_map(|line| line.split_once(':'));
         lines.map(|(k, v)| (k.trim(), v.trim())).find(|(k, _)| k.eq_ignore_ascii_case(name)).map(|(_, v)| v)
     };
     let power = match value("System Power") {
-        Some("on") => Some(Switch::On),
-        Some("off") => Some(Switch::Off),
+        Some("on") => Some(OnOff::On),
+        Some("off") => Some(OnOff::Off),
         Some(_) => None,
-        None => return Err(BmcError::Garbled("it does not tell the chassis' power".to_owned())),
+        None => return Err(BmcError::BadResponse("it does not tell the chassis' power".to_owned())),
     };
-    let lit =
-        value("Chassis Identify state").map(str::to_ascii_lowercase).and_then(|state| match state.as_str() {
-            "off" => Some(Switch::Off),
-            // `Temporary (timed) on`, `Indefinite on`.
-            on if on.ends_with("on") => Some(Switch::On),
-            _ => None,
-        });
+    let lit = value("Chassis Identify state").map(str::to_ascii_lowercase).and_then(|state| match state.as_str() {
+        "off" => Some(OnOff::Off),
+        // Such as `Temporary (timed) on` or `Indefinite on`.
+        on if on.ends_with("on") => Some(OnOff::On),
+        _ => None,
+    });
     let lit = lit.map(|state| (LocateTarget::Chassis, state)).into_iter().collect();
     Ok(BmcView { power, lit })
 }
@@ -126,24 +131,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_supply_that_is_out_is_listed_as_nominal_and_is_not_there() {
+    fn a_removed_power_supply_is_listed_as_nominal_and_counts_as_absent() {
         let text = "10,PS1 Status,Power Supply,Nominal,N/A,N/A,'OK'\n\
                     11,PS2 Status,Power Supply,Nominal,N/A,N/A,'Presence detected'\n\
                     15,Drive 0,Drive Slot,Nominal,N/A,N/A,'OK'\n\
                     16,Drive 1,Drive Slot,Critical,N/A,N/A,'Drive Presence' 'Drive Fault'\n";
-        let parts = sensors(text).expect("four lines");
-        let there: Vec<String> = parts.keys().map(ToString::to_string).collect();
-        assert_eq!(there, ["disk Drive 1", "power supply PS2 Status"]);
+        let parts = parse_sensors(text).expect("four lines");
+        let present: Vec<String> = parts.keys().map(ToString::to_string).collect();
+        assert_eq!(present, ["disk Drive 1", "power supply PS2 Status"]);
         assert_eq!(parts[&PartKey::new(PartKind::Disk, "Drive 1")].good, Some(false));
     }
 
     #[test]
-    fn a_fan_without_a_reading_is_not_there_and_no_line_at_all_is_no_list() {
+    fn a_fan_without_a_reading_is_absent_and_empty_output_is_an_error() {
         let parts =
-            sensors("1,FAN1,Fan,Nominal,8000.00,RPM,'OK'\n2,FAN2,Fan,N/A,N/A,RPM,N/A\n").expect("two lines");
+            parse_sensors("1,FAN1,Fan,Nominal,8000.00,RPM,'OK'\n2,FAN2,Fan,N/A,N/A,RPM,N/A\n").expect("two lines");
         assert_eq!(parts.keys().map(|key| key.slot.as_str()).collect::<Vec<_>>(), ["FAN1"]);
-        assert!(sensors("").is_err());
-        assert!(sensors("1,FAN1,Fan").is_err());
+        assert!(parse_sensors("").is_err());
+        assert!(parse_sensors("1,FAN1,Fan").is_err());
     }
 
     #[test]
@@ -151,18 +156,17 @@ mod tests {
         let text = "FRU Inventory Device: Default FRU Device (ID 00h)\n\n  FRU Board Manufacturer: ACME\n  \
                     FRU Board Product Name: Board-1\n  FRU Board Serial Number: SER-1\n\n\
                     FRU Inventory Device: PSU 2 (ID 04h)\n\n  FRU Product Serial Number: P2\n";
-        let parts = serials(text);
-        let serial =
-            |name| parts.get(&PartKey::new(PartKind::Board, name)).and_then(|part| part.serial.as_deref());
+        let parts = parse_serials(text);
+        let serial = |name| parts.get(&PartKey::new(PartKind::Board, name)).and_then(|part| part.serial.as_deref());
         assert_eq!((serial("Default FRU Device"), serial("PSU 2")), (Some("SER-1"), Some("P2")));
     }
 
     #[test]
-    fn a_lamp_without_state_cannot_be_read_back() {
-        let off = chassis("System Power  : off\nChassis Identify state              : Indefinite on\n")
+    fn an_led_without_a_state_is_not_listed() {
+        let off = parse_chassis_status("System Power  : off\nChassis Identify state              : Indefinite on\n")
             .expect("a status");
-        assert_eq!((off.power, off.lit.get(&LocateTarget::Chassis)), (Some(Switch::Off), Some(&Switch::On)));
-        assert!(chassis("System Power : on\n").expect("a status").lit.is_empty());
-        assert!(chassis("").is_err());
+        assert_eq!((off.power, off.lit.get(&LocateTarget::Chassis)), (Some(OnOff::Off), Some(&OnOff::On)));
+        assert!(parse_chassis_status("System Power : on\n").expect("a status").lit.is_empty());
+        assert!(parse_chassis_status("").is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! Questions to one controller, one after the other, with limits on how many, how large and how deep.
+//! Sends HTTP requests to one BMC, one at a time, with limits on their number, size and depth.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -6,89 +6,86 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::Response;
-use pitlane_net::http::{Client, Failure, Login, Settings};
+use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings};
 use reqwest::header::{ACCEPT, ETAG, HeaderValue, IF_MATCH};
 use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::{ROOT, RedfishConfig};
 use crate::bmc::error::BmcError;
-use crate::bmc::exclusive::{self, Exclusive};
+use crate::bmc::exclusive::{self, BmcLock};
 
-/// The two methods that a controller is ever spoken to with.
+/// `READ` and `WAIT_TIMEOUT` are the only HTTP methods that are ever sent to a BMC.
 pub(super) const READ: Method = Method::GET;
 pub(super) const CHANGE: Method = Method::PATCH;
 
-/// Resources of one round: a machine with 60 drives has about 200.
-const PAGES_MAX: usize = 400;
-/// Characters of a controller's reason.
+/// The most resources that one batch may read. A machine with 60 drives has about 200.
+const MAX_RESOURCES: usize = 400;
+/// The most characters kept of a BMC's error message.
 const REASON_MAX: usize = 200;
-/// Pages of one collection.
+/// The most pages that are read of one collection.
 const COLLECTION_PAGES_MAX: usize = 16;
-/// One page. Lenovo's controllers take eleven seconds for a drive.
-const PAGE_MAX: Duration = Duration::from_secs(30);
-/// The first page, which a controller answers at once: it shows a dead one soonest.
-const ROOT_MAX: Duration = Duration::from_secs(9);
-/// A controller that is silent so often in one round is gone, and not just one of its pages.
-const SILENCES_MAX: usize = 2;
+/// The deadline for one resource. Lenovo's BMCs take eleven seconds for a drive.
+const RESOURCE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The deadline for the service root. A working BMC serves it at once, so it reveals a dead one soonest.
+const ROOT_TIMEOUT: Duration = Duration::from_secs(9);
+/// After this many unanswered requests in one batch, the whole BMC counts as down, not just single resources.
+const MAX_UNANSWERED: usize = 2;
 
-pub(super) struct Http {
-    client: Client,
+pub(super) struct RedfishHttp {
+    client: HttpClient,
     base: Url,
-    exclusive: Arc<Exclusive>,
+    bmc_lock: Arc<BmcLock>,
 }
 
-/// The questions of one look or list, counted.
-pub(super) struct Round<'a> {
-    http: &'a Http,
-    pages: AtomicUsize,
-    silences: AtomicUsize,
+/// The requests of one read of the status or the parts list, counted against the limits.
+pub(super) struct RequestBatch<'a> {
+    http: &'a RedfishHttp,
+    requests: AtomicUsize,
+    unanswered: AtomicUsize,
 }
 
-impl Http {
+impl RedfishHttp {
     pub fn new(config: RedfishConfig) -> Result<Self, BmcError> {
         if !matches!(config.url.scheme(), "http" | "https") {
             return Err(BmcError::Address(config.url.to_string()));
         }
-        let client = Client::new(Settings {
+        let client = HttpClient::new(HttpClientSettings {
             trust: config.trust,
-            login: Login::Basic { user: config.user, password: config.password },
-            deadline: PAGE_MAX,
-            idle: Duration::from_secs(20),
-            ..Settings::default()
+            login: HttpAuth::Basic { user: config.user, password: config.password },
+            deadline: RESOURCE_TIMEOUT,
+            idle_timeout: Duration::from_secs(20),
+            ..HttpClientSettings::default()
         })?;
-        let exclusive = exclusive::of(config.url.authority());
-        Ok(Self { client, base: config.url, exclusive })
+        let bmc_lock = exclusive::lock_for_address(config.url.authority());
+        Ok(Self { client, base: config.url, bmc_lock })
     }
 
-    pub fn round(&self) -> Round<'_> {
-        Round { http: self, pages: AtomicUsize::new(0), silences: AtomicUsize::new(0) }
+    pub fn begin_batch(&self) -> RequestBatch<'_> {
+        RequestBatch { http: self, requests: AtomicUsize::new(0), unanswered: AtomicUsize::new(0) }
     }
 }
 
-impl Round<'_> {
-    /// A resource; `None` if there is none.
-    pub async fn get(&self, path: &str) -> Result<Option<Value>, BmcError> {
-        Ok(self.get_tagged(path).await?.map(|(value, _)| value))
+impl RequestBatch<'_> {
+    /// Returns `None` if the resource does not exist.
+    pub async fn get_resource(&self, path: &str) -> Result<Option<Value>, BmcError> {
+        Ok(self.get_resource_with_etag(path).await?.map(|(value, _)| value))
     }
 
-    /// A resource and its tag, which a change of it has to bring back.
-    pub async fn get_tagged(&self, path: &str) -> Result<Option<(Value, Option<HeaderValue>)>, BmcError> {
-        self.pages.fetch_add(1, Ordering::Relaxed);
-        self.goes_on()?;
-        let response = self.send(READ, path, None, None).await?;
-        if matches!(
-            response.status(),
-            StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::METHOD_NOT_ALLOWED
-        ) {
+    /// Returns a resource and its ETag, which a change to the resource must send back.
+    pub async fn get_resource_with_etag(&self, path: &str) -> Result<Option<(Value, Option<HeaderValue>)>, BmcError> {
+        self.requests.fetch_add(1, Ordering::Relaxed);
+        self.check_limits()?;
+        let response = self.send_request(READ, path, None, None).await?;
+        if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::METHOD_NOT_ALLOWED) {
             return Ok(None);
         }
-        let response = good(response, path)?;
+        let response = error_for_status(response, path)?;
         let header = response.headers().get(ETAG).cloned();
         let value: Value = serde_json::from_slice(response.body())
-            .map_err(|e| BmcError::Garbled(format!("{path} is no JSON: {e}")))?;
+            .map_err(|e| BmcError::BadResponse(format!("{path} is no JSON: {e}")))?;
         if !value.is_object() {
-            return Err(BmcError::Garbled(format!("{path} is no resource")));
+            return Err(BmcError::BadResponse(format!("{path} is no resource")));
         }
         let inside = || value["@odata.etag"].as_str().and_then(|tag| tag.parse().ok());
         let tag = header.or_else(inside);
@@ -96,64 +93,68 @@ impl Round<'_> {
     }
 
     /// # Errors
-    /// The controller is gone, or its tree has no end: not just one page is missing.
-    pub fn goes_on(&self) -> Result<(), BmcError> {
-        if self.pages.load(Ordering::Relaxed) > PAGES_MAX {
-            return Err(BmcError::Garbled(format!("its tree has more than {PAGES_MAX} resources")));
+    /// The BMC has stopped answering, or its tree has too many resources; the whole batch then fails.
+    pub fn check_limits(&self) -> Result<(), BmcError> {
+        if self.requests.load(Ordering::Relaxed) > MAX_RESOURCES {
+            return Err(BmcError::BadResponse(format!("its tree has more than {MAX_RESOURCES} resources")));
         }
-        if self.silences.load(Ordering::Relaxed) >= SILENCES_MAX { Err(BmcError::Silent) } else { Ok(()) }
+        if self.unanswered.load(Ordering::Relaxed) >= MAX_UNANSWERED {
+            Err(BmcError::NoLongerAnswering)
+        } else {
+            Ok(())
+        }
     }
 
-    /// What a link leads to; `None` without a link, or if nothing is there.
-    pub async fn follow(&self, link: &Value) -> Result<Option<Value>, BmcError> {
+    /// Returns the linked resource, or `None` if there is no link or the resource does not exist.
+    pub async fn follow_link(&self, link: &Value) -> Result<Option<Value>, BmcError> {
         match link["@odata.id"].as_str() {
-            Some(path) => self.get(path).await,
+            Some(path) => self.get_resource(path).await,
             None => Ok(None),
         }
     }
 
-    /// All members of the collection that a link leads to, in its order. No collection has no members.
-    pub async fn members(&self, link: &Value) -> Result<Vec<Value>, BmcError> {
-        self.each(link).await?.into_iter().collect()
+    /// Returns all members of the linked collection, in order. A missing collection counts as empty.
+    pub async fn collection_members(&self, link: &Value) -> Result<Vec<Value>, BmcError> {
+        self.member_results(link).await?.into_iter().collect()
     }
 
-    /// The same, where one member that cannot be read spoils no other.
-    pub async fn each(&self, link: &Value) -> Result<Vec<Result<Value, BmcError>>, BmcError> {
-        Ok(self.named(link).await?.into_iter().map(|(_, member)| member).collect())
+    /// Returns one result per member of the linked collection, so that an unreadable member does not affect the others.
+    pub async fn member_results(&self, link: &Value) -> Result<Vec<Result<Value, BmcError>>, BmcError> {
+        Ok(self.named_member_results(link).await?.into_iter().map(|(_, member)| member).collect())
     }
 
-    /// The same, with the last word of each member's path.
-    pub async fn named(&self, link: &Value) -> Result<Vec<(String, Result<Value, BmcError>)>, BmcError> {
+    /// Returns one result per member of the linked collection, each with the last segment of the member's path.
+    pub async fn named_member_results(&self, link: &Value) -> Result<Vec<(String, Result<Value, BmcError>)>, BmcError> {
         let mut links = Vec::new();
-        let mut page = self.follow(link).await?;
+        let mut page = self.follow_link(link).await?;
         for _ in 0..COLLECTION_PAGES_MAX {
-            let Some(collection) = page else { return Ok(self.all(&links).await) };
+            let Some(collection) = page else { return Ok(self.follow_links(&links).await) };
             links.extend(collection["Members"].as_array().into_iter().flatten().cloned());
             page = match collection["Members@odata.nextLink"].as_str() {
-                Some(next) => self.get(next).await?,
+                Some(next) => self.get_resource(next).await?,
                 None => None,
             };
         }
         match page {
-            None => Ok(self.all(&links).await),
-            Some(_) => Err(BmcError::Garbled("a collection has too many pages".to_owned())),
+            None => Ok(self.follow_links(&links).await),
+            Some(_) => Err(BmcError::BadResponse("a collection has too many pages".to_owned())),
         }
     }
 
-    /// Every linked resource; they are listed, so they must be there.
-    pub async fn all(&self, links: &[Value]) -> Vec<(String, Result<Value, BmcError>)> {
+    /// Reads every linked resource. They are listed, so a missing one is an error.
+    pub async fn follow_links(&self, links: &[Value]) -> Vec<(String, Result<Value, BmcError>)> {
         let mut all = Vec::with_capacity(links.len());
         for link in links {
             let path = link["@odata.id"].as_str().unwrap_or_default();
-            let gone = || BmcError::Garbled(format!("{path:?} is listed and is not there"));
-            let resource = self.follow(link).await.and_then(|resource| resource.ok_or_else(gone));
+            let gone = || BmcError::BadResponse(format!("{path:?} is listed and is not there"));
+            let resource = self.follow_link(link).await.and_then(|resource| resource.ok_or_else(gone));
             all.push((path.rsplit('/').next().unwrap_or_default().to_owned(), resource));
         }
         all
     }
 
-    /// Changes a resource. Controllers that guard against lost updates want the tag of what was read; some of them take only a
-    /// strong tag and show a weak one (`W/"…"`), and some take none.
+    /// Changes a resource. BMCs that guard against lost updates require the ETag that was read. Some return a weak tag
+    /// (`W/"…"`) but accept only a strong one, and some accept none, so each form is tried.
     pub async fn patch(&self, path: &str, change: &Value, tag: Option<HeaderValue>) -> Result<(), BmcError> {
         let weak = tag.as_ref().and_then(|tag| tag.to_str().ok()?.strip_prefix("W/"));
         let strong = weak.and_then(|tag| HeaderValue::from_str(tag).ok());
@@ -161,27 +162,26 @@ impl Round<'_> {
         tags.extend(strong.map(Some));
         tags.extend(tag.map(Some));
         loop {
-            let response = self.send(CHANGE, path, Some(change), tags.pop().flatten()).await?;
+            let response = self.send_request(CHANGE, path, Some(change), tags.pop().flatten()).await?;
             if response.status() != StatusCode::PRECONDITION_FAILED || tags.is_empty() {
-                return good(response, path).map(drop);
+                return error_for_status(response, path).map(drop);
             }
         }
     }
 
-    async fn send(
+    async fn send_request(
         &self,
         method: Method,
         path: &str,
         change: Option<&Value>,
         tag: Option<HeaderValue>,
     ) -> Result<Response<Bytes>, BmcError> {
-        // Links come from the controller: they may name another page of it, never another machine.
+        // Links come from the BMC. They may point to another of its resources, but never to another host.
         if !path.starts_with('/') || path.starts_with("//") {
-            return Err(BmcError::Garbled(format!("a link leads to {path:?}")));
+            return Err(BmcError::BadResponse(format!("a link leads to {path:?}")));
         }
-        let url =
-            self.http.base.join(path).map_err(|_| BmcError::Garbled(format!("a link leads to {path:?}")))?;
-        let mut request = self.http.client.request(method, url).header(ACCEPT, "application/json");
+        let url = self.http.base.join(path).map_err(|_| BmcError::BadResponse(format!("a link leads to {path:?}")))?;
+        let mut request = self.http.client.build_request(method, url).header(ACCEPT, "application/json");
         request = request.header("OData-Version", "4.0");
         if let Some(change) = change {
             request = request.json(change);
@@ -190,24 +190,24 @@ impl Round<'_> {
             request = request.header(IF_MATCH, tag);
         }
         let answer = {
-            let _alone = self.http.exclusive.lock().await;
-            let limit = if path == ROOT { ROOT_MAX } else { PAGE_MAX };
+            let _alone = self.http.bmc_lock.lock().await;
+            let limit = if path == ROOT { ROOT_TIMEOUT } else { RESOURCE_TIMEOUT };
             let answer = tokio::time::timeout(limit, self.http.client.send(request));
-            answer.await.unwrap_or(Err(Failure::TooSlow(limit)))
+            answer.await.unwrap_or(Err(HttpCallError::TooSlow(limit)))
         };
         answer.map_err(|failure| {
-            self.silences.fetch_add(1, Ordering::Relaxed);
+            self.unanswered.fetch_add(1, Ordering::Relaxed);
             BmcError::Call { path: path.to_owned(), failure }
         })
     }
 }
 
-fn good(response: Response<Bytes>, path: &str) -> Result<Response<Bytes>, BmcError> {
+fn error_for_status(response: Response<Bytes>, path: &str) -> Result<Response<Bytes>, BmcError> {
     let (path, status) = (path.to_owned(), response.status());
     if status.is_success() {
         return Ok(response);
     }
-    let why = reason(response.body());
+    let why = error_reason_suffix(response.body());
     let licence = why.to_ascii_lowercase().contains("licen");
     Err(match status {
         StatusCode::UNAUTHORIZED => BmcError::Unauthorised { path, status },
@@ -217,11 +217,12 @@ fn good(response: Response<Bytes>, path: &str) -> Result<Response<Bytes>, BmcErr
     })
 }
 
-/// Why the controller refuses, in its own words: `: Not licensed to perform this request (SMC.1.0.OemLicenseNotPassed, DCMS)`.
-fn reason(body: &[u8]) -> String {
+/// Formats the BMC's own error message as a suffix, such as `: Not licensed to perform this request
+/// (SMC.1.0.OemLicenseNotPassed, DCMS)`.
+fn error_reason_suffix(body: &[u8]) -> String {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     let info = &answer["error"]["@Message.ExtendedInfo"];
-    // Some controllers write one message without its list.
+    // Some BMCs send a single message instead of a list.
     let info = info.get(0).unwrap_or(info);
     let message = info["Message"].as_str().or_else(|| answer["error"]["message"].as_str());
     let arguments = info["MessageArgs"].as_array().into_iter().flatten().filter_map(Value::as_str);
@@ -237,12 +238,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_is_told_in_the_controllers_words() {
+    fn a_refusal_quotes_the_bmcs_own_message() {
         let licence = r#"{"error": {"@Message.ExtendedInfo": [{"MessageId": "SMC.1.0.OemLicenseNotPassed",
             "Message": "Not licensed to perform this request.", "MessageArgs": ["DCMS"]}]}}"#;
-        let told = ": Not licensed to perform this request (SMC.1.0.OemLicenseNotPassed, DCMS)";
-        assert_eq!(reason(licence.as_bytes()), told);
-        assert_eq!(reason(br#"{"error": {"message": "Busy"}}"#), ": Busy");
-        assert_eq!(reason(b"<html>"), "");
+        let expected = ": Not licensed to perform this request (SMC.1.0.OemLicenseNotPassed, DCMS)";
+        assert_eq!(error_reason_suffix(licence.as_bytes()), expected);
+        assert_eq!(error_reason_suffix(br#"{"error": {"message": "Busy"}}"#), ": Busy");
+        assert_eq!(error_reason_suffix(b"<html>"), "");
     }
 }

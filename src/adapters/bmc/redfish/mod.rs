@@ -1,94 +1,95 @@
-//! Redfish: what DMTF's tree of resources says of one machine.
+//! Reads one machine's Redfish resource tree (DMTF).
 //!
-//! Flow: service root → the one system and all chassis → what hangs on them, old and new shapes of it. A resource that
-//! is not there is no error: no controller has all of them. One that cannot be read leaves its kind of part unknown. Basic
-//! authentication and no sessions: a session of a process that died stays, and a controller has a handful of them.
+//! It goes from the service root to the system and all chassis, then to their subresources in both the old and the new
+//! schemas. A missing resource is no error, because no BMC has them all. An unreadable one leaves its kind of part
+//! unknown. It uses basic authentication and no sessions, because a crashed process would leave its session open and a
+//! BMC has only a handful.
 
 mod http;
-mod lamp;
+mod locator_led;
 mod parts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use http::{Http, Round};
-use lamp::Lamp;
-use parts::Parts;
-use pitlane_model::observed::{BmcView, Inventory, LocateTarget, Part, PartKey, PartKind};
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_model::step::Switch;
-use pitlane_net::tls::Trust;
+use http::{RedfishHttp, RequestBatch};
+use locator_led::LocatorLed;
+use parts::InventoryBuilder;
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
+use pitlane_model::step::OnOff;
+use pitlane_net::tls::TlsTrust;
 use reqwest::Url;
 use serde_json::Value;
 
 use super::error::BmcError;
-use super::{LIST_MAX, VIEW_MAX};
+use super::{INVENTORY_TIMEOUT, STATUS_TIMEOUT};
 
-/// A lamp's page is read and written; a step of the loop takes 75 s at most.
-const LOCATE_MAX: Duration = Duration::from_secs(70);
+/// The deadline for reading and writing an LED's resource. A step of the loop may take 75 s at most.
+const LOCATE_TIMEOUT: Duration = Duration::from_secs(70);
 
-/// How a controller is reached.
+/// How a BMC is reached over Redfish.
 #[derive(Clone, Debug)]
 pub struct RedfishConfig {
-    /// `https://10.0.0.21`
+    /// The base URL, such as `https://10.0.0.21`.
     pub url: Url,
     pub user: String,
     pub password: String,
-    pub trust: Trust,
-    /// The system's id, where a controller shows several.
+    pub trust: TlsTrust,
+    /// The system's ID, if the BMC lists several.
     pub system: Option<String>,
 }
 
-pub(super) struct Redfish {
-    http: Http,
+pub(super) struct RedfishClient {
+    http: RedfishHttp,
     system: Option<String>,
-    lamps: Mutex<Lamps>,
+    leds: Mutex<LedCache>,
 }
 
-/// What is known of locate LEDs without asking: a drive's page may take eleven seconds.
+/// Cached facts about the locator LEDs. Reading a drive's resource may take eleven seconds.
 #[derive(Default)]
-struct Lamps {
-    /// Where they are.
+struct LedCache {
+    /// The resource path of each LED.
     paths: BTreeMap<LocateTarget, String>,
-    /// The bays' as the last list of parts had them.
-    bays: BTreeMap<PartKey, Switch>,
-    /// Switched by us, so worth a look of their own.
+    /// The state of each drive bay's LED in the last parts list.
+    bays: BTreeMap<PartKey, OnOff>,
+    /// The LEDs that we have switched, which are read individually with each status.
     switched: BTreeSet<LocateTarget>,
 }
 
-impl Redfish {
+impl RedfishClient {
     pub fn new(config: RedfishConfig) -> Result<Self, BmcError> {
         let system = config.system.clone();
-        Ok(Self { http: Http::new(config)?, system, lamps: Mutex::default() })
+        Ok(Self { http: RedfishHttp::new(config)?, system, leds: Mutex::default() })
     }
 
     /// # Errors
-    /// See [`BmcError`]; nothing is known then.
-    pub async fn look(&self) -> Result<BmcView, BmcError> {
-        in_time(VIEW_MAX, async {
-            let round = self.http.round();
-            let tree = self.tree(&round).await?;
+    /// See [`BmcError`]; there is no partial result.
+    pub async fn read_status(&self) -> Result<BmcView, BmcError> {
+        with_timeout(STATUS_TIMEOUT, async {
+            let batch = self.http.begin_batch();
+            let tree = self.read_resource_tree(&batch).await?;
             let power = match tree.system["PowerState"].as_str() {
-                Some("On") => Some(Switch::On),
-                Some("Off") => Some(Switch::Off),
+                Some("On") => Some(OnOff::On),
+                Some("Off") => Some(OnOff::Off),
                 _ => None,
             };
             let mut lit = BTreeMap::new();
-            let own = tree.lamp();
-            let switched: Vec<_> = self.lamps(|lamps| {
-                let bays = lamps.bays.iter();
+            let own = tree.chassis_led();
+            let switched: Vec<_> = self.with_led_cache(|leds| {
+                let bays = leds.bays.iter();
                 lit.extend(bays.map(|(key, state)| (LocateTarget::Part(key.clone()), *state)));
-                if let Some((path, lamp)) = own {
-                    lit.insert(LocateTarget::Chassis, lamp.state);
-                    lamps.paths.insert(LocateTarget::Chassis, path);
+                if let Some((path, led)) = own {
+                    lit.insert(LocateTarget::Chassis, led.state);
+                    leds.paths.insert(LocateTarget::Chassis, path);
                 }
-                let bays = lamps.switched.iter().filter(|target| **target != LocateTarget::Chassis);
-                bays.filter_map(|bay| Some((bay.clone(), lamps.paths.get(bay)?.clone()))).collect()
+                let bays = leds.switched.iter().filter(|target| **target != LocateTarget::Chassis);
+                bays.filter_map(|bay| Some((bay.clone(), leds.paths.get(bay)?.clone()))).collect()
             });
             for (target, path) in switched {
-                match round.get(&path).await?.as_ref().and_then(Lamp::of) {
-                    Some(lamp) => lit.insert(target, lamp.state),
+                match batch.get_resource(&path).await?.as_ref().and_then(LocatorLed::from_resource) {
+                    Some(led) => lit.insert(target, led.state),
                     None => lit.remove(&target),
                 };
             }
@@ -97,32 +98,32 @@ impl Redfish {
         .await
     }
 
-    /// Kinds of parts that cannot be read are named in the list.
+    /// Reads the parts list. Kinds of part that cannot be read are marked as unknown in it.
     ///
     /// # Errors
-    /// See [`BmcError`]; nothing is known then.
-    pub async fn inventory(&self) -> Result<Inventory, BmcError> {
-        in_time(LIST_MAX, async {
-            let round = self.http.round();
-            let tree = self.tree(&round).await?;
-            let mut parts = Parts::default();
+    /// See [`BmcError`]; there is no partial result.
+    pub async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
+        with_timeout(INVENTORY_TIMEOUT, async {
+            let batch = self.http.begin_batch();
+            let tree = self.read_resource_tree(&batch).await?;
+            let mut parts = InventoryBuilder::default();
             for unread in &tree.unread {
-                parts.unseen(&parts::of_chassis(&unread.id), &unread.why);
+                parts.mark_unknown(&parts::part_kinds_in_chassis(&unread.id), &unread.why);
             }
             for chassis in &tree.chassis {
-                board(chassis, &mut parts);
-                parts::cooling(&round, chassis, &mut parts).await;
-                parts::power(&round, chassis, &mut parts).await;
-                parts::cards(&round, chassis, &mut parts).await;
+                add_board(chassis, &mut parts);
+                parts::read_cooling(&batch, chassis, &mut parts).await;
+                parts::read_power_supplies(&batch, chassis, &mut parts).await;
+                parts::read_network_cards(&batch, chassis, &mut parts).await;
             }
-            parts::inside(&round, &tree.system, &mut parts).await;
-            round.goes_on()?;
-            let (mut inventory, bays) = parts.whole();
+            parts::read_system_parts(&batch, &tree.system, &mut parts).await;
+            batch.check_limits()?;
+            let (mut inventory, bays) = parts.into_inventory_and_bays();
             inventory.system_serials = parts::system_serials(&tree.system);
-            self.lamps(|lamps| {
-                lamps.bays = bays.iter().filter_map(|(key, bay)| Some((key.clone(), bay.lit?))).collect();
-                lamps.paths.retain(|target, _| *target == LocateTarget::Chassis);
-                lamps.paths.extend(bays.into_iter().map(|(key, bay)| (LocateTarget::Part(key), bay.path)));
+            self.with_led_cache(|leds| {
+                leds.bays = bays.iter().filter_map(|(key, bay)| Some((key.clone(), bay.lit?))).collect();
+                leds.paths.retain(|target, _| *target == LocateTarget::Chassis);
+                leds.paths.extend(bays.into_iter().map(|(key, bay)| (LocateTarget::Part(key), bay.path)));
             });
             Ok(inventory)
         })
@@ -130,103 +131,101 @@ impl Redfish {
     }
 
     /// # Errors
-    /// See [`BmcError`]; after a deadline it may have happened.
-    pub async fn locate(&self, target: &LocateTarget, to: Switch) -> Result<(), BmcError> {
-        in_time(LOCATE_MAX, async {
-            let round = self.http.round();
-            let no_lamp = || BmcError::NoLamp(target.to_string());
-            let path = match (self.lamps(|lamps| lamps.paths.get(target).cloned()), target) {
+    /// See [`BmcError`]; after a timeout the LED may have been switched anyway.
+    pub async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
+        with_timeout(LOCATE_TIMEOUT, async {
+            let batch = self.http.begin_batch();
+            let no_led = || BmcError::NoLocatorLed(target.to_string());
+            let path = match (self.with_led_cache(|leds| leds.paths.get(target).cloned()), target) {
                 (Some(path), _) => path,
-                (None, LocateTarget::Chassis) => self.tree(&round).await?.lamp().ok_or_else(no_lamp)?.0,
-                (None, LocateTarget::Part(_)) => return Err(no_lamp()),
+                (None, LocateTarget::Chassis) => {
+                    self.read_resource_tree(&batch).await?.chassis_led().ok_or_else(no_led)?.0
+                }
+                (None, LocateTarget::Part(_)) => return Err(no_led()),
             };
-            let (resource, tag) = round.get_tagged(&path).await?.ok_or_else(no_lamp)?;
-            let lamp = Lamp::of(&resource).ok_or_else(no_lamp)?;
-            self.lamps(|lamps| lamps.switched.insert(target.clone()));
-            if lamp.state == to {
+            let (resource, tag) = batch.get_resource_with_etag(&path).await?.ok_or_else(no_led)?;
+            let led = LocatorLed::from_resource(&resource).ok_or_else(no_led)?;
+            self.with_led_cache(|leds| leds.switched.insert(target.clone()));
+            if led.state == to {
                 return Ok(());
             }
-            round.patch(&path, &lamp.words(to), tag).await
+            batch.patch(&path, &led.patch_body(to), tag).await
         })
         .await
     }
 
-    fn lamps<T>(&self, with: impl FnOnce(&mut Lamps) -> T) -> T {
-        with(&mut self.lamps.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with_led_cache<T>(&self, with: impl FnOnce(&mut LedCache) -> T) -> T {
+        with(&mut self.leds.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    async fn tree(&self, round: &Round<'_>) -> Result<Tree, BmcError> {
-        let missing = |what: &str| BmcError::Garbled(format!("it has no {what}"));
-        let root = round.get(ROOT).await?.ok_or_else(|| missing("service root"))?;
-        let systems = round.members(&root["Systems"]).await?;
+    async fn read_resource_tree(&self, batch: &RequestBatch<'_>) -> Result<ResourceTree, BmcError> {
+        let missing = |what: &str| BmcError::BadResponse(format!("it has no {what}"));
+        let root = batch.get_resource(ROOT).await?.ok_or_else(|| missing("service root"))?;
+        let systems = batch.collection_members(&root["Systems"]).await?;
         let (mut chassis, mut unread) = (Vec::new(), Vec::new());
-        for (id, answer) in round.named(&root["Chassis"]).await? {
+        for (id, answer) in batch.named_member_results(&root["Chassis"]).await? {
             match answer {
                 Ok(resource) => chassis.push(resource),
-                // Dell's controllers answer 503 for an enclosure without drives.
-                Err(why) if why.is_about_one_page() => unread.push(Unread { id, why }),
+                // Dell's BMCs answer 503 for an enclosure without drives.
+                Err(why) if why.is_single_resource_error() => unread.push(UnreadChassis { id, why }),
                 Err(why) => return Err(why),
             }
         }
-        let named =
-            |system: &Value| self.system.as_deref().is_none_or(|id| system["Id"].as_str() == Some(id));
+        let named = |system: &Value| self.system.as_deref().is_none_or(|id| system["Id"].as_str() == Some(id));
         let mut mine: Vec<Value> = systems.into_iter().filter(named).collect();
         match (mine.pop(), mine.len()) {
-            (Some(system), 0) => Ok(Tree { system, chassis, unread }),
+            (Some(system), 0) => Ok(ResourceTree { system, chassis, unread }),
             (None, _) => Err(missing("such system")),
-            (Some(_), others) => Err(BmcError::Systems(others + 1)),
+            (Some(_), others) => Err(BmcError::SeveralSystems(others + 1)),
         }
     }
 }
 
-/// Where a controller's tree begins; everything else is reached by its links.
+/// The service root; all other resources are reached by following its links.
 const ROOT: &str = "/redfish/v1/";
 
-/// What pitlane can say to a controller that speaks Redfish.
-pub fn statement() -> Vec<Call> {
-    let call = |method, path: String, effect, needs| Call::new(System::Bmc, method, path, effect, needs);
-    let change = call(
-        http::CHANGE,
-        format!("{ROOT}LINK"),
-        Effect::Change,
-        "an operator's role; only with respond.locate",
-    );
+/// Returns every request that pitlane can send to a BMC over Redfish.
+pub fn list_calls() -> Vec<ExternalCall> {
+    let call =
+        |method, path: String, effect, needs| ExternalCall::new(ExternalSystem::Bmc, method, path, effect, needs);
+    let change =
+        call(http::CHANGE, format!("{ROOT}LINK"), CallEffect::Change, "an operator's role; only with respond.locate");
     vec![
-        call(http::READ, format!("{ROOT}LINK"), Effect::Read, "a reader's role"),
-        Call { parameters: vec![lamp::NEW_WORD.to_owned(), lamp::OLD_WORD.to_owned()], ..change },
+        call(http::READ, format!("{ROOT}LINK"), CallEffect::Read, "a reader's role"),
+        ExternalCall {
+            parameters: vec![locator_led::CURRENT_PROPERTY.to_owned(), locator_led::DEPRECATED_PROPERTY.to_owned()],
+            ..change
+        },
     ]
 }
 
-/// Where everything hangs.
-struct Tree {
+/// The top-level resources of one machine.
+struct ResourceTree {
     system: Value,
     chassis: Vec<Value>,
-    /// Chassis whose own page cannot be read.
-    unread: Vec<Unread>,
+    /// The chassis whose own resource cannot be read.
+    unread: Vec<UnreadChassis>,
 }
 
-struct Unread {
+struct UnreadChassis {
     id: String,
     why: BmcError,
 }
 
-impl Tree {
-    /// The first that has a lamp: a chassis, else the system. With its path.
-    fn lamp(&self) -> Option<(String, Lamp)> {
+impl ResourceTree {
+    /// Returns the path and the LED of the first chassis that has one, or else of the system.
+    fn chassis_led(&self) -> Option<(String, LocatorLed)> {
         let all = self.chassis.iter().chain([&self.system]);
-        all.filter_map(|it| Some((it["@odata.id"].as_str()?.to_owned(), Lamp::of(it)?))).next()
+        all.filter_map(|it| Some((it["@odata.id"].as_str()?.to_owned(), LocatorLed::from_resource(it)?))).next()
     }
 }
 
-fn board(chassis: &Value, parts: &mut Parts) {
+fn add_board(chassis: &Value, parts: &mut InventoryBuilder) {
     let id = chassis["Id"].as_str().unwrap_or("chassis");
-    // Its health is the worst of anything inside; what is inside tells its own.
-    parts.add(PartKind::Board, id, Part { good: None, ..parts::part(chassis) });
+    // A chassis reports the worst health of anything inside it. That is ignored, because each part reports its own.
+    parts.add_part(PartKind::Board, id, HardwarePart { good: None, ..parts::part_from_resource(chassis) });
 }
 
-async fn in_time<T>(
-    limit: Duration,
-    answer: impl Future<Output = Result<T, BmcError>>,
-) -> Result<T, BmcError> {
+async fn with_timeout<T>(limit: Duration, answer: impl Future<Output = Result<T, BmcError>>) -> Result<T, BmcError> {
     tokio::time::timeout(limit, answer).await.map_err(|_| BmcError::TooSlow(limit))?
 }

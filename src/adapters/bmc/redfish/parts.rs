@@ -1,211 +1,212 @@
-//! From Redfish's resources to parts: fans and power supplies in their old and new shapes, drives, memory, processors,
-//! network cards.
+//! Converts Redfish resources to parts: fans and power supplies in the old and new schemas, drives, memory, processors
+//! and network cards.
 
 use std::collections::BTreeMap;
 
-use pitlane_model::observed::{Inventory, Part, PartKey, PartKind};
-use pitlane_model::step::Switch;
+use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind};
+use pitlane_model::step::OnOff;
 use serde_json::Value;
 
-use super::http::Round;
-use super::lamp::Lamp;
+use super::http::RequestBatch;
+use super::locator_led::LocatorLed;
 use crate::bmc::error::BmcError;
 
-/// Parts as they are found, and where the bays' resources are.
+/// Collects the parts of one machine, and the resource paths of its drive bays.
 #[derive(Default)]
-pub(super) struct Parts {
-    found: Inventory,
-    bays: BTreeMap<PartKey, Bay>,
+pub(super) struct InventoryBuilder {
+    inventory: PartInventory,
+    bays: BTreeMap<PartKey, DriveBay>,
 }
 
-/// A drive's place.
-pub(super) struct Bay {
+pub(super) struct DriveBay {
     pub path: String,
-    /// Its locate LED, if it has one that can be read back.
-    pub lit: Option<Switch>,
+    /// The state of the bay's locator LED, if it has a readable one.
+    pub lit: Option<OnOff>,
 }
 
-impl Parts {
-    /// Two parts of one name are two parts.
-    pub fn add(&mut self, kind: PartKind, slot: &str, part: Part) -> PartKey {
+impl InventoryBuilder {
+    /// Adds a part. If its slot name is taken, a number is appended.
+    pub fn add_part(&mut self, kind: PartKind, slot: &str, part: HardwarePart) -> PartKey {
         let mut key = PartKey::new(kind, slot);
         let mut n = 1;
-        while self.found.parts.contains_key(&key) {
+        while self.inventory.parts.contains_key(&key) {
             n += 1;
             key.slot = format!("{slot} #{n}");
         }
-        self.found.parts.insert(key.clone(), part);
+        self.inventory.parts.insert(key.clone(), part);
         key
     }
 
-    /// A resource that stands for a part; an empty place is none.
-    fn found(&mut self, kind: PartKind, resource: &Value, names: &[&str]) -> Option<PartKey> {
-        if absent(resource) {
+    /// Adds the part that a resource describes, unless the slot is empty. `names` are the properties that may hold its
+    /// name.
+    fn add_resource(&mut self, kind: PartKind, resource: &Value, names: &[&str]) -> Option<PartKey> {
+        if is_absent(resource) {
             return None;
         }
-        let name = names.iter().find_map(|name| word(resource, name)).unwrap_or("unnamed");
-        // HPE calls all power supplies alike, and tells the bay.
+        let name = names.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
+        // HPE gives all power supplies the same name, but reports their bay number.
         let bay = ["Hpe", "Hp"].iter().find_map(|oem| resource["Oem"][oem]["BayNumber"].as_u64());
         let name = match (kind, bay) {
             (PartKind::PowerSupply, Some(bay)) => format!("{name} {bay}"),
             _ => name.to_owned(),
         };
-        Some(self.add(kind, &name, part(resource)))
+        Some(self.add_part(kind, &name, part_from_resource(resource)))
     }
 
-    /// There may be more parts of these kinds.
-    pub fn unseen(&mut self, kinds: &[PartKind], why: &BmcError) {
+    /// Records that the list may be incomplete for these kinds of part.
+    pub fn mark_unknown(&mut self, kinds: &[PartKind], why: &BmcError) {
         for kind in kinds {
-            self.found.unseen.entry(*kind).or_insert_with(|| why.to_string());
+            self.inventory.unseen.entry(*kind).or_insert_with(|| why.to_string());
         }
     }
 
-    /// What could be read of an answer about these kinds.
-    fn read<T>(&mut self, kinds: &[PartKind], answer: Result<T, BmcError>) -> Option<T> {
-        answer.inspect_err(|why| self.unseen(kinds, why)).ok()
+    /// Returns the value, or marks these kinds of part as unknown if the read failed.
+    fn ok_or_mark_unknown<T>(&mut self, kinds: &[PartKind], answer: Result<T, BmcError>) -> Option<T> {
+        answer.inspect_err(|why| self.mark_unknown(kinds, why)).ok()
     }
 
-    async fn members(&mut self, round: &Round<'_>, kinds: &[PartKind], link: &Value) -> Vec<Value> {
-        let answers = round.each(link).await;
-        let answers = self.read(kinds, answers).unwrap_or_default();
-        answers.into_iter().filter_map(|answer| self.read(kinds, answer)).collect()
+    async fn read_members(&mut self, batch: &RequestBatch<'_>, kinds: &[PartKind], link: &Value) -> Vec<Value> {
+        let answers = batch.member_results(link).await;
+        let answers = self.ok_or_mark_unknown(kinds, answers).unwrap_or_default();
+        answers.into_iter().filter_map(|answer| self.ok_or_mark_unknown(kinds, answer)).collect()
     }
 
-    async fn follow(&mut self, round: &Round<'_>, kinds: &[PartKind], link: &Value) -> Option<Value> {
-        let answer = round.follow(link).await;
-        self.read(kinds, answer).flatten()
+    async fn read_link(&mut self, batch: &RequestBatch<'_>, kinds: &[PartKind], link: &Value) -> Option<Value> {
+        let answer = batch.follow_link(link).await;
+        self.ok_or_mark_unknown(kinds, answer).flatten()
     }
 
-    pub fn whole(self) -> (Inventory, BTreeMap<PartKey, Bay>) {
-        (self.found, self.bays)
+    pub fn into_inventory_and_bays(self) -> (PartInventory, BTreeMap<PartKey, DriveBay>) {
+        (self.inventory, self.bays)
     }
 }
 
-/// What hangs on a chassis whose page cannot be read. Dell calls a place for drives `Enclosure.Internal.0-1`.
-pub(super) fn of_chassis(id: &str) -> Vec<PartKind> {
+/// Returns the kinds of part that are unknown if this chassis cannot be read. Dell's drive enclosures have IDs such as
+/// `Enclosure.Internal.0-1`.
+pub(super) fn part_kinds_in_chassis(id: &str) -> Vec<PartKind> {
     let drives_only = id.starts_with("Enclosure");
-    let hanging = [PartKind::Fan, PartKind::Sensor, PartKind::PowerSupply, PartKind::Nic];
-    let hanging = hanging.into_iter().filter(|_| !drives_only);
-    hanging.chain([PartKind::Board]).collect()
+    let attached = [PartKind::Fan, PartKind::Sensor, PartKind::PowerSupply, PartKind::Nic];
+    let attached = attached.into_iter().filter(|_| !drives_only);
+    attached.chain([PartKind::Board]).collect()
 }
 
-/// What every resource tells in the same words.
-pub(super) fn part(resource: &Value) -> Part {
-    let health = word(&resource["Status"], "Health");
+/// Reads the properties that all kinds of resource have in common.
+pub(super) fn part_from_resource(resource: &Value) -> HardwarePart {
+    let health = text_property(&resource["Status"], "Health");
     let reading = resource["Reading"].as_f64().or_else(|| resource["ReadingCelsius"].as_f64());
-    let units = word(resource, "ReadingUnits").unwrap_or_default();
+    let units = text_property(resource, "ReadingUnits").unwrap_or_default();
     let low = resource["LowerThresholdCritical"].as_f64();
-    let starved = reading.zip(low).is_some_and(|(reading, low)| reading < low);
+    let below_threshold = reading.zip(low).is_some_and(|(reading, low)| reading < low);
     let mut text: Vec<String> = health.map(str::to_owned).into_iter().collect();
     text.extend(reading.map(|reading| format!("{reading} {units}").trim_end().to_owned()));
     let size = resource["CapacityBytes"]
         .as_u64()
         .or_else(|| resource["CapacityMiB"].as_u64().and_then(|mib| mib.checked_mul(1 << 20)));
-    Part {
-        model: word(resource, "Model")
-            .or_else(|| word(resource, "PartNumber"))
+    HardwarePart {
+        model: text_property(resource, "Model")
+            .or_else(|| text_property(resource, "PartNumber"))
             .unwrap_or_default()
             .to_owned(),
-        serial: word(resource, "SerialNumber").map(str::to_owned),
-        good: health.map(|health| health == "OK" && !starved),
+        serial: text_property(resource, "SerialNumber").map(str::to_owned),
+        good: health.map(|health| health == "OK" && !below_threshold),
         text: if text.is_empty() { "health not told".to_owned() } else { text.join(", ") },
         size: size.or_else(|| resource["TotalCores"].as_u64()),
-        ..Part::default()
+        ..HardwarePart::default()
     }
 }
 
 /// Dell writes the service tag of the label into `SKU`. Other vendors write an order number there, which many machines share.
 pub(super) fn system_serials(system: &Value) -> std::collections::BTreeSet<String> {
     let is_dell = system["Oem"]["Dell"].is_object()
-        || word(system, "Manufacturer").is_some_and(|name| name.to_ascii_lowercase().starts_with("dell"));
-    let service_tag = word(system, "SKU").filter(|_| is_dell);
-    word(system, "SerialNumber").into_iter().chain(service_tag).map(str::to_owned).collect()
+        || text_property(system, "Manufacturer").is_some_and(|name| name.to_ascii_lowercase().starts_with("dell"));
+    let service_tag = text_property(system, "SKU").filter(|_| is_dell);
+    text_property(system, "SerialNumber").into_iter().chain(service_tag).map(str::to_owned).collect()
 }
 
-fn word<'a>(resource: &'a Value, name: &str) -> Option<&'a str> {
+fn text_property<'a>(resource: &'a Value, name: &str) -> Option<&'a str> {
     let text = resource[name].as_str()?.trim();
-    // What vendors write where nothing is known.
-    let untold = ["", "n/a", "na", "unknown", "not available", "none", "null"];
-    (!untold.contains(&text.to_ascii_lowercase().as_str())).then_some(text)
+    // Placeholders that vendors write for an unknown value.
+    let placeholders = ["", "n/a", "na", "unknown", "not available", "none", "null"];
+    (!placeholders.contains(&text.to_ascii_lowercase().as_str())).then_some(text)
 }
 
-fn absent(resource: &Value) -> bool {
+fn is_absent(resource: &Value) -> bool {
     matches!(resource["Status"]["State"].as_str(), Some("Absent"))
 }
 
-/// Fans and temperatures: `ThermalSubsystem`, or `Thermal` where there is none.
-pub(super) async fn cooling(round: &Round<'_>, chassis: &Value, parts: &mut Parts) {
+/// Reads fans and temperatures from `ThermalSubsystem`, or from the older `Thermal` if that lists no fans.
+pub(super) async fn read_cooling(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
     const FANS: &[PartKind] = &[PartKind::Fan];
     const SENSORS: &[PartKind] = &[PartKind::Sensor];
     const BOTH: &[PartKind] = &[PartKind::Fan, PartKind::Sensor];
     let mut fans = Vec::new();
-    if let Some(thermal) = parts.follow(round, BOTH, &chassis["ThermalSubsystem"]).await {
-        fans = parts.members(round, FANS, &thermal["Fans"]).await;
-        if let Some(metrics) = parts.follow(round, SENSORS, &thermal["ThermalMetrics"]).await {
+    if let Some(thermal) = parts.read_link(batch, BOTH, &chassis["ThermalSubsystem"]).await {
+        fans = parts.read_members(batch, FANS, &thermal["Fans"]).await;
+        if let Some(metrics) = parts.read_link(batch, SENSORS, &thermal["ThermalMetrics"]).await {
             for reading in metrics["TemperatureReadingsCelsius"].as_array().into_iter().flatten() {
-                parts.found(PartKind::Sensor, reading, &["DeviceName", "DataSourceUri"]);
+                parts.add_resource(PartKind::Sensor, reading, &["DeviceName", "DataSourceUri"]);
             }
         }
     }
     if fans.is_empty()
-        && let Some(thermal) = parts.follow(round, BOTH, &chassis["Thermal"]).await
+        && let Some(thermal) = parts.read_link(batch, BOTH, &chassis["Thermal"]).await
     {
-        fans = list(&thermal["Fans"]);
-        for temperature in list(&thermal["Temperatures"]) {
-            parts.found(PartKind::Sensor, &temperature, &["Name", "MemberId"]);
+        fans = array_items(&thermal["Fans"]);
+        for temperature in array_items(&thermal["Temperatures"]) {
+            parts.add_resource(PartKind::Sensor, &temperature, &["Name", "MemberId"]);
         }
     }
     for fan in fans {
-        parts.found(PartKind::Fan, &fan, &["Name", "FanName", "MemberId", "Id"]);
+        parts.add_resource(PartKind::Fan, &fan, &["Name", "FanName", "MemberId", "Id"]);
     }
 }
 
-/// Power supplies: `PowerSubsystem`, or `Power` where there is none.
-pub(super) async fn power(round: &Round<'_>, chassis: &Value, parts: &mut Parts) {
+/// Reads power supplies from `PowerSubsystem`, or from the older `PowerState` if that lists none.
+pub(super) async fn read_power_supplies(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
     const KIND: &[PartKind] = &[PartKind::PowerSupply];
-    let mut supplies = match parts.follow(round, KIND, &chassis["PowerSubsystem"]).await {
-        Some(power) => parts.members(round, KIND, &power["PowerSupplies"]).await,
+    let mut supplies = match parts.read_link(batch, KIND, &chassis["PowerSubsystem"]).await {
+        Some(power) => parts.read_members(batch, KIND, &power["PowerSupplies"]).await,
         None => Vec::new(),
     };
     if supplies.is_empty()
-        && let Some(power) = parts.follow(round, KIND, &chassis["Power"]).await
+        && let Some(power) = parts.read_link(batch, KIND, &chassis["Power"]).await
     {
-        supplies = list(&power["PowerSupplies"]);
+        supplies = array_items(&power["PowerSupplies"]);
     }
     for supply in supplies {
-        parts.found(PartKind::PowerSupply, &supply, &["Name", "MemberId", "Id"]);
+        parts.add_resource(PartKind::PowerSupply, &supply, &["Name", "MemberId", "Id"]);
     }
 }
 
-pub(super) async fn cards(round: &Round<'_>, chassis: &Value, parts: &mut Parts) {
-    for card in parts.members(round, &[PartKind::Nic], &chassis["NetworkAdapters"]).await {
-        parts.found(PartKind::Nic, &card, &["Id", "Name"]);
+pub(super) async fn read_network_cards(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
+    for card in parts.read_members(batch, &[PartKind::Nic], &chassis["NetworkAdapters"]).await {
+        parts.add_resource(PartKind::Nic, &card, &["Id", "Name"]);
     }
 }
 
-/// What belongs to the system: memory, processors, drives.
-pub(super) async fn inside(round: &Round<'_>, system: &Value, parts: &mut Parts) {
+/// Reads the parts that belong to the system resource: memory, processors and drives.
+pub(super) async fn read_system_parts(batch: &RequestBatch<'_>, system: &Value, parts: &mut InventoryBuilder) {
     const DRIVES: &[PartKind] = &[PartKind::Disk];
-    for module in parts.members(round, &[PartKind::Memory], &system["Memory"]).await {
-        parts.found(PartKind::Memory, &module, &["DeviceLocator", "Id", "Name"]);
+    for module in parts.read_members(batch, &[PartKind::Memory], &system["Memory"]).await {
+        parts.add_resource(PartKind::Memory, &module, &["DeviceLocator", "Id", "Name"]);
     }
-    for processor in parts.members(round, &[PartKind::Cpu], &system["Processors"]).await {
-        parts.found(PartKind::Cpu, &processor, &["Socket", "Id", "Name"]);
+    for processor in parts.read_members(batch, &[PartKind::Cpu], &system["Processors"]).await {
+        parts.add_resource(PartKind::Cpu, &processor, &["Socket", "Id", "Name"]);
     }
-    for storage in parts.members(round, DRIVES, &system["Storage"]).await {
-        for (_, drive) in round.all(&list(&storage["Drives"])).await {
-            let Some(drive) = parts.read(DRIVES, drive) else { continue };
-            if let Some(key) = parts.found(PartKind::Disk, &drive, &["Name", "Id"])
+    for storage in parts.read_members(batch, DRIVES, &system["Storage"]).await {
+        for (_, drive) in batch.follow_links(&array_items(&storage["Drives"])).await {
+            let Some(drive) = parts.ok_or_mark_unknown(DRIVES, drive) else { continue };
+            if let Some(key) = parts.add_resource(PartKind::Disk, &drive, &["Name", "Id"])
                 && let Some(path) = drive["@odata.id"].as_str()
             {
-                let lit = Lamp::of(&drive).map(|lamp| lamp.state);
-                parts.bays.insert(key, Bay { path: path.to_owned(), lit });
+                let lit = LocatorLed::from_resource(&drive).map(|led| led.state);
+                parts.bays.insert(key, DriveBay { path: path.to_owned(), lit });
             }
         }
     }
 }
 
-fn list(value: &Value) -> Vec<Value> {
+fn array_items(value: &Value) -> Vec<Value> {
     value.as_array().cloned().unwrap_or_default()
 }
 
@@ -216,34 +217,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_empty_place_is_no_part_and_two_of_one_name_are_two() {
-        let mut parts = Parts::default();
+    fn an_empty_slot_is_skipped_and_duplicate_names_are_numbered() {
+        let mut parts = InventoryBuilder::default();
         let fan = json!({"Name": "Fan", "Status": {"State": "Enabled", "Health": "OK"}});
-        parts.found(PartKind::Fan, &fan, &["Name"]);
-        parts.found(PartKind::Fan, &fan, &["Name"]);
-        parts.found(PartKind::Fan, &json!({"Name": "Fan", "Status": {"State": "Absent"}}), &["Name"]);
-        let slots: Vec<String> = parts.whole().0.parts.into_keys().map(|key| key.slot).collect();
+        parts.add_resource(PartKind::Fan, &fan, &["Name"]);
+        parts.add_resource(PartKind::Fan, &fan, &["Name"]);
+        parts.add_resource(PartKind::Fan, &json!({"Name": "Fan", "Status": {"State": "Absent"}}), &["Name"]);
+        let slots: Vec<String> = parts.into_inventory_and_bays().0.parts.into_keys().map(|key| key.slot).collect();
         assert_eq!(slots, ["Fan", "Fan #2"]);
     }
 
     #[test]
     fn hpes_power_supplies_are_told_apart_by_their_bays() {
-        let mut parts = Parts::default();
+        let mut parts = InventoryBuilder::default();
         for (bay, state) in [(1, "Absent"), (2, "Enabled")] {
             let supply = json!({"Name": "HpeServerPowerSupply", "MemberId": (bay - 1).to_string(),
                 "Status": {"State": state, "Health": "OK"}, "Oem": {"Hpe": {"BayNumber": bay}}});
-            parts.found(PartKind::PowerSupply, &supply, &["Name"]);
+            parts.add_resource(PartKind::PowerSupply, &supply, &["Name"]);
         }
-        let slots: Vec<String> = parts.whole().0.parts.into_keys().map(|key| key.slot).collect();
+        let slots: Vec<String> = parts.into_inventory_and_bays().0.parts.into_keys().map(|key| key.slot).collect();
         assert_eq!(slots, ["HpeServerPowerSupply 2"], "the first was pulled, not the second");
     }
 
     #[test]
     fn a_fan_below_its_own_limit_is_not_good_whatever_its_health_says() {
-        let slow = json!({"Reading": 0, "ReadingUnits": "RPM", "LowerThresholdCritical": 800, "Status": {"Health": "OK"}});
-        assert_eq!(part(&slow).good, Some(false));
-        assert_eq!(part(&slow).text, "OK, 0 RPM");
-        assert_eq!(part(&json!({"SerialNumber": "N/A"})).serial, None);
-        assert_eq!(part(&json!({})).good, None, "silence is no health");
+        let slow =
+            json!({"Reading": 0, "ReadingUnits": "RPM", "LowerThresholdCritical": 800, "Status": {"Health": "OK"}});
+        assert_eq!(part_from_resource(&slow).good, Some(false));
+        assert_eq!(part_from_resource(&slow).text, "OK, 0 RPM");
+        assert_eq!(part_from_resource(&json!({"SerialNumber": "N/A"})).serial, None);
+        assert_eq!(part_from_resource(&json!({})).good, None, "silence is no health");
     }
 }

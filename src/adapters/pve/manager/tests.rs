@@ -1,4 +1,4 @@
-//! What the manager's notes mean, in odd spellings and where they say little; and what cannot be read is no answer.
+//! Tests the parsing of the HA manager's status, with unusual spellings, sparse data and unreadable responses.
 
 use std::path::Path;
 
@@ -6,14 +6,14 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::time::Time;
 
 use super::*;
-use crate::pve::wire::Envelope;
+use crate::pve::wire::ResponseEnvelope;
 
-fn read(body: &str) -> Result<Result<HaView, Trouble>, String> {
-    Ok(ha(Envelope::<ManagerStatus>::read(body.as_bytes())?.data))
+fn try_parse_status(body: &str) -> Result<Result<HaView, PortError>, String> {
+    Ok(ha_view_from_status(ResponseEnvelope::<ManagerStatusResponse>::from_body(body.as_bytes())?.data))
 }
 
-fn view(body: &str) -> HaView {
-    read(body).expect(body).expect(body)
+fn parse_status(body: &str) -> HaView {
+    try_parse_status(body).expect(body).expect(body)
 }
 
 #[test]
@@ -26,8 +26,8 @@ fn recorded_states_are_read() {
         let recorded: serde_json::Value = serde_json::from_str(&text).expect("JSON");
         let body = &recorded["response"]["body"];
         if body.is_object() {
-            let view = view(&body.to_string());
-            // A cluster that never used HA has no notes.
+            let view = parse_status(&body.to_string());
+            // A cluster that never used HA has an empty manager status.
             assert_eq!(view.nodes.is_empty(), path.to_string_lossy().contains("empty"), "{path:?}: {view:?}");
             seen += 1;
         }
@@ -36,7 +36,7 @@ fn recorded_states_are_read() {
 }
 
 #[test]
-fn without_its_heart_it_is_no_answer_and_without_quorum_it_is_old() {
+fn a_malformed_status_is_an_error_and_one_without_quorum_is_refused() {
     for body in [
         r#"{"data":{"quorum":{}}}"#,
         r#"{"data":{"manager_status":null}}"#,
@@ -45,17 +45,17 @@ fn without_its_heart_it_is_no_answer_and_without_quorum_it_is_old() {
         r#"{"data":{"manager_status":{"node_status":{"a":{}}}}}"#,
         r#"{"data":{"manager_status":{}}"#,
     ] {
-        assert!(read(body).is_err(), "{body}");
+        assert!(try_parse_status(body).is_err(), "{body}");
     }
-    let old = read(r#"{"data":{"manager_status":{},"quorum":{"quorate":"0"}}}"#).expect("an answer");
-    assert!(matches!(old, Err(Trouble::Refused(_))), "{old:?}");
+    let old = try_parse_status(r#"{"data":{"manager_status":{},"quorum":{"quorate":"0"}}}"#).expect("an answer");
+    assert!(matches!(old, Err(PortError::Refused(_))), "{old:?}");
     let never_used = r#"{"data":{"manager_status":{"node_status":[]},"quorum":null}}"#;
-    assert_eq!(view(never_used), HaView { armed: true, ..HaView::default() });
+    assert_eq!(parse_status(never_used), HaView { armed: true, ..HaView::default() });
 }
 
 #[test]
-fn a_node_is_what_all_three_lists_say_of_it() {
-    let view = view(
+fn a_nodes_state_is_merged_from_all_three_lists() {
+    let view = parse_status(
         r#"{"data":{
         "lrm_status":{"a":{"mode":"maintenance","timestamp":"1795302400","results":{"x":[1]}},"c":{"mode":null,"timestamp":0}},
         "manager_status":{"master_node":"b","timestamp":1795302398,"disarm":{"mode":"freeze"},
@@ -65,13 +65,12 @@ fn a_node_is_what_all_three_lists_say_of_it() {
     );
     let at = |secs| Time::from_second(secs).ok();
     assert_eq!((view.armed, view.crm_at, view.master), (false, at(1_795_302_398), Some("b".into())));
-    let node =
-        |state, maintenance_requested, lrm, lrm_at| HaNode { state, maintenance_requested, lrm, lrm_at };
+    let node = |state, maintenance_requested, lrm, lrm_at| HaNode { state, maintenance_requested, lrm, lrm_at };
     let expected = [
         ("a", node(HaNodeState::Maintenance, true, Some(LrmMode::Maintenance), at(1_795_302_400))),
         ("b", node(HaNodeState::Fence, false, None, None)),
-        ("c", UNSEEN),
-        ("d", UNSEEN),
+        ("c", UNKNOWN_NODE),
+        ("d", UNKNOWN_NODE),
         ("pve1", node(HaNodeState::Online, false, None, None)),
     ];
     assert_eq!(view.nodes, expected.map(|(name, row)| (name.into(), row)).into());
@@ -79,7 +78,7 @@ fn a_node_is_what_all_three_lists_say_of_it() {
 
 #[test]
 fn services_without_a_node_are_left_out() {
-    let view = view(
+    let view = parse_status(
         r#"{"data":{"manager_status":{"disarm":null,"service_status":{
         "vm:1":{"node":"a","state":"migrate","target":"b","cmd":["migrate","b"],"maintenance_node":"c","uid":"x","running":1},
         "ct:\u0032":{"node":7,"cmd":null},
@@ -105,15 +104,15 @@ fn services_without_a_node_are_left_out() {
     assert_eq!(view.services, [(GuestId(1), moving), (GuestId(2), still)].into());
 }
 
-/// pve2 is dead there, and pve1 is idle.
+/// In this recording pve2 is dead and pve1 is idle.
 #[test]
-fn a_dead_nodes_last_word_says_whether_its_watchdog_was_active() {
+fn a_dead_nodes_last_status_shows_whether_its_watchdog_was_active() {
     let recorded: serde_json::Value = serde_json::from_str(include_str!(
         "../../../../tests/data/pve/recordings/dead-node-ha-stuck-manager-status.json"
     ))
     .expect("a recording");
     assert_eq!(
-        view(&recorded["response"]["body"].to_string()).watchdogs,
+        parse_status(&recorded["response"]["body"].to_string()).watchdogs,
         ["pve2".into(), "pve3".into()].into()
     );
 }

@@ -1,22 +1,22 @@
-//! Who we are and what we may do; which version answers.
+//! The responses about the token's permissions and the Proxmox version.
 
 use serde::Deserialize;
 
-use super::{Flag, Table, Text};
+use super::{PerlBool, PerlMap, PerlString};
 
-/// `/access/permissions`: path → privilege → whether it propagates. A path that is missing has no privileges at all,
-/// unless a path above it propagates.
+/// The response of `/access/permissions`: for each path and privilege, whether it propagates. A missing path has no
+/// privileges, unless one above it propagates them.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(transparent)]
-pub struct Permissions(pub Table<Table<Flag>>);
+pub struct PermissionsResponse(pub PerlMap<PerlMap<PerlBool>>);
 
-impl Permissions {
+impl PermissionsResponse {
     /// Whether `privilege` holds on `path`: the deepest listed path at or above it decides, as entries below replace those above.
-    pub fn allows(&self, path: &str, privilege: &str) -> bool {
+    pub fn has_privilege(&self, path: &str, privilege: &str) -> bool {
         let mut at = path;
         loop {
             if let Some(privileges) = self.0.get(at) {
-                let Some(Flag(propagates)) = privileges.get(privilege) else { return false };
+                let Some(PerlBool(propagates)) = privileges.get(privilege) else { return false };
                 return at == path || *propagates;
             }
             match at.rfind('/') {
@@ -28,15 +28,15 @@ impl Permissions {
     }
 }
 
-/// `/version` and `/nodes/N/version`.
+/// The response of `/version` and `/nodes/N/version`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Version {
-    /// `9.2.11`
-    pub version: Text,
+pub struct VersionResponse {
+    /// Such as `9.2.11`.
+    pub version: PerlString,
 }
 
-impl Version {
-    /// `(9, 2)`; `None` for a text that is no version.
+impl VersionResponse {
+    /// Returns `(9, 2)` for `9.2.11`, or `None` if the text is not a version.
     pub fn major_minor(&self) -> Option<(u32, u32)> {
         let mut numbers = self.version.split(['.', '-', '~']).map(|n| n.parse().ok());
         Some((numbers.next()??, numbers.next()??))
@@ -50,17 +50,17 @@ mod tests {
     #[test]
     fn a_deeper_entry_replaces_what_came_from_above() {
         let json = r#"{"/":{"VM.Audit":1,"Sys.Audit":0},"/vms/100":{"VM.Migrate":1}}"#;
-        let permissions: Permissions = serde_json::from_str(json).expect("valid");
-        assert!(permissions.allows("/vms/101", "VM.Audit"), "propagates from the root");
-        assert!(!permissions.allows("/vms/100", "VM.Audit"), "replaced");
-        assert!(permissions.allows("/vms/100", "VM.Migrate"));
-        assert!(permissions.allows("/", "Sys.Audit"));
-        assert!(!permissions.allows("/nodes/a", "Sys.Audit"), "does not propagate");
+        let permissions: PermissionsResponse = serde_json::from_str(json).expect("valid");
+        assert!(permissions.has_privilege("/vms/101", "VM.Audit"), "propagates from the root");
+        assert!(!permissions.has_privilege("/vms/100", "VM.Audit"), "replaced");
+        assert!(permissions.has_privilege("/vms/100", "VM.Migrate"));
+        assert!(permissions.has_privilege("/", "Sys.Audit"));
+        assert!(!permissions.has_privilege("/nodes/a", "Sys.Audit"), "does not propagate");
     }
 
     #[test]
-    fn a_version_is_taken_apart() {
-        let version = |text: &str| Version { version: Text(text.to_owned()) }.major_minor();
+    fn major_and_minor_are_parsed_from_a_version() {
+        let version = |text: &str| VersionResponse { version: PerlString(text.to_owned()) }.major_minor();
         assert_eq!(version("9.2.11"), Some((9, 2)));
         assert_eq!(version("8.4-1"), Some((8, 4)));
         assert_eq!(version("unknown"), None);

@@ -2,21 +2,21 @@
 
 use serde::Deserialize;
 
-use super::{Flag, Text};
+use super::{PerlBool, PerlString};
 
 /// A row of `/cluster/backup`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct BackupJobRow {
-    pub id: Text,
+    pub id: PerlString,
     /// Missing means enabled.
-    pub enabled: Option<Flag>,
-    pub storage: Option<Text>,
-    pub node: Option<Text>,
-    pub pool: Option<Text>,
-    /// `100,101`
-    pub vmid: Option<Text>,
-    pub all: Option<Flag>,
-    pub exclude: Option<Text>,
+    pub enabled: Option<PerlBool>,
+    pub storage: Option<PerlString>,
+    pub node: Option<PerlString>,
+    pub pool: Option<PerlString>,
+    /// A list of guest IDs, such as `100,101`.
+    pub vmid: Option<PerlString>,
+    pub all: Option<PerlBool>,
+    pub exclude: Option<PerlString>,
     #[serde(rename = "notes-template")]
-    pub notes_template: Option<Text>,
+    pub notes_template: Option<PerlString>,
 }

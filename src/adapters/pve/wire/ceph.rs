@@ -1,16 +1,16 @@
-//! Ceph as Proxmox passes it on. What the `ceph` client says itself is the business of another adapter.
+//! Ceph's status as Proxmox reports it. The `ceph` client has its own adapter.
 
 use serde::Deserialize;
 
-use super::Int;
+use super::PerlInt;
 
-/// `/cluster/ceph/status`
+/// The response of `/cluster/ceph/status`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct CephStatus {
-    pub osdmap: Option<OsdCounts>,
+pub struct PveCephStatusResponse {
+    pub osdmap: Option<RawOsdCounts>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct OsdCounts {
-    pub num_osds: Option<Int>,
+pub struct RawOsdCounts {
+    pub num_osds: Option<PerlInt>,
 }

@@ -1,114 +1,116 @@
-//! The cluster as a whole: members, quorum, the one list of everything, options, backup jobs.
+//! The cluster-wide responses: members, quorum, the resource list and the datacenter options.
 
 use serde::Deserialize;
 
-use super::{Flag, Int, Stat, Table, Text};
+use super::{PerlBool, PerlInt, PerlMap, PerlStat, PerlString};
 
-/// `/cluster/status`. One row describes the cluster (absent on a node that stands alone), one each node.
+/// The response of `/cluster/status`: one row for the cluster (absent on a standalone node) and one for each node.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(transparent)]
-pub struct ClusterStatus(pub Vec<ClusterStatusRow>);
+pub struct ClusterStatusResponse(pub Vec<ClusterStatusRow>);
 
-/// A row of either kind.
+/// A row of `/cluster/status`, for the cluster or for a node.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ClusterStatusRow {
     /// `cluster` or `node`.
     #[serde(rename = "type")]
-    pub kind: Text,
-    pub name: Option<Text>,
-    /// Cluster row: as the contacted member sees it.
-    pub quorate: Option<Flag>,
-    /// Node row: member of the corosync group the contacted member is in.
-    pub online: Option<Flag>,
+    pub kind: PerlString,
+    pub name: Option<PerlString>,
+    /// Cluster row: whether the contacted member has quorum.
+    pub quorate: Option<PerlBool>,
+    /// Node row: whether the node is in the same corosync group as the contacted member.
+    pub online: Option<PerlBool>,
     /// Missing for offline nodes just after a start.
-    pub ip: Option<Text>,
+    pub ip: Option<PerlString>,
     /// Node row: this is the contacted member.
-    pub local: Option<Flag>,
+    pub local: Option<PerlBool>,
 }
 
-impl ClusterStatus {
-    pub fn cluster(&self) -> Option<&ClusterStatusRow> {
+impl ClusterStatusResponse {
+    pub fn cluster_row(&self) -> Option<&ClusterStatusRow> {
         self.0.iter().find(|row| &*row.kind == "cluster")
     }
 
-    pub fn members(&self) -> impl Iterator<Item = &ClusterStatusRow> {
+    pub fn member_rows(&self) -> impl Iterator<Item = &ClusterStatusRow> {
         self.0.iter().filter(|row| &*row.kind == "node")
     }
 
-    /// The contacted member's view; `None` when the row does not say.
-    pub fn quorate(&self) -> Option<bool> {
-        self.cluster()?.quorate.map(|flag| flag.0)
+    /// Returns whether the contacted member has quorum, or `None` if the response does not say.
+    pub fn reported_quorum(&self) -> Option<bool> {
+        self.cluster_row()?.quorate.map(|flag| flag.0)
     }
 }
 
-/// A row of `/cluster/resources`: guest, node, storage or something we do not use.
+/// A row of `/cluster/resources`: a guest, a node, a storage, or a kind that pitlane does not use.
 ///
-/// Where a guest is and its lock are current; figures and `status` lag by up to 10 s, and by five minutes for a dead node.
+/// A guest's node and lock are current. The figures and `status` lag by up to 10 s, and by five minutes for a dead
+/// node.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Resource {
-    /// `qemu`, `lxc`, `node`, `storage`, `sdn`, `network`, …
+pub struct ResourceRow {
+    /// Such as `qemu`, `lxc`, `node`, `storage`, `sdn` or `network`.
     #[serde(rename = "type")]
-    pub kind: Text,
-    pub id: Text,
-    pub node: Option<Text>,
-    pub vmid: Option<Int>,
+    pub kind: PerlString,
+    pub id: PerlString,
+    pub node: Option<PerlString>,
+    pub vmid: Option<PerlInt>,
     /// Missing when the node has been dead for five minutes.
-    pub name: Option<Text>,
-    pub status: Option<Text>,
-    pub lock: Option<Text>,
-    pub template: Option<Flag>,
-    /// Guest: state in the HA stack. Node: `online`, `maintenance`, …; it says nothing about being reachable.
-    pub hastate: Option<Text>,
-    pub pool: Option<Text>,
-    pub maxcpu: Option<Stat>,
-    /// Bytes.
-    pub maxmem: Option<Stat>,
-    pub mem: Option<Stat>,
-    /// 9.x: what a virtual machine takes of its node. `mem` is its own view where it has a balloon driver.
-    pub memhost: Option<Stat>,
-    pub disk: Option<Stat>,
-    pub maxdisk: Option<Stat>,
-    /// Seconds.
-    pub uptime: Option<Int>,
-    pub storage: Option<Text>,
-    pub shared: Option<Flag>,
+    pub name: Option<PerlString>,
+    pub status: Option<PerlString>,
+    pub lock: Option<PerlString>,
+    pub template: Option<PerlBool>,
+    /// For a guest, its HA state. For a node, a state such as `online` or `maintenance`, which does not say whether it
+    /// is reachable.
+    pub hastate: Option<PerlString>,
+    pub pool: Option<PerlString>,
+    pub maxcpu: Option<PerlStat>,
+    /// In bytes.
+    pub maxmem: Option<PerlStat>,
+    pub mem: Option<PerlStat>,
+    /// Only on 9.x: the memory that a VM uses on its node. With a balloon driver, `mem` is the guest's own view
+    /// instead.
+    pub memhost: Option<PerlStat>,
+    pub disk: Option<PerlStat>,
+    pub maxdisk: Option<PerlStat>,
+    /// In seconds.
+    pub uptime: Option<PerlInt>,
+    pub storage: Option<PerlString>,
+    pub shared: Option<PerlBool>,
 }
 
 /// A row of `/cluster/config/nodes`: the corosync configuration.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ClusterMember {
-    /// Newer versions say it again as `name`.
-    pub node: Text,
-    pub quorum_votes: Option<Int>,
-    pub ring0_addr: Option<Text>,
-    pub ring1_addr: Option<Text>,
+pub struct ClusterMemberRow {
+    /// The node's name. Newer versions repeat it as `name`.
+    pub node: PerlString,
+    pub quorum_votes: Option<PerlInt>,
+    pub ring0_addr: Option<PerlString>,
+    pub ring1_addr: Option<PerlString>,
 }
 
-/// `/cluster/config/qdevice`: an empty object when there is none.
+/// The response of `/cluster/config/qdevice`; an empty object if there is no quorum device.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(transparent)]
-pub struct Qdevice(pub Table<Text>);
+pub struct QdeviceResponse(pub PerlMap<PerlString>);
 
-impl Qdevice {
-    pub fn configured(&self) -> bool {
+impl QdeviceResponse {
+    pub fn is_configured(&self) -> bool {
         !self.0.is_empty()
     }
 
-    /// It gives its votes to the member that was asked. Connected, it may still give them to nobody.
-    pub fn gives(&self) -> bool {
-        let says = |key: &str| self.0.get(key).map(|text| &**text);
-        says("State") == Some("Connected")
-            && says("Last poll call").is_none_or(|call| call.ends_with("(cast vote)"))
+    /// Whether the device gives its votes to the contacted member. Even when connected, it may give them to nobody.
+    pub fn is_casting_vote(&self) -> bool {
+        let field = |key: &str| self.0.get(key).map(|text| &**text);
+        field("State") == Some("Connected") && field("Last poll call").is_none_or(|call| call.ends_with("(cast vote)"))
     }
 
-    /// Its votes, which the API does not tell. `pvecm` writes one for an even number of nodes, and none for an odd number;
-    /// then corosync counts one less than the nodes have together.
-    pub fn votes(&self, nodes: usize, together: u32) -> u32 {
+    /// Derives the device's votes, which the API does not report. For an even number of nodes `pvecm` configures one
+    /// vote. For an odd number it configures none, and corosync then uses one less than the nodes' total, `together`.
+    pub fn vote_count(&self, nodes: usize, together: u32) -> u32 {
         let splits_evenly = match self.0.get("Algorithm").map(|name| &**name) {
             Some(name) => name == "Fifty-Fifty split",
             None => nodes.is_multiple_of(2),
         };
-        match (self.configured(), splits_evenly) {
+        match (self.is_configured(), splits_evenly) {
             (false, _) => 0,
             (true, true) => 1,
             (true, false) => together.saturating_sub(1),
@@ -116,55 +118,55 @@ impl Qdevice {
     }
 }
 
-/// `/cluster/options`: what matters here from `datacenter.cfg`.
+/// The response of `/cluster/options`: the settings of `datacenter.cfg` that pitlane uses.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ClusterOptions {
-    pub crs: Option<Properties>,
-    pub max_workers: Option<Int>,
-    pub bwlimit: Option<Properties>,
+pub struct ClusterOptionsResponse {
+    pub crs: Option<PropertyString>,
+    pub max_workers: Option<PerlInt>,
+    pub bwlimit: Option<PropertyString>,
 }
 
-impl ClusterOptions {
-    /// HA chooses nodes by counting guests, as it does unless told otherwise.
-    pub fn counts_guests(&self) -> bool {
+impl ClusterOptionsResponse {
+    /// Whether HA chooses nodes by counting guests, which is its default.
+    pub fn uses_basic_scheduler(&self) -> bool {
         self.crs.as_ref().and_then(|crs| crs.0.get("ha")).is_none_or(|word| &**word == "basic")
     }
 
-    /// Migrations that HA runs at a time from one node.
-    pub fn workers(&self) -> Option<u32> {
+    /// Returns how many migrations HA runs at a time from one node.
+    pub fn max_ha_workers(&self) -> Option<u32> {
         self.max_workers.and_then(|workers| u32::try_from(workers.0).ok()).filter(|workers| *workers > 0)
     }
 
-    /// Bytes per second of one migration (the options say KiB/s; 0 is no limit).
-    pub fn migration_limit(&self) -> Option<u64> {
-        let words = &self.bwlimit.as_ref()?.0;
-        let kib: f64 = words.get("migration").or(words.get("default"))?.parse().ok()?;
+    /// Returns the bandwidth limit of one migration in bytes per second. The option is in KiB/s, and 0 means no limit.
+    pub fn migration_bandwidth_limit(&self) -> Option<u64> {
+        let fields = &self.bwlimit.as_ref()?.0;
+        let kib: f64 = fields.get("migration").or(fields.get("default"))?.parse().ok()?;
         (kib > 0.0).then_some((kib * 1024.0) as u64)
     }
 
-    /// HA moves its guests by itself to even the load (since 9.1).
-    pub fn auto_rebalance(&self) -> bool {
+    /// Whether HA moves guests by itself to balance the load (since 9.1).
+    pub fn has_auto_rebalance(&self) -> bool {
         self.crs.as_ref().and_then(|crs| crs.0.get("ha-auto-rebalance")).is_some_and(|word| &**word == "1")
     }
 }
 
-/// A property string: an object in the answers of most versions, `a=b,c=d` in others.
+/// A property string. Most versions send it as an object, and others as `a=b,c=d`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Properties(pub Table<Text>);
+pub struct PropertyString(pub PerlMap<PerlString>);
 
-impl<'de> Deserialize<'de> for Properties {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Properties, D::Error> {
+impl<'de> Deserialize<'de> for PropertyString {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<PropertyString, D::Error> {
         #[derive(Deserialize)]
         #[serde(untagged)]
-        enum Either {
-            Object(Table<Text>),
+        enum ObjectOrText {
+            Object(PerlMap<PerlString>),
             Written(String),
         }
-        Ok(Properties(match Either::deserialize(deserializer)? {
-            Either::Object(table) => table,
-            Either::Written(text) => {
+        Ok(PropertyString(match ObjectOrText::deserialize(deserializer)? {
+            ObjectOrText::Object(table) => table,
+            ObjectOrText::Written(text) => {
                 let pairs = text.split(',').filter_map(|pair| pair.split_once('='));
-                Table(pairs.map(|(name, value)| (name.to_owned(), Text(value.to_owned()))).collect())
+                PerlMap(pairs.map(|(name, value)| (name.to_owned(), PerlString(value.to_owned()))).collect())
             }
         }))
     }
@@ -177,24 +179,24 @@ mod tests {
     #[test]
     fn options_may_come_as_object_or_as_text() {
         for json in [r#"{"crs":{"ha-auto-rebalance":1}}"#, r#"{"crs":"ha-auto-rebalance=1"}"#] {
-            let options: ClusterOptions = serde_json::from_str(json).expect(json);
-            assert!(options.auto_rebalance(), "{json}");
+            let options: ClusterOptionsResponse = serde_json::from_str(json).expect(json);
+            assert!(options.has_auto_rebalance(), "{json}");
         }
-        let unset: ClusterOptions = serde_json::from_str("{}").expect("empty");
-        assert_eq!((unset.workers(), unset.migration_limit()), (None, None));
+        let unset: ClusterOptionsResponse = serde_json::from_str("{}").expect("empty");
+        assert_eq!((unset.max_ha_workers(), unset.migration_bandwidth_limit()), (None, None));
         let limited = r#"{"bwlimit":"clone=5,migration=102400","max_workers":"6"}"#;
-        let limited: ClusterOptions = serde_json::from_str(limited).expect("options");
-        assert_eq!((limited.workers(), limited.migration_limit()), (Some(6), Some(100 << 20)));
+        let limited: ClusterOptionsResponse = serde_json::from_str(limited).expect("options");
+        assert_eq!((limited.max_ha_workers(), limited.migration_bandwidth_limit()), (Some(6), Some(100 << 20)));
     }
 
     #[test]
     fn a_qdevices_votes_are_expected_whether_it_gives_them_or_not() {
-        let read = |json: &str| serde_json::from_str::<Qdevice>(json).expect(json);
+        let read = |json: &str| serde_json::from_str::<QdeviceResponse>(json).expect(json);
         let none = read("{}");
-        assert!(!none.configured() && none.votes(4, 4) == 0);
+        assert!(!none.is_configured() && none.vote_count(4, 4) == 0);
         let even = r#""Model":"Net","Algorithm":"Fifty-Fifty split""#;
         let odd = r#""Model":"Net","Algorithm":"LMS""#;
-        for (words, state, nodes, votes, gives) in [
+        for (fields, state, nodes, votes, gives) in [
             (even, r#""State":"Connected","Last poll call":"2026-12-18T17:00:00 (cast vote)""#, 4, 1, true),
             (even, r#""State":"Connected","Last poll call":"2026-12-18T17:00:00""#, 4, 1, false),
             (odd, r#""State":"Connected""#, 3, 2, true),
@@ -202,11 +204,11 @@ mod tests {
             (r#""Model":"Net""#, r#""State":"Disconnected""#, 5, 4, false),
             (r#""Model":"Net""#, r#""State":"Connecting""#, 2, 1, false),
         ] {
-            let qdevice = read(&format!("{{{words},{state}}}"));
+            let qdevice = read(&format!("{{{fields},{state}}}"));
             assert_eq!(
-                (qdevice.votes(nodes, nodes as u32), qdevice.gives()),
+                (qdevice.vote_count(nodes, nodes as u32), qdevice.is_casting_vote()),
                 (votes, gives),
-                "{words} {state}"
+                "{fields} {state}"
             );
         }
     }

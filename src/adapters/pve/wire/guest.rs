@@ -1,42 +1,42 @@
-//! One guest: its row in a node's list, its state of this moment, its configuration.
+//! The responses about one guest: its row in a node's list, its current status and its configuration.
 
 use serde::Deserialize;
 
-use super::{Int, Table, Text};
+use super::{PerlInt, PerlMap, PerlString};
 
-/// A row of `/nodes/N/qemu` or `/nodes/N/lxc`, and `/nodes/N/{qemu,lxc}/ID/status/current`, which does not lag: the node itself
-/// answers.
+/// A row of `/nodes/N/qemu` or `/nodes/N/lxc`, or the response of `/nodes/N/{qemu,lxc}/ID/status/current`. It does not
+/// lag, because the node itself answers.
 #[derive(Debug, Clone, Deserialize)]
 pub struct GuestRow {
-    pub vmid: Int,
+    pub vmid: PerlInt,
     /// `running` or `stopped`; a paused guest is running.
-    pub status: Text,
-    /// QEMU: `running`, `paused`, `postmigrate`, `inmigrate`, `prelaunch`, …
-    pub qmpstatus: Option<Text>,
-    pub lock: Option<Text>,
+    pub status: PerlString,
+    /// QEMU's own status, such as `running`, `paused`, `postmigrate`, `inmigrate` or `prelaunch`.
+    pub qmpstatus: Option<PerlString>,
+    pub lock: Option<PerlString>,
     #[serde(rename = "running-machine")]
-    pub running_machine: Option<Text>,
+    pub running_machine: Option<PerlString>,
 }
 
-/// `/nodes/N/{qemu,lxc}/ID/config`: every key as Proxmox writes it.
+/// The response of `/nodes/N/{qemu,lxc}/ID/config`, with every key as Proxmox writes it.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(transparent)]
-pub struct GuestConfig(pub Table<ConfigValue>);
+pub struct RawGuestConfig(pub PerlMap<RawConfigValue>);
 
-/// Most values are scalars; containers may carry a list of raw lines.
+/// A configuration value. Most are scalars, but a container may have a list of raw LXC lines.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(untagged)]
-pub enum ConfigValue {
-    One(Text),
+pub enum RawConfigValue {
+    One(PerlString),
     Other(serde_json::Value),
 }
 
-impl GuestConfig {
+impl RawGuestConfig {
     /// The value of a scalar key.
     pub fn get(&self, key: &str) -> Option<&str> {
         match self.0.get(key)? {
-            ConfigValue::One(text) => Some(text),
-            ConfigValue::Other(_) => None,
+            RawConfigValue::One(text) => Some(text),
+            RawConfigValue::Other(_) => None,
         }
     }
 
@@ -44,8 +44,8 @@ impl GuestConfig {
         self.get(key).is_some_and(|value| value == "1")
     }
 
-    /// Numbered keys of one family, `hostpci0`, `hostpci1`, …, with their values.
-    pub fn numbered<'a>(&'a self, family: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    /// Returns the numbered keys with one prefix, such as `hostpci0` and `hostpci1`, with their values.
+    pub fn numbered_entries<'a>(&'a self, family: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         self.0.keys().filter_map(move |key| {
             let number = key.strip_prefix(family)?;
             let is_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
@@ -61,8 +61,8 @@ mod tests {
     #[test]
     fn numbered_keys_are_found_and_others_of_the_same_beginning_are_not() {
         let json = r#"{"scsi0":"a","scsihw":"b","scsi10":"c","onboot":1,"lxc":[["k","v"]]}"#;
-        let config: GuestConfig = serde_json::from_str(json).expect("valid");
-        assert_eq!(config.numbered("scsi").collect::<Vec<_>>(), [("scsi0", "a"), ("scsi10", "c")]);
+        let config: RawGuestConfig = serde_json::from_str(json).expect("valid");
+        assert_eq!(config.numbered_entries("scsi").collect::<Vec<_>>(), [("scsi0", "a"), ("scsi10", "c")]);
         assert!(config.is_set("onboot") && !config.is_set("template"));
         assert_eq!(config.get("lxc"), None);
     }

@@ -1,137 +1,137 @@
-//! The HA stack: what is requested, what the manager does about it, who is alive.
+//! The responses about HA: resources, rules, and the status of the cluster manager and the local managers.
 
 use serde::{Deserialize, de::IgnoredAny};
 
-use super::{Flag, Int, Items, Table, Text};
+use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlString};
 
-/// `/cluster/ha/status/manager_status`.
+/// The response of `/cluster/ha/status/manager_status`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ManagerStatus {
-    pub manager_status: ManagerState,
+pub struct ManagerStatusResponse {
+    pub manager_status: RawManagerState,
     #[serde(default)]
-    pub lrm_status: Table<LrmStatus>,
-    pub quorum: Option<ManagerQuorum>,
+    pub lrm_status: PerlMap<RawLrmStatus>,
+    pub quorum: Option<RawManagerQuorum>,
 }
 
-/// What the contacted member knows about the quorum. The state itself is a file and may be stale without it.
+/// Whether the contacted member has quorum. The manager's state is a file, which may be stale without quorum.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ManagerQuorum {
-    pub quorate: Option<Flag>,
+pub struct RawManagerQuorum {
+    pub quorate: Option<PerlBool>,
 }
 
-/// The manager's own notes. All but empty when HA was never used.
+/// The HA manager's own state. It is almost empty if HA was never used.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ManagerState {
-    pub master_node: Option<Text>,
-    /// Seconds since 1970; older than 30 s means a dead manager.
-    pub timestamp: Option<Int>,
-    /// `online`, `maintenance`, `unknown`, `fence`, `gone`.
+pub struct RawManagerState {
+    pub master_node: Option<PerlString>,
+    /// Unix time of the last update; if it is older than 30 s, the manager is dead.
+    pub timestamp: Option<PerlInt>,
+    /// Each node's state: `online`, `maintenance`, `unknown`, `fence` or `gone`.
     #[serde(default)]
-    pub node_status: Table<Text>,
-    /// Wishes of people; an empty object stays behind after maintenance is switched off.
+    pub node_status: PerlMap<PerlString>,
+    /// The maintenance requests for each node; an empty object remains after maintenance is switched off.
     #[serde(default)]
-    pub node_request: Table<NodeRequest>,
-    /// By `vm:101`, `ct:200`.
+    pub node_request: PerlMap<RawNodeRequest>,
+    /// The HA services, keyed by IDs such as `vm:101` or `ct:200`.
     #[serde(default)]
-    pub service_status: Table<ServiceStatus>,
-    /// Something stands here while HA is disarmed: the mode.
+    pub service_status: PerlMap<RawServiceStatus>,
+    /// Whether HA is disarmed. Proxmox sends the disarm mode here, and only its presence matters.
     #[serde(default, deserialize_with = "present")]
     pub disarm: bool,
 }
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct NodeRequest {
-    pub maintenance: Option<Flag>,
+pub struct RawNodeRequest {
+    pub maintenance: Option<PerlBool>,
 }
 
 /// What the manager is doing with one guest.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ServiceStatus {
-    pub node: Option<Text>,
-    pub state: Option<Text>,
-    /// Where it is being moved to.
-    pub target: Option<Text>,
-    /// A command that is queued but not yet begun. Its contents do not matter, its presence does.
+pub struct RawServiceStatus {
+    pub node: Option<PerlString>,
+    pub state: Option<PerlString>,
+    /// The node to which the guest is being moved.
+    pub target: Option<PerlString>,
+    /// Whether a command is queued and not yet begun. Only the presence of the value matters.
     #[serde(default, deserialize_with = "present")]
     pub cmd: bool,
-    /// Where it came from because of maintenance; may linger on a guest that is home again.
-    pub maintenance_node: Option<Text>,
+    /// The node that the guest left because of maintenance. It may remain set after the guest has returned.
+    pub maintenance_node: Option<PerlString>,
 }
 
-/// Anything but null.
+/// Deserializes any value other than null as `true`.
 fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     Option::<IgnoredAny>::deserialize(deserializer).map(|there| there.is_some())
 }
 
-/// A node's local manager.
+/// The status of a node's local resource manager (LRM).
 #[derive(Debug, Clone, Deserialize)]
-pub struct LrmStatus {
+pub struct RawLrmStatus {
     /// `active` while it holds its lock and feeds the watchdog; `wait_for_agent_lock` while it is idle.
-    pub state: Option<Text>,
-    /// `active`, `reboot`, `shutdown`, `restart`, `maintenance`, `disarm`.
-    pub mode: Option<Text>,
-    /// Seconds since 1970; older than 30 s means dead.
-    pub timestamp: Option<Int>,
+    pub state: Option<PerlString>,
+    /// One of `active`, `reboot`, `shutdown`, `restart`, `maintenance` and `disarm`.
+    pub mode: Option<PerlString>,
+    /// Unix time of the last update; if it is older than 30 s, the LRM is dead.
+    pub timestamp: Option<PerlInt>,
 }
 
-/// A row of `/cluster/ha/resources`: what people want of a guest.
+/// A row of `/cluster/ha/resources`: a guest's requested HA state.
 #[derive(Debug, Clone, Deserialize)]
-pub struct HaResource {
-    pub sid: Text,
+pub struct HaResourceRow {
+    pub sid: PerlString,
     /// `started`, `stopped`, `disabled`, `ignored`; missing means `started`.
-    pub state: Option<Text>,
-    /// 8.x only.
-    pub group: Option<Text>,
-    /// 9.x; missing means yes.
-    pub failback: Option<Flag>,
+    pub state: Option<PerlString>,
+    /// The HA group; only on 8.x.
+    pub group: Option<PerlString>,
+    /// Only on 9.x; missing means enabled.
+    pub failback: Option<PerlBool>,
 }
 
 /// A row of `/cluster/ha/rules` (9.x).
 #[derive(Debug, Clone, Deserialize)]
-pub struct HaRule {
-    pub rule: Text,
+pub struct HaRuleRow {
+    pub rule: PerlString,
     /// `node-affinity` or `resource-affinity`.
     #[serde(rename = "type")]
-    pub kind: Text,
+    pub kind: PerlString,
     #[serde(default)]
-    pub resources: Items,
-    /// Node affinity: `pve1:2`, the number being the priority.
+    pub resources: PerlList,
+    /// For a node affinity rule: entries such as `pve1:2`, where the number is the priority.
     #[serde(default)]
-    pub nodes: Items,
-    pub strict: Option<Flag>,
+    pub nodes: PerlList,
+    pub strict: Option<PerlBool>,
     /// Resource affinity: `positive` or `negative`.
-    pub affinity: Option<Text>,
-    pub disable: Option<Flag>,
+    pub affinity: Option<PerlString>,
+    pub disable: Option<PerlBool>,
     /// A rule with errors is silently not applied.
     #[serde(default)]
-    pub errors: Table<Texts>,
+    pub errors: PerlMap<TextOrList>,
 }
 
-/// Sentences: one, or a list of them.
+/// One message, or a list of messages.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(untagged)]
-pub enum Texts {
-    Many(Vec<Text>),
-    One(Text),
+pub enum TextOrList {
+    Many(Vec<PerlString>),
+    One(PerlString),
 }
 
-impl Texts {
-    pub fn all(&self) -> &[Text] {
+impl TextOrList {
+    pub fn as_slice(&self) -> &[PerlString] {
         match self {
-            Texts::Many(texts) => texts,
-            Texts::One(text) => std::slice::from_ref(text),
+            TextOrList::Many(texts) => texts,
+            TextOrList::One(text) => std::slice::from_ref(text),
         }
     }
 }
 
-/// A row of `/cluster/ha/groups` (8.x; gone when 9.x has made rules of them).
+/// A row of `/cluster/ha/groups`. Groups exist on 8.x, and until 9.x has migrated them to rules.
 #[derive(Debug, Clone, Deserialize)]
-pub struct HaGroup {
-    pub group: Text,
+pub struct HaGroupRow {
+    pub group: PerlString,
     #[serde(default)]
-    pub nodes: Items,
-    pub restricted: Option<Flag>,
-    pub nofailback: Option<Flag>,
+    pub nodes: PerlList,
+    pub restricted: Option<PerlBool>,
+    pub nofailback: Option<PerlBool>,
 }
 
 #[cfg(test)]
@@ -140,16 +140,14 @@ mod tests {
 
     #[test]
     fn a_queued_command_is_seen_whatever_it_holds() {
-        for (json, queued) in
-            [(r#"{"cmd":["migrate","pve2"]}"#, true), ("{}", false), (r#"{"cmd":null}"#, false)]
-        {
-            let service: ServiceStatus = serde_json::from_str(json).expect(json);
+        for (json, queued) in [(r#"{"cmd":["migrate","pve2"]}"#, true), ("{}", false), (r#"{"cmd":null}"#, false)] {
+            let service: RawServiceStatus = serde_json::from_str(json).expect(json);
             assert_eq!(service.cmd, queued, "{json}");
         }
     }
 
     #[test]
-    fn a_manager_status_without_its_heart_is_no_answer() {
-        assert!(serde_json::from_str::<ManagerStatus>(r#"{"quorum":{}}"#).is_err());
+    fn a_response_without_manager_status_is_an_error() {
+        assert!(serde_json::from_str::<ManagerStatusResponse>(r#"{"quorum":{}}"#).is_err());
     }
 }

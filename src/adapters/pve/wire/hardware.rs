@@ -2,44 +2,44 @@
 
 use serde::Deserialize;
 
-use super::{Flag, Int, Stat, Text};
+use super::{PerlBool, PerlInt, PerlStat, PerlString};
 
-/// A row of `/nodes/N/disks/list`. What smartctl could not tell is the word `unknown`, not a missing member.
+/// A row of `/nodes/N/disks/list`. A value that smartctl could not read is the text `unknown`, not a missing field.
 #[derive(Debug, Clone, Deserialize)]
 pub struct DiskRow {
-    pub devpath: Text,
-    pub serial: Option<Text>,
-    pub model: Option<Text>,
-    /// `PASSED`, `OK`, `FAILED`, `UNKNOWN`.
-    pub health: Option<Text>,
+    pub devpath: PerlString,
+    pub serial: Option<PerlString>,
+    pub model: Option<PerlString>,
+    /// One of `PASSED`, `OK`, `FAILED` and `UNKNOWN`.
+    pub health: Option<PerlString>,
     /// Percent of life left; `N/A` for spinning disks.
-    pub wearout: Option<Text>,
-    /// Bytes.
-    pub size: Option<Stat>,
-    /// -1: none. The first one where there are several.
-    pub osdid: Option<Int>,
+    pub wearout: Option<PerlString>,
+    /// In bytes.
+    pub size: Option<PerlStat>,
+    /// The disk's first OSD, or -1 if it has none.
+    pub osdid: Option<PerlInt>,
     #[serde(rename = "osdid-list")]
-    pub osdids: Option<Vec<Int>>,
+    pub osdids: Option<Vec<PerlInt>>,
 }
 
 /// A row of `/nodes/N/network`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct NetworkRow {
-    pub iface: Text,
-    /// `eth` for a physical one.
+    pub iface: PerlString,
+    /// `eth` for a physical interface.
     #[serde(rename = "type")]
-    pub kind: Option<Text>,
-    /// The kernel has it.
-    pub exists: Option<Flag>,
-    /// It is up. Some versions say only this.
-    pub active: Option<Flag>,
-    pub address: Option<Text>,
-    pub address6: Option<Text>,
+    pub kind: Option<PerlString>,
+    /// Whether the kernel has the interface.
+    pub exists: Option<PerlBool>,
+    /// Whether the interface is up. Some versions send only this, and not `exists`.
+    pub active: Option<PerlBool>,
+    pub address: Option<PerlString>,
+    pub address6: Option<PerlString>,
 }
 
 /// A row of `/nodes/N/capabilities/qemu/machines`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct MachineRow {
-    /// `pc-q35-11.0+pve1`
-    pub id: Text,
+    /// A machine version, such as `pc-q35-11.0+pve1`.
+    pub id: PerlString,
 }

@@ -1,45 +1,45 @@
-//! What a node says about moving one of its guests.
+//! A node's response on whether one of its guests can migrate.
 //!
-//! QEMU spells the members with underscores, containers with dashes, and QEMU mixes both. "Allowed" means little: nodes that are
-//! offline, in maintenance or outside a strict affinity rule were all seen to be allowed.
+//! QEMU's field names mix underscores and dashes; those of containers use dashes. "Allowed" means little: Proxmox has
+//! been seen to list nodes as allowed that are offline, in maintenance mode or outside a strict affinity rule.
 
 use serde::Deserialize;
 
-use super::{Flag, Int, Items, Table, Text};
+use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlString};
 
 /// `GET /nodes/N/{qemu,lxc}/ID/migrate`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Preconditions {
+pub struct PreconditionsResponse {
     #[serde(alias = "allowed-nodes")]
-    pub allowed_nodes: Option<Vec<Text>>,
-    /// Has an entry without members for a node that *is* allowed.
+    pub allowed_nodes: Option<Vec<PerlString>>,
+    /// Also has an empty entry for each node that *is* allowed.
     #[serde(default, alias = "not-allowed-nodes")]
-    pub not_allowed_nodes: Table<Obstacles>,
+    pub not_allowed_nodes: PerlMap<RawTargetObstacles>,
     #[serde(default)]
-    pub local_disks: Vec<LocalDisk>,
+    pub local_disks: Vec<LocalDiskRow>,
     /// `usb0`, `hostpci0`, `serial0`, …
     #[serde(default)]
-    pub local_resources: Vec<Text>,
+    pub local_resources: Vec<PerlString>,
     #[serde(default, rename = "mapped-resource-info")]
-    pub mapped_resource_info: Table<MappedResource>,
-    /// 9.x: the node can carry the firewall's established connections over.
+    pub mapped_resource_info: PerlMap<RawMappedResource>,
+    /// Since 9.x: the node can migrate the firewall's connection tracking state.
     #[serde(rename = "has-dbus-vmstate")]
-    pub has_dbus_vmstate: Option<Flag>,
+    pub has_dbus_vmstate: Option<PerlBool>,
 }
 
-/// Why one node is no target. Nothing in it: it is one.
+/// Why a node cannot be the migration target. If all lists are empty, it can.
 #[derive(Debug, Clone, Default, Deserialize)]
-pub struct Obstacles {
+pub struct RawTargetObstacles {
     #[serde(default, alias = "unavailable-storages")]
-    pub unavailable_storages: Items,
+    pub unavailable_storages: PerlList,
     #[serde(default, rename = "unavailable-resources")]
-    pub unavailable_resources: Items,
+    pub unavailable_resources: PerlList,
     #[serde(default, rename = "blocking-ha-resources")]
-    pub blocking_ha_resources: Vec<BlockingResource>,
+    pub blocking_ha_resources: Vec<BlockingResourceRow>,
 }
 
-impl Obstacles {
-    pub fn none(&self) -> bool {
+impl RawTargetObstacles {
+    pub fn is_empty(&self) -> bool {
         self.unavailable_storages.0.is_empty()
             && self.unavailable_resources.0.is_empty()
             && self.blocking_ha_resources.is_empty()
@@ -47,33 +47,33 @@ impl Obstacles {
 }
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct BlockingResource {
-    pub sid: Text,
-    pub cause: Option<Text>,
+pub struct BlockingResourceRow {
+    pub sid: PerlString,
+    pub cause: Option<PerlString>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct LocalDisk {
-    pub volid: Text,
-    /// Bytes.
-    pub size: Option<Int>,
-    /// In a CD drive: an image, or the generated cloud-init drive.
-    pub cdrom: Option<Flag>,
-    /// 9.x; 8.4 has only the volume's name.
-    pub is_cloudinit: Option<Flag>,
-    /// The memory that a snapshot saved.
-    pub is_vmstate: Option<Flag>,
-    /// Replication leaves it out if not.
-    pub replicate: Option<Flag>,
-    /// Snapshot → 1.
+pub struct LocalDiskRow {
+    pub volid: PerlString,
+    /// In bytes.
+    pub size: Option<PerlInt>,
+    /// The volume is in a CD drive: an ISO image or the generated cloud-init drive.
+    pub cdrom: Option<PerlBool>,
+    /// Since 9.x. In 8.4 only the volume's name identifies a cloud-init drive.
+    pub is_cloudinit: Option<PerlBool>,
+    /// The volume holds the RAM that a snapshot saved.
+    pub is_vmstate: Option<PerlBool>,
+    /// If false, replication skips this disk.
+    pub replicate: Option<PerlBool>,
+    /// The snapshots that reference this disk; each name maps to 1.
     #[serde(default)]
-    pub referenced_in_snapshot: Table<Flag>,
+    pub referenced_in_snapshot: PerlMap<PerlBool>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct MappedResource {
+pub struct RawMappedResource {
     #[serde(rename = "live-migration")]
-    pub live_migration: Option<Flag>,
+    pub live_migration: Option<PerlBool>,
 }
 
 #[cfg(test)]
@@ -82,11 +82,12 @@ mod tests {
 
     #[test]
     fn both_spellings_are_read() {
-        let qemu = r#"{"running":1,"allowed_nodes":["a"],"not_allowed_nodes":{"a":{},"b":{"unavailable_storages":["x"]}}}"#;
+        let qemu =
+            r#"{"running":1,"allowed_nodes":["a"],"not_allowed_nodes":{"a":{},"b":{"unavailable_storages":["x"]}}}"#;
         let lxc = r#"{"running":0,"allowed-nodes":["a"],"not-allowed-nodes":{"b":{"blocking-ha-resources":[{"sid":"ct:1","cause":"resource-affinity"}]}}}"#;
-        let qemu: Preconditions = serde_json::from_str(qemu).expect("qemu");
-        let lxc: Preconditions = serde_json::from_str(lxc).expect("lxc");
-        assert!(qemu.not_allowed_nodes["a"].none() && !qemu.not_allowed_nodes["b"].none());
-        assert!(!lxc.not_allowed_nodes["b"].none());
+        let qemu: PreconditionsResponse = serde_json::from_str(qemu).expect("qemu");
+        let lxc: PreconditionsResponse = serde_json::from_str(lxc).expect("lxc");
+        assert!(qemu.not_allowed_nodes["a"].is_empty() && !qemu.not_allowed_nodes["b"].is_empty());
+        assert!(!lxc.not_allowed_nodes["b"].is_empty());
     }
 }

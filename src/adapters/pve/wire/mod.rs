@@ -1,9 +1,9 @@
-//! What Proxmox's answers look like.
+//! The formats of Proxmox's responses.
 //!
-//! Decoding is lenient about spelling (a boolean may be `1`, `"1"` or `true`; a number may be a string; members we do not know
-//! are ignored; missing members are `None`) and strict about meaning: a value that cannot be read, and `null` where a list was
-//! promised, fail the whole answer, because an answer half understood looks like an empty cluster. The types here are not the
-//! model: they keep Proxmox's names.
+//! Decoding is lenient about spelling: a boolean may be `1`, `"1"` or `true`, a number may be a string, unknown fields
+//! are ignored, and missing ones are `None`. It is strict about meaning: an unreadable value, or `null` instead of a
+//! list, fails the whole response, because a partly parsed one looks like an empty cluster. These types are not the
+//! model; they keep Proxmox's field names.
 
 mod access;
 mod backup_job;
@@ -17,47 +17,49 @@ mod migrate;
 mod node;
 mod task;
 
-pub use access::{Permissions, Version};
+pub use access::{PermissionsResponse, VersionResponse};
 pub use backup_job::BackupJobRow;
-pub use ceph::CephStatus;
-pub use cluster::{ClusterMember, ClusterOptions, ClusterStatus, Qdevice, Resource};
-pub use guest::{GuestConfig, GuestRow};
-pub use ha::{HaGroup, HaResource, HaRule, ManagerStatus, ServiceStatus};
+pub use ceph::PveCephStatusResponse;
+pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, QdeviceResponse, ResourceRow};
+pub use guest::{GuestRow, RawGuestConfig};
+pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawServiceStatus};
 pub use hardware::{DiskRow, MachineRow, NetworkRow};
-pub use lenient::{Flag, Int, Items, Stat, Table, Text};
-pub use migrate::{Obstacles, Preconditions};
-pub use node::{BackupRow, NodeStatus, NodeTime, ReplicationJob, ServiceRow, StorageConfig, StorageStatus};
+pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlStat, PerlString};
+pub use migrate::{PreconditionsResponse, RawTargetObstacles};
+pub use node::{
+    BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow, StorageStatusRow,
+};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-pub use task::{LogLine, TaskRow};
+pub use task::{TaskLogRow, TaskRow};
 
-/// `{"data": …, "total": …}` around every answer.
+/// The wrapper `{"data": …, "total": …}` around every response.
 #[derive(Debug, Deserialize)]
-pub struct Envelope<T> {
+pub struct ResponseEnvelope<T> {
     pub data: T,
-    /// Rows there are, whatever the limit was.
+    /// The total number of rows, regardless of any limit.
     pub total: Option<u64>,
 }
 
-impl<T: DeserializeOwned> Envelope<T> {
+impl<T: DeserializeOwned> ResponseEnvelope<T> {
     /// # Errors
-    /// What could not be read, for people; never quotes the body.
-    pub fn read(body: &[u8]) -> Result<Envelope<T>, String> {
+    /// A message that says what could not be parsed; it never quotes the body.
+    pub fn from_body(body: &[u8]) -> Result<ResponseEnvelope<T>, String> {
         if body.is_empty() {
             return Err("the body is empty".to_owned());
         }
-        // Once for the whole body: otherwise each string in it is looked at for itself, which takes a fifth longer.
+        // Validate UTF-8 once for the whole body; validating each string separately takes a fifth longer.
         let body = std::str::from_utf8(body).map_err(|e| e.to_string())?;
         serde_json::from_str(body).map_err(|e| e.to_string())
     }
 }
 
-/// The answer of an order that has nothing to say (`null`), or says something we do not need.
+/// A response whose content is `null` or not needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Nothing;
+pub struct IgnoredResponse;
 
-impl<'de> Deserialize<'de> for Nothing {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Nothing, D::Error> {
-        serde::de::IgnoredAny::deserialize(deserializer).map(|_| Nothing)
+impl<'de> Deserialize<'de> for IgnoredResponse {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<IgnoredResponse, D::Error> {
+        serde::de::IgnoredAny::deserialize(deserializer).map(|_| IgnoredResponse)
     }
 }

@@ -1,33 +1,33 @@
-//! One node: its state, clock, services, storages, backups and replication jobs.
+//! Responses about one node: its status, clock, services, storages, backups and replication jobs.
 
 use serde::Deserialize;
 
-use super::{Flag, Int, Items, Text};
+use super::{PerlBool, PerlInt, PerlList, PerlString};
 
 /// `/nodes/N/status`, executed by the node itself.
 #[derive(Debug, Clone, Deserialize)]
-pub struct NodeStatus {
-    /// `pve-manager/9.2.11/14a22df35955d97d`
-    pub pveversion: Option<Text>,
-    pub memory: Option<Memory>,
-    pub cpuinfo: Option<CpuInfo>,
+pub struct NodeStatusResponse {
+    /// For example `pve-manager/9.2.11/14a22df35955d97d`.
+    pub pveversion: Option<PerlString>,
+    pub memory: Option<RawNodeMemory>,
+    pub cpuinfo: Option<RawCpuInfo>,
 }
 
-/// Bytes.
+/// A node's memory, in bytes.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Memory {
-    pub total: Option<Int>,
+pub struct RawNodeMemory {
+    pub total: Option<PerlInt>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
-pub struct CpuInfo {
-    pub model: Option<Text>,
-    pub cpus: Option<Int>,
-    pub flags: Option<Text>,
+pub struct RawCpuInfo {
+    pub model: Option<PerlString>,
+    pub cpus: Option<PerlInt>,
+    pub flags: Option<PerlString>,
 }
 
-impl NodeStatus {
-    /// `9.2.11`
+impl NodeStatusResponse {
+    /// The Proxmox VE version number, such as `9.2.11`.
     pub fn version(&self) -> Option<&str> {
         self.pveversion.as_deref()?.split('/').nth(1)
     }
@@ -35,101 +35,101 @@ impl NodeStatus {
 
 /// `/nodes/N/time`, seconds since 1970.
 #[derive(Debug, Clone, Deserialize)]
-pub struct NodeTime {
-    pub time: Int,
+pub struct NodeTimeResponse {
+    pub time: PerlInt,
 }
 
 /// A row of `/nodes/N/services`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ServiceRow {
-    pub service: Text,
+    pub service: PerlString,
     /// 9.x and 8.4: `active`, `failed`, …
     #[serde(rename = "active-state")]
-    pub active_state: Option<Text>,
+    pub active_state: Option<PerlString>,
     /// `running`, `dead`, `exited`, …
-    pub state: Option<Text>,
+    pub state: Option<PerlString>,
     /// `enabled`, `disabled`, `not-found`, `masked`, …
     #[serde(rename = "unit-state")]
-    pub unit_state: Option<Text>,
+    pub unit_state: Option<PerlString>,
 }
 
 /// A row of `/nodes/N/storage`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct StorageStatus {
-    pub storage: Text,
-    pub active: Option<Flag>,
+pub struct StorageStatusRow {
+    pub storage: PerlString,
+    pub active: Option<PerlBool>,
 }
 
-impl StorageStatus {
-    pub fn names_of_inactive(rows: impl Iterator<Item = Self>) -> std::collections::BTreeSet<String> {
-        rows.filter(|row| row.active == Some(Flag(false))).map(|row| row.storage.0).collect()
+impl StorageStatusRow {
+    pub fn inactive_storage_names(rows: impl Iterator<Item = Self>) -> std::collections::BTreeSet<String> {
+        rows.filter(|row| row.active == Some(PerlBool(false))).map(|row| row.storage.0).collect()
     }
 }
 
 /// A row of `/storage`: the configuration of a storage, the same on all nodes.
 #[derive(Debug, Clone, Deserialize)]
-pub struct StorageConfig {
-    pub storage: Text,
+pub struct StorageConfigRow {
+    pub storage: PerlString,
     #[serde(rename = "type")]
-    pub kind: Text,
+    pub kind: PerlString,
     #[serde(default)]
-    pub content: Items,
-    /// The administrator's word. Network storages are shared by their type, whatever stands here.
-    pub shared: Option<Flag>,
-    /// Only on these nodes; all when missing.
-    pub nodes: Option<Items>,
-    pub disable: Option<Flag>,
-    /// The machine that serves it: NFS, CIFS, a backup server.
-    pub server: Option<Text>,
-    /// The same for iSCSI.
-    pub portal: Option<Text>,
-    /// Monitors of a Ceph that is not this cluster's own.
-    pub monhost: Option<Text>,
-    pub path: Option<Text>,
-    pub pool: Option<Text>,
-    /// Of `rbd`: the erasure-coded pool that holds the data.
+    pub content: PerlList,
+    /// As set by the administrator. Network storages are shared because of their type, whatever this says.
+    pub shared: Option<PerlBool>,
+    /// The nodes on which the storage is available; all nodes if absent.
+    pub nodes: Option<PerlList>,
+    pub disable: Option<PerlBool>,
+    /// The host that serves an NFS, CIFS or backup server storage.
+    pub server: Option<PerlString>,
+    /// The host that serves an iSCSI storage.
+    pub portal: Option<PerlString>,
+    /// The monitors of an external Ceph cluster.
+    pub monhost: Option<PerlString>,
+    pub path: Option<PerlString>,
+    pub pool: Option<PerlString>,
+    /// For `rbd`: the erasure-coded pool that holds the data.
     #[serde(rename = "data-pool")]
-    pub data_pool: Option<Text>,
+    pub data_pool: Option<PerlString>,
     #[serde(rename = "fs-name")]
-    pub fs_name: Option<Text>,
-    /// Of LVM: the volume of an iSCSI storage that it lies on.
-    pub base: Option<Text>,
-    /// The key's fingerprint, never the key.
+    pub fs_name: Option<PerlString>,
+    /// For LVM: the underlying volume of an iSCSI storage.
+    pub base: Option<PerlString>,
+    /// The fingerprint of the encryption key, never the key itself.
     #[serde(rename = "encryption-key")]
-    pub encryption_key: Option<Text>,
+    pub encryption_key: Option<PerlString>,
 }
 
-/// A row of `/nodes/N/storage/S/content?content=backup`. Rows that the token may not see are left out in silence.
+/// A row of `/nodes/N/storage/S/content?content=backup`. Proxmox silently omits rows that the API token may not see.
 #[derive(Debug, Clone, Deserialize)]
 pub struct BackupRow {
-    pub volid: Text,
-    pub encrypted: Option<Text>,
-    /// Missing for files that Proxmox cannot tell whose they are.
-    pub vmid: Option<Int>,
+    pub volid: PerlString,
+    pub encrypted: Option<PerlString>,
+    /// Absent if Proxmox cannot tell which guest the file belongs to.
+    pub vmid: Option<PerlInt>,
     /// Seconds since 1970.
-    pub ctime: Option<Int>,
-    /// Bytes.
-    pub size: Option<Int>,
-    pub verification: Option<Verification>,
-    pub notes: Option<Text>,
+    pub ctime: Option<PerlInt>,
+    /// In bytes.
+    pub size: Option<PerlInt>,
+    pub verification: Option<RawVerification>,
+    pub notes: Option<PerlString>,
 }
 
-/// What a backup server says of one snapshot.
+/// A backup server's verification result for one snapshot.
 #[derive(Debug, Clone, Deserialize)]
-pub struct Verification {
+pub struct RawVerification {
     /// `ok`, `failed`, `none`
-    pub state: Option<Text>,
+    pub state: Option<PerlString>,
 }
 
 /// A row of `/nodes/N/replication`: jobs whose guest is on N.
 #[derive(Debug, Clone, Deserialize)]
-pub struct ReplicationJob {
-    pub id: Text,
-    pub guest: Option<Int>,
-    pub target: Option<Text>,
-    pub disable: Option<Flag>,
+pub struct ReplicationJobRow {
+    pub id: PerlString,
+    pub guest: Option<PerlInt>,
+    pub target: Option<PerlString>,
+    pub disable: Option<PerlBool>,
     /// Seconds since 1970; 0 means never.
-    pub last_sync: Option<Int>,
-    pub fail_count: Option<Int>,
-    pub error: Option<Text>,
+    pub last_sync: Option<PerlInt>,
+    pub fail_count: Option<PerlInt>,
+    pub error: Option<PerlString>,
 }

@@ -1,31 +1,32 @@
-//! Tasks: lists and logs.
+//! Wire formats of task lists and task logs.
 
 use serde::Deserialize;
 
-use super::{Int, Text};
+use super::{PerlInt, PerlString};
 
 /// A row of `/nodes/N/tasks`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct TaskRow {
-    pub upid: Text,
-    pub node: Option<Text>,
+    pub upid: PerlString,
+    pub node: Option<PerlString>,
     #[serde(rename = "type")]
-    pub kind: Option<Text>,
-    /// The guest, mostly; may be empty.
-    pub id: Option<Text>,
+    pub kind: Option<PerlString>,
+    /// Usually the guest's id; may be empty.
+    pub id: Option<PerlString>,
     /// Seconds since 1970 by the node's clock.
-    pub endtime: Option<Int>,
-    /// `RUNNING` or missing while it runs, the exit text afterwards.
-    pub status: Option<Text>,
+    pub endtime: Option<PerlInt>,
+    /// `RUNNING` or absent while the task runs, its exit status afterwards.
+    pub status: Option<PerlString>,
 }
 
 impl TaskRow {
-    /// What it said at its end; `None` while it runs. For tasks of HA-managed guests success only means "queued".
-    pub fn end(&self) -> Option<&str> {
+    /// The task's exit status, or `None` while it runs. For an HA-managed guest, success only means that the request
+    /// was queued.
+    pub fn exit_status(&self) -> Option<&str> {
         match self.status.as_deref() {
             Some("RUNNING") => None,
             Some(text) => Some(text),
-            // An index row that was written without an end: the worker vanished.
+            // An end time without a status means that the worker process vanished.
             None => self.endtime.map(|_| "unexpected status"),
         }
     }
@@ -33,8 +34,8 @@ impl TaskRow {
 
 /// A line of a task's log.
 #[derive(Debug, Clone, Deserialize)]
-pub struct LogLine {
-    pub t: Text,
+pub struct TaskLogRow {
+    pub t: PerlString,
 }
 
 #[cfg(test)]
@@ -49,7 +50,7 @@ mod tests {
             (r#"{"upid":"x","status":"OK","endtime":1}"#, Some("OK")),
             (r#"{"upid":"x","endtime":1}"#, Some("unexpected status")),
         ] {
-            assert_eq!(serde_json::from_str::<TaskRow>(json).expect("a row").end(), end, "{json}");
+            assert_eq!(serde_json::from_str::<TaskRow>(json).expect("a row").exit_status(), end, "{json}");
         }
     }
 }

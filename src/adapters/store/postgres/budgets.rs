@@ -1,60 +1,61 @@
-//! Places in the budgets that clusters share. A claim holds the budget's row while it counts, so that of several at the same
-//! time no more are granted than there are places; and the lease of its cluster, as everything that decides.
+//! Slots in the budgets that clusters share. A claim locks the budget's row while it counts, so concurrent claims
+//! cannot exceed the limit. Like every decision, it also requires its cluster's lease.
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::seen::Trouble;
-use pitlane_model::shared::Place;
-use pitlane_ports::{Claimed, Fleet, LeaseCheck};
+use pitlane_model::seen::PortError;
+use pitlane_model::shared_budget::BudgetSlot;
+use pitlane_ports::{LeaseCheck, SharedBudgetPort, SlotClaimResult};
 
-use super::cluster::Cluster;
-use super::conn::{Conn, Failure, READ};
-use super::pool::{DEADLINE, Pool, attempt};
-use crate::store::places;
-use crate::store::sql::{Access, Database as _, Transaction, query};
+use super::cluster::ClusterDatabase;
+use super::conn::{BEGIN_READ, PostgresConnection, TransactionError};
+use super::pool::{ConnectionPool, TRANSACTION_DEADLINE, attempt};
+use crate::store::budget_slots;
+use crate::store::sql::{SqlDatabase as _, SqlTransaction, TransactionMode, query};
 
-/// Made by [`PostgresFleet::budgets`](super::PostgresFleet::budgets).
+/// The shared budgets in PostgreSQL. Created by [`PostgresFleet`](super::PostgresFleet).
 #[derive(Clone)]
 pub struct PostgresBudgets {
-    pub(super) pool: Arc<Pool>,
+    pub(super) pool: Arc<ConnectionPool>,
     pub(super) lease: Arc<dyn LeaseCheck>,
 }
 
 impl PostgresBudgets {
-    fn of(&self, cluster: &ClusterName) -> Cluster {
-        Cluster { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::clone(&self.lease) }
+    fn cluster_database(&self, cluster: &ClusterName) -> ClusterDatabase {
+        ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::clone(&self.lease) }
     }
 }
 
-/// Writes the row even if it is there: so it is held, and the count comes after every claim before this one.
-const HOLD: &str =
+/// Locks the budget's row by writing it even if it exists, so that slots are counted after all earlier claims have
+/// committed.
+const LOCK_BUDGET: &str =
     "INSERT INTO budgets (budget) VALUES (?2) ON CONFLICT (budget) DO UPDATE SET budget = excluded.budget";
 
 #[async_trait]
-impl Fleet for PostgresBudgets {
-    async fn places(&self) -> Result<Vec<Place>, Trouble> {
+impl SharedBudgetPort for PostgresBudgets {
+    async fn list_slots(&self) -> Result<Vec<BudgetSlot>, PortError> {
         let (pool, doing) = (&self.pool, "reading the shared budgets");
-        Ok(attempt!(pool, DEADLINE, doing, conn => all(conn))?)
+        Ok(attempt!(pool, TRANSACTION_DEADLINE, doing, conn => load_slots(conn))?)
     }
 
-    async fn claim(&self, place: &Place, max: u32) -> Result<Claimed, Trouble> {
-        let (cluster, place) = (self.of(&place.cluster), place.clone());
-        let claim = move |tx: &mut dyn Transaction| {
-            tx.write(query!(HOLD, &place.budget.0))?;
-            places::claim(tx, &place, max)
+    async fn claim_slot(&self, slot: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError> {
+        let (cluster, slot) = (self.cluster_database(&slot.cluster), slot.clone());
+        let claim = move |tx: &mut dyn SqlTransaction| {
+            tx.execute(query!(LOCK_BUDGET, &slot.budget.0))?;
+            budget_slots::claim_slot(tx, &slot, max)
         };
-        Ok(cluster.run(Access::Decide, "taking a place in a shared budget", claim).await?)
+        Ok(cluster.run_transaction(TransactionMode::Decide, "taking a place in a shared budget", claim).await?)
     }
 
-    async fn release(&self, place: &Place) -> Result<(), Trouble> {
-        let (cluster, place) = (self.of(&place.cluster), place.clone());
-        let release = move |tx: &mut dyn Transaction| places::release(tx, &place);
-        Ok(cluster.run(Access::Decide, "giving a place in a shared budget back", release).await?)
+    async fn release_slot(&self, slot: &BudgetSlot) -> Result<(), PortError> {
+        let (cluster, slot) = (self.cluster_database(&slot.cluster), slot.clone());
+        let release = move |tx: &mut dyn SqlTransaction| budget_slots::release_slot(tx, &slot);
+        Ok(cluster.run_transaction(TransactionMode::Decide, "giving a place in a shared budget back", release).await?)
     }
 }
 
-async fn all(conn: &Conn) -> Result<Vec<Place>, Failure> {
-    Ok(places::read(&conn.whole(READ, vec![places::all()]).await?[0])?)
+async fn load_slots(conn: &PostgresConnection) -> Result<Vec<BudgetSlot>, TransactionError> {
+    Ok(budget_slots::parse_slots(&conn.run_transaction(BEGIN_READ, vec![budget_slots::select_all()]).await?[0])?)
 }

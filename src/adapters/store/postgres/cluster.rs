@@ -1,141 +1,150 @@
-//! The store's statements for one cluster of the database.
+//! Runs the store's transactions for one cluster in PostgreSQL.
 //!
-//! The work of a transaction is the same as for a file and waits for each answer, so it has a thread of its own. Statements that
-//! need no answer are sent with the next question, or with the COMMIT.
+//! The transaction code is shared with SQLite and blocks on each result, so it runs on its own thread. Statements
+//! without a result are sent together with the next query or with the COMMIT.
 
 use std::sync::Arc;
 
 use pitlane_model::ids::ClusterName;
-use pitlane_ports::{Fence, LeaseCheck};
+use pitlane_ports::{FencingToken, LeaseCheck};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
-use super::conn::{Answers, Conn, Failure, READ, READ_ALL, WRITE, WRITE_ALL};
-use super::lease::fencing;
-use super::pool::{DEADLINE, PATIENCE, Pool};
-use super::wakes::wake;
+use super::conn::{
+    BEGIN_LONG_READ, BEGIN_LONG_WRITE, BEGIN_READ, BEGIN_WRITE, PostgresConnection, QueryResults, TransactionError,
+};
+use super::lease::fencing_query;
+use super::pool::{BULK_DEADLINE, ConnectionPool, TRANSACTION_DEADLINE};
+use super::wakes::increment_wake_counter;
 use crate::store::SqlStore;
 use crate::store::error::StoreError;
-use crate::store::sql::{Access, Database, Query, Row, Transaction, Value};
+use crate::store::sql::{SqlDatabase, SqlQuery, SqlRow, SqlTransaction, SqlValue, TransactionMode};
 
-/// One cluster's store. Made by [`PostgresFleet::store`](super::PostgresFleet::store).
-pub type PostgresStore = SqlStore<Cluster>;
+/// One cluster's store. Created by [`PostgresFleet`](super::PostgresFleet).
+pub type PostgresStore = SqlStore<ClusterDatabase>;
 
-pub struct Cluster {
-    pub(super) pool: Arc<Pool>,
+pub struct ClusterDatabase {
+    pub(super) pool: Arc<ConnectionPool>,
     pub(super) name: ClusterName,
     pub(super) lease: Arc<dyn LeaseCheck>,
 }
 
-impl Database for Cluster {
-    async fn run<T, F>(&self, access: Access, doing: &'static str, work: F) -> Result<T, StoreError>
+impl SqlDatabase for ClusterDatabase {
+    async fn run_transaction<T, F>(
+        &self,
+        access: TransactionMode,
+        doing: &'static str,
+        work: F,
+    ) -> Result<T, StoreError>
     where
         T: Send + 'static,
-        F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static,
+        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
         let (mode, limit) = match access {
-            Access::Read => (READ, DEADLINE),
-            Access::ReadAll => (READ_ALL, PATIENCE),
-            Access::TakeAllIn => (WRITE_ALL, PATIENCE),
-            Access::TakeIn | Access::Decide => (WRITE, DEADLINE),
+            TransactionMode::Read => (BEGIN_READ, TRANSACTION_DEADLINE),
+            TransactionMode::ReadAll => (BEGIN_LONG_READ, BULK_DEADLINE),
+            TransactionMode::Import => (BEGIN_LONG_WRITE, BULK_DEADLINE),
+            TransactionMode::Ingest | TransactionMode::Decide => (BEGIN_WRITE, TRANSACTION_DEADLINE),
         };
         let fence = match access {
-            Access::Decide => Some(self.lease.fence().ok_or_else(|| StoreError::Fenced(self.name.clone()))?),
+            TransactionMode::Decide => {
+                Some(self.lease.fencing_token().ok_or_else(|| StoreError::Fenced(self.name.clone()))?)
+            }
             _ => None,
         };
-        // Nobody waits for it any more: the thread that works on it hears of that.
-        let given_up = CancellationToken::new();
-        let _hears = given_up.clone().drop_guard();
-        let round = async {
+        // Cancels the blocking thread's work when this future times out or is dropped.
+        let cancelled = CancellationToken::new();
+        let _hears = cancelled.clone().drop_guard();
+        let attempts = async {
             let (mut work, mut tries) = (work, 0);
             loop {
-                let lent = self.pool.lend().await?;
-                let (name, fence, given_up) = (self.name.clone(), fence.clone(), given_up.clone());
+                let lent = self.pool.acquire_connection().await?;
+                let (name, fence, cancelled) = (self.name.clone(), fence.clone(), cancelled.clone());
                 let handle = Handle::current();
                 let task = tokio::task::spawn_blocking(move || {
-                    let begin = Some(Begin { mode, fence });
-                    let mut tx = OnServer {
-                        conn: lent.conn(),
+                    let begin = Some(PendingBegin { mode, fence });
+                    let mut tx = PostgresTransaction {
+                        conn: lent.connection(),
                         handle,
-                        given_up,
+                        cancelled,
                         cluster: &name,
                         begin,
                         unsent: Vec::new(),
-                        woken: false,
+                        wake_requested: false,
                         failure: None,
                     };
-                    let ended = tx.carry_out(&work);
+                    let ended = tx.run_and_commit(&work);
                     (lent, work, ended)
                 });
-                let (lent, again, ended) = task.await.map_err(|_| StoreError::Gone)?;
+                let (lent, again, ended) = task.await.map_err(|_| StoreError::ThreadEnded)?;
                 work = again;
-                if let Some(ended) = lent.settle(ended, &mut tries, doing).await {
+                if let Some(ended) = lent.finish_attempt(ended, &mut tries, doing).await {
                     break ended;
                 }
             }
         };
-        let late = StoreError::Late { doing, secs: limit.as_secs() };
-        tokio::time::timeout(limit, round).await.unwrap_or(Err(late))
+        let late = StoreError::Timeout { doing, secs: limit.as_secs() };
+        tokio::time::timeout(limit, attempts).await.unwrap_or(Err(late))
     }
 
-    /// Other instances write, too.
-    async fn written(&self) -> Result<Option<u64>, StoreError> {
+    /// Always `None`: other instances write too, so there is no local count of writes.
+    async fn write_count(&self) -> Result<Option<u64>, StoreError> {
         Ok(None)
     }
 }
 
-/// How the transaction begins: with its first question.
-struct Begin {
+/// The BEGIN statement and lease check, which are sent with the transaction's first query.
+struct PendingBegin {
     mode: &'static str,
-    fence: Option<Fence>,
+    fence: Option<FencingToken>,
 }
 
-struct OnServer<'a> {
-    conn: &'a Conn,
+struct PostgresTransaction<'a> {
+    conn: &'a PostgresConnection,
     handle: Handle,
-    given_up: CancellationToken,
+    cancelled: CancellationToken,
     cluster: &'a ClusterName,
-    begin: Option<Begin>,
-    unsent: Vec<Query>,
-    woken: bool,
-    /// Why the database did not answer. The work knows only the store's own errors.
-    failure: Option<Failure>,
+    begin: Option<PendingBegin>,
+    unsent: Vec<SqlQuery>,
+    wake_requested: bool,
+    /// The database's actual error. It is kept here because the transaction code can only return a `StoreError`.
+    failure: Option<TransactionError>,
 }
 
-impl OnServer<'_> {
-    fn carry_out<T>(
+impl PostgresTransaction<'_> {
+    fn run_and_commit<T>(
         &mut self,
-        work: impl Fn(&mut dyn Transaction) -> Result<T, StoreError>,
-    ) -> Result<T, Failure> {
-        let done = work(self).and_then(|done| self.end().map(|()| done));
-        done.map_err(|error| self.failure.take().unwrap_or(Failure::Own(error)))
+        work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError>,
+    ) -> Result<T, TransactionError> {
+        let done = work(self).and_then(|done| self.commit().map(|()| done));
+        done.map_err(|error| self.failure.take().unwrap_or(TransactionError::Store(error)))
     }
 
-    /// Sends what is not sent yet, and ends the transaction for good.
-    fn end(&mut self) -> Result<(), StoreError> {
-        if self.woken {
-            self.unsent.push(wake(self.cluster));
+    /// Sends the remaining statements and commits.
+    fn commit(&mut self) -> Result<(), StoreError> {
+        if self.wake_requested {
+            self.unsent.push(increment_wake_counter(self.cluster));
         }
         if let Some(begin) = &self.begin {
             if self.unsent.is_empty() && begin.fence.is_none() {
                 return Ok(());
             }
-            self.ask(Vec::new())?;
+            self.query_batch(Vec::new())?;
         }
         let last = std::mem::take(&mut self.unsent);
-        self.talk(last, true).map(drop)
+        self.send_queries(last, true).map(drop)
     }
 
-    fn talk(&mut self, queries: Vec<Query>, commit: bool) -> Result<Answers, StoreError> {
+    fn send_queries(&mut self, queries: Vec<SqlQuery>, commit: bool) -> Result<QueryResults, StoreError> {
         let begin = self.begin.take();
         let mode = begin.as_ref().map(|begin| begin.mode);
         let fence = begin.and_then(|begin| begin.fence);
-        let fencing = fence.as_ref().map(|fence| fencing(self.cluster, fence));
+        let fencing = fence.as_ref().map(|fence| fencing_query(self.cluster, fence));
         let queries = fencing.into_iter().chain(queries).collect();
         let talk = async {
             tokio::select! {
-                answers = self.conn.talk(mode, queries, commit) => answers,
-                () = self.given_up.cancelled() => Err(Failure::Stale("it took too long".to_owned())),
+                answers = self.conn.send_pipelined(mode, queries, commit) => answers,
+                () = self.cancelled.cancelled() => Err(TransactionError::ConnectionLost("it took too long".to_owned())),
             }
         };
         match self.handle.block_on(talk) {
@@ -146,34 +155,34 @@ impl OnServer<'_> {
             Ok(answers) => Ok(answers),
             Err(failure) => {
                 self.failure = Some(failure);
-                Err(StoreError::Gone)
+                Err(StoreError::ThreadEnded)
             }
         }
     }
 
-    /// The cluster's name is the first value of each statement.
-    fn of_cluster(&self, query: Query) -> Query {
-        let values = [Value::from(&self.cluster.0)].into_iter().chain(query.values).collect();
-        Query { values, ..query }
+    /// Binds the cluster's name as the statement's first parameter.
+    fn bind_cluster(&self, query: SqlQuery) -> SqlQuery {
+        let values = [SqlValue::from(&self.cluster.0)].into_iter().chain(query.values).collect();
+        SqlQuery { values, ..query }
     }
 }
 
-impl Transaction for OnServer<'_> {
-    fn ask(&mut self, queries: Vec<Query>) -> Result<Vec<Vec<Row>>, StoreError> {
-        let queries: Vec<Query> = queries.into_iter().map(|query| self.of_cluster(query)).collect();
+impl SqlTransaction for PostgresTransaction<'_> {
+    fn query_batch(&mut self, queries: Vec<SqlQuery>) -> Result<Vec<Vec<SqlRow>>, StoreError> {
+        let queries: Vec<SqlQuery> = queries.into_iter().map(|query| self.bind_cluster(query)).collect();
         let before = std::mem::take(&mut self.unsent);
         let skipped = before.len();
-        let mut answers = self.talk(before.into_iter().chain(queries).collect(), false)?;
+        let mut answers = self.send_queries(before.into_iter().chain(queries).collect(), false)?;
         Ok(answers.split_off(skipped))
     }
 
-    fn write(&mut self, query: Query) -> Result<(), StoreError> {
-        let query = self.of_cluster(query);
+    fn execute(&mut self, query: SqlQuery) -> Result<(), StoreError> {
+        let query = self.bind_cluster(query);
         self.unsent.push(query);
         Ok(())
     }
 
-    fn wake(&mut self) {
-        self.woken = true;
+    fn request_wake(&mut self) {
+        self.wake_requested = true;
     }
 }

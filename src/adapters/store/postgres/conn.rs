@@ -1,157 +1,166 @@
-//! One connection: statements are sent one after the other without waiting between them, so that a transaction costs as many
-//! round trips as it has questions that depend on answers.
+//! One PostgreSQL connection. Statements are pipelined, so a transaction needs another round trip only when a query
+//! depends on an earlier result.
 
 use std::time::Instant;
 
 use futures::future::{BoxFuture, FutureExt as _, join_all};
-use pitlane_net::in_full;
+use pitlane_net::format_error_chain;
 use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Error, NoTls};
 
-use super::settings::Dial;
-use super::tls::Rustls;
+use super::settings::ConnectOptions;
+use super::tls::RustlsConnectorFactory;
 use super::values;
 use crate::store::error::StoreError;
-use crate::store::sql::{Query, Row};
+use crate::store::sql::{SqlQuery, SqlRow};
 
-/// What is answered is on the database's disk. A process that was stopped in the middle must not hold others up: its
-/// transaction is ended by the database.
-pub(super) const WRITE: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = '8s'; \
+/// Begins a write whose commit is durable once acknowledged. The database aborts the transaction if it idles, so that a
+/// stalled process cannot block others.
+pub(super) const BEGIN_WRITE: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = '8s'; \
     SET LOCAL idle_in_transaction_session_timeout = '5s'; SET LOCAL synchronous_commit = 'on'";
-/// One snapshot: what is read was true together.
-pub(super) const READ: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = '10s'; \
+/// Begins a read of one consistent snapshot.
+pub(super) const BEGIN_READ: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = '10s'; \
     SET LOCAL idle_in_transaction_session_timeout = '5s'";
-/// For a person who waits: reading everything.
-pub(super) const READ_ALL: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; \
+/// Begins a read with long timeouts, for operator commands that read everything.
+pub(super) const BEGIN_LONG_READ: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; \
     SET LOCAL statement_timeout = '300s'; SET LOCAL idle_in_transaction_session_timeout = '60s'";
-/// For a person who waits: writing everything, and changing the schema.
-pub(super) const WRITE_ALL: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = '300s'; \
+/// Begins a write with long timeouts, for imports and schema changes.
+pub(super) const BEGIN_LONG_WRITE: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = '300s'; \
     SET LOCAL idle_in_transaction_session_timeout = '60s'; SET LOCAL synchronous_commit = 'on'";
 
-/// Who is cut off, or loses its power, tells the database nothing. Left to itself that one would keep each such session for two hours,
-/// as it is set up by most systems, and has room for a hundred or so. So it asks a silent one after ten seconds, and ends one that
-/// does not answer for fifteen, or does not take what it is sent.
-const ASK_US: &str = "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; \
+/// A client that loses its network or power never closes its session. By default the server keeps such a session for
+/// two hours, and it allows only about a hundred. These settings make it probe a client after 10 s of silence, and drop
+/// one that does not reply for 15 s more or does not acknowledge data for 25 s.
+const KEEPALIVE_SETTINGS: &str = "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; \
     SET tcp_user_timeout = 25000";
 
-pub(super) type Answers = Vec<Vec<Row>>;
+pub(super) type QueryResults = Vec<Vec<SqlRow>>;
 
-/// Why a transaction did not come to its end.
+/// Why a transaction did not complete.
 #[derive(Debug)]
-pub(super) enum Failure {
-    /// A rule of ours: the same the next time.
-    Own(StoreError),
-    /// Another transaction was first, or the database could not order the two: try again.
+pub(super) enum TransactionError {
+    /// An error from pitlane's own code; a retry would fail the same way.
+    Store(StoreError),
+    /// The transaction conflicted with a concurrent one; retry it.
     Raced(String),
-    /// The connection was gone before anything was asked to stay: again, on another one.
-    Stale(String),
-    /// It went while we waited for the answer to COMMIT.
-    Unknown(String),
-    No(String),
+    /// The connection was lost before COMMIT was sent; retry on another one.
+    ConnectionLost(String),
+    /// The connection was lost while waiting for the reply to COMMIT, so the transaction may have been committed.
+    CommitUnknown(String),
+    Rejected(String),
 }
 
-impl From<StoreError> for Failure {
+impl From<StoreError> for TransactionError {
     fn from(error: StoreError) -> Self {
-        Self::Own(error)
+        Self::Store(error)
     }
 }
 
-pub(super) struct Conn {
+pub(super) struct PostgresConnection {
     client: Client,
     task: JoinHandle<()>,
-    pub(super) since: Instant,
+    pub(super) opened_at: Instant,
 }
 
-impl Drop for Conn {
+impl Drop for PostgresConnection {
     fn drop(&mut self) {
-        // A server that hangs must not keep the task, and with it the socket.
+        // Abort the task, or a hung server would keep it and its socket alive.
         self.task.abort();
     }
 }
 
-impl Conn {
-    pub(super) async fn open(dial: &Dial) -> Result<Self, StoreError> {
-        let away = |error: Error| StoreError::Away { why: in_words(&error) };
+impl PostgresConnection {
+    pub(super) async fn open(dial: &ConnectOptions) -> Result<Self, StoreError> {
+        let away = |error: Error| StoreError::Unreachable { why: describe_postgres_error(&error) };
         let (client, task) = match &dial.tls {
             Some(tls) => {
-                let (client, talk) = dial.config.connect(Rustls(tls.clone())).await.map_err(away)?;
-                (client, tokio::spawn(talk.map(drop)))
+                let (client, connection) =
+                    dial.config.connect(RustlsConnectorFactory(tls.clone())).await.map_err(away)?;
+                (client, tokio::spawn(connection.map(drop)))
             }
             None => {
-                let (client, talk) = dial.config.connect(NoTls).await.map_err(away)?;
-                (client, tokio::spawn(talk.map(drop)))
+                let (client, connection) = dial.config.connect(NoTls).await.map_err(away)?;
+                (client, tokio::spawn(connection.map(drop)))
             }
         };
-        let conn = Self { client, task, since: Instant::now() };
-        // Ignored: some databases lack these settings.
-        let _ = conn.client.batch_execute(ASK_US).await;
+        let conn = Self { client, task, opened_at: Instant::now() };
+        // Ignore errors: some compatible databases lack these settings.
+        let _ = conn.client.batch_execute(KEEPALIVE_SETTINGS).await;
         Ok(conn)
     }
 
-    pub(super) fn closed(&self) -> bool {
+    pub(super) fn is_closed(&self) -> bool {
         self.client.is_closed()
     }
 
-    /// Begins a transaction with its first questions.
-    pub(super) async fn begin(&self, mode: &'static str, asks: Vec<Query>) -> Result<Answers, Failure> {
-        self.talk(Some(mode), asks, false).await
+    /// Begins a transaction and runs its first queries.
+    pub(super) async fn begin_with(
+        &self,
+        mode: &'static str,
+        queries: Vec<SqlQuery>,
+    ) -> Result<QueryResults, TransactionError> {
+        self.send_pipelined(Some(mode), queries, false).await
     }
 
-    /// Ends one: the last statements, and COMMIT.
-    pub(super) async fn end(&self, asks: Vec<Query>) -> Result<Answers, Failure> {
-        self.talk(None, asks, true).await
+    /// Runs the transaction's last statements and commits.
+    pub(super) async fn commit_with(&self, queries: Vec<SqlQuery>) -> Result<QueryResults, TransactionError> {
+        self.send_pipelined(None, queries, true).await
     }
 
-    /// A whole one in one round trip. One that writes has one statement: nobody knows whether BEGIN came through.
-    pub(super) async fn whole(&self, mode: &'static str, asks: Vec<Query>) -> Result<Answers, Failure> {
-        self.talk(Some(mode), asks, true).await
+    /// Runs a whole transaction in one round trip. It may contain only one writing statement, because the statements
+    /// are sent before BEGIN is known to have succeeded.
+    pub(super) async fn run_transaction(
+        &self,
+        mode: &'static str,
+        queries: Vec<SqlQuery>,
+    ) -> Result<QueryResults, TransactionError> {
+        self.send_pipelined(Some(mode), queries, true).await
     }
 
-    /// Takes everything back. False: the connection is of no more use.
-    pub(super) async fn abandon(&self) -> bool {
-        !self.closed() && self.client.batch_execute("ROLLBACK").await.is_ok()
+    /// Rolls the transaction back. Returns false if the connection is unusable.
+    pub(super) async fn roll_back(&self) -> bool {
+        !self.is_closed() && self.client.batch_execute("ROLLBACK").await.is_ok()
     }
 
-    /// Statements without answers, such as a schema's.
-    pub(super) async fn batch(&self, statements: &str) -> Result<(), Failure> {
-        self.client.batch_execute(statements).await.map_err(|error| failure(&error, false))
+    /// Executes statements that return no rows, such as schema changes.
+    pub(super) async fn execute_batch(&self, statements: &str) -> Result<(), TransactionError> {
+        self.client.batch_execute(statements).await.map_err(|error| classify_error(&error, false))
     }
 
-    pub(super) async fn talk(
+    pub(super) async fn send_pipelined(
         &self,
         begin: Option<&'static str>,
-        asks: Vec<Query>,
+        queries: Vec<SqlQuery>,
         commit: bool,
-    ) -> Result<Answers, Failure> {
-        let simple = |statement: &'static str| -> BoxFuture<'_, Result<Vec<Row>, Error>> {
+    ) -> Result<QueryResults, TransactionError> {
+        let simple = |statement: &'static str| -> BoxFuture<'_, Result<Vec<SqlRow>, Error>> {
             async move { self.client.batch_execute(statement).await.map(|()| Vec::new()) }.boxed()
         };
-        let mut waiting: Vec<BoxFuture<'_, Result<Vec<Row>, Error>>> = Vec::with_capacity(asks.len() + 2);
+        let mut waiting: Vec<BoxFuture<'_, Result<Vec<SqlRow>, Error>>> = Vec::with_capacity(queries.len() + 2);
         waiting.extend(begin.map(simple));
-        for ask in asks {
+        for query in queries {
             waiting.push(
                 async move {
-                    let text = ask.text.replace('?', "$") + if ask.for_update { " FOR UPDATE" } else { "" };
-                    let with: Vec<_> = ask.values.into_iter().map(values::typed).collect();
-                    let with: Vec<_> =
-                        with.iter().map(|(v, of)| (&**v as &(dyn ToSql + Sync), of.clone())).collect();
-                    self.client.query_typed(&text, &with).await?.iter().map(values::row).collect()
+                    let text = query.text.replace('?', "$") + if query.for_update { " FOR UPDATE" } else { "" };
+                    let with: Vec<_> = query.values.into_iter().map(values::to_typed_parameter).collect();
+                    let with: Vec<_> = with.iter().map(|(v, of)| (&**v as &(dyn ToSql + Sync), of.clone())).collect();
+                    self.client.query_typed(&text, &with).await?.iter().map(values::convert_row).collect()
                 }
                 .boxed(),
             );
         }
         waiting.extend(commit.then(|| simple("COMMIT")));
-        // Polled in their order, and each is sent when it is polled for the first time.
+        // `join_all` polls the futures in order, and each statement is sent when it is first polled.
         let answers = join_all(waiting).await;
-        // The first one that failed is the reason; those after it only say that there was one.
+        // The first error is the cause; later ones only report that the transaction was aborted.
         let failed = answers.iter().position(Result::is_err);
-        // What could not even begin, and what only reads, has certainly left nothing.
-        let writes = commit && begin.is_none_or(|mode| [WRITE, WRITE_ALL].contains(&mode));
-        let left = writes && !(begin.is_some() && failed == Some(0));
-        let answers: Result<Answers, Error> = answers.into_iter().collect();
-        let mut answers = answers.map_err(|error| failure(&error, left))?;
+        // A read-only transaction, or one whose BEGIN failed, has certainly written nothing.
+        let writes = commit && begin.is_none_or(|mode| [BEGIN_WRITE, BEGIN_LONG_WRITE].contains(&mode));
+        let may_have_written = writes && !(begin.is_some() && failed == Some(0));
+        let answers: Result<QueryResults, Error> = answers.into_iter().collect();
+        let mut answers = answers.map_err(|error| classify_error(&error, may_have_written))?;
         if begin.is_some() {
             answers.remove(0);
         }
@@ -159,8 +168,8 @@ impl Conn {
     }
 }
 
-fn failure(error: &Error, committing: bool) -> Failure {
-    let words = in_words(error);
+fn classify_error(error: &Error, committing: bool) -> TransactionError {
+    let message = describe_postgres_error(error);
     match error.code() {
         Some(code)
             if [
@@ -168,34 +177,35 @@ fn failure(error: &Error, committing: bool) -> Failure {
                 SqlState::T_R_DEADLOCK_DETECTED,
                 SqlState::UNIQUE_VIOLATION,
                 SqlState::LOCK_NOT_AVAILABLE,
-                // Two make the tables at the same moment: IF NOT EXISTS looks before the other one's are there.
+                // Two instances created the tables at once: IF NOT EXISTS does not see the other one's uncommitted
+                // tables.
                 SqlState::DUPLICATE_TABLE,
                 SqlState::DUPLICATE_OBJECT,
             ]
             .contains(code) =>
         {
-            Failure::Raced(words)
+            TransactionError::Raced(message)
         }
-        // "Result is ambiguous", as distributed databases say it.
-        Some(code) if *code == SqlState::T_R_STATEMENT_COMPLETION_UNKNOWN => Failure::Unknown(words),
-        // It is being shut down, or ended a session that said nothing for too long.
+        // Distributed databases report this as "result is ambiguous".
+        Some(code) if *code == SqlState::T_R_STATEMENT_COMPLETION_UNKNOWN => TransactionError::CommitUnknown(message),
+        // The server is shutting down, the connection failed, or the session idled for too long.
         Some(code) if ["57P", "08", "25P03"].iter().any(|class| code.code().starts_with(class)) => {
             if committing {
-                Failure::Unknown(words)
+                TransactionError::CommitUnknown(message)
             } else {
-                Failure::Stale(words)
+                TransactionError::ConnectionLost(message)
             }
         }
-        Some(_) => Failure::No(words),
-        None if committing => Failure::Unknown(words),
-        None => Failure::Stale(words),
+        Some(_) => TransactionError::Rejected(message),
+        None if committing => TransactionError::CommitUnknown(message),
+        None => TransactionError::ConnectionLost(message),
     }
 }
 
-/// The error with everything below it. Values of ours are not in it.
-pub(super) fn in_words(error: &Error) -> String {
+/// Describes the error and its sources, without any parameter values.
+pub(super) fn describe_postgres_error(error: &Error) -> String {
     if let Some(db_error) = error.as_db_error() {
         return format!("{} (SQLSTATE {})", db_error.message(), db_error.code().code());
     }
-    in_full(error)
+    format_error_chain(error)
 }

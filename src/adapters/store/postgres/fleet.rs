@@ -1,50 +1,51 @@
-//! The database of a fleet: connections, and what is made of them for each cluster.
+//! The database that a fleet of clusters shares: its connection pools, and each cluster's store, leases and budgets.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::seen::Trouble;
-use pitlane_ports::{Clock, LeaseCheck, Wakes};
+use pitlane_model::seen::PortError;
+use pitlane_ports::{Clock, LeaseCheck, WakeSignals};
 
 use super::budgets::PostgresBudgets;
-use super::cluster::{Cluster, PostgresStore};
+use super::cluster::{ClusterDatabase, PostgresStore};
 use super::lease::PostgresLeases;
-use super::pool::{DEADLINE, Pool, attempt};
-use super::settings::{Dial, PostgresSettings, dial};
+use super::pool::{ConnectionPool, TRANSACTION_DEADLINE, attempt};
+use super::settings::{ConnectOptions, PostgresOptions, build_connect_options};
 use super::{schema, wakes};
 use crate::store::SqlStore;
 use crate::store::error::StoreError;
 
-/// Of one instance, for all of its clusters. A turn needs one for some milliseconds.
+/// The pool size of one instance, shared by all of its clusters. A turn needs a connection for only a few milliseconds.
 const CONNECTIONS: usize = 8;
 
-/// For leases and wakes alone.
-const APART: usize = 2;
+/// The size of the separate pool for leases and wake-up polling.
+const LEASE_CONNECTIONS: usize = 2;
 
 /// A database that holds clusters. Cheap to clone.
 #[derive(Clone)]
 pub struct PostgresFleet {
-    pub(super) pool: Arc<Pool>,
+    pub(super) pool: Arc<ConnectionPool>,
     leases: Arc<PostgresLeases>,
 }
 
 impl PostgresFleet {
-    /// Connects, and makes or upgrades the tables if nobody has done that yet.
+    /// Connects, and creates or upgrades the tables if necessary.
     ///
     /// # Errors
-    /// The address cannot be used, nobody answers there, or the tables are a newer pitlane's.
-    pub async fn connect(settings: &PostgresSettings) -> Result<Self, StoreError> {
-        let Dial { config, tls } = dial(settings)?;
-        let pool = Arc::new(Pool::new(Dial { config: config.clone(), tls: tls.clone() }, CONNECTIONS));
-        schema::ready(&pool).await?;
-        let apart = Arc::new(Pool::new(Dial { config, tls }, APART));
-        let leases = PostgresLeases { pool: apart, holder: settings.holder.clone(), lasts: settings.lease };
+    /// The settings are invalid, the server is unreachable, or the schema is too new for this version.
+    pub async fn connect(settings: &PostgresOptions) -> Result<Self, StoreError> {
+        let ConnectOptions { config, tls } = build_connect_options(settings)?;
+        let pool =
+            Arc::new(ConnectionPool::new(ConnectOptions { config: config.clone(), tls: tls.clone() }, CONNECTIONS));
+        schema::ensure_schema(&pool).await?;
+        let lease_pool = Arc::new(ConnectionPool::new(ConnectOptions { config, tls }, LEASE_CONNECTIONS));
+        let leases = PostgresLeases { pool: lease_pool, holder: settings.holder.clone(), duration: settings.lease };
         Ok(Self { pool, leases: Arc::new(leases) })
     }
 
-    /// Who may decide for which cluster.
+    /// The leases, which determine the instance that may decide for each cluster.
     pub fn leases(&self) -> Arc<PostgresLeases> {
         Arc::clone(&self.leases)
     }
@@ -53,7 +54,7 @@ impl PostgresFleet {
     ///
     /// # Errors
     /// The name is empty.
-    pub fn store(
+    pub fn cluster_store(
         &self,
         cluster: &ClusterName,
         lease: Arc<dyn LeaseCheck>,
@@ -63,20 +64,21 @@ impl PostgresFleet {
             let why = "a cluster in PostgreSQL needs a name; give it one with the key cluster";
             return Err(StoreError::Address(why.to_owned()));
         }
-        Ok(SqlStore::new(Cluster { pool: Arc::clone(&self.pool), name: cluster.clone(), lease }, clock))
+        Ok(SqlStore::new(ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease }, clock))
     }
 
-    /// The shared budgets, as the holder of one cluster takes places in them.
-    pub fn budgets(&self, lease: Arc<dyn LeaseCheck>) -> PostgresBudgets {
+    /// Returns the shared budgets, in which slots are claimed under one cluster's `lease`.
+    pub fn shared_budgets(&self, lease: Arc<dyn LeaseCheck>) -> PostgresBudgets {
         PostgresBudgets { pool: Arc::clone(&self.pool), lease }
     }
 }
 
 #[async_trait]
-impl Wakes for PostgresFleet {
-    async fn wakes(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, Trouble> {
+impl WakeSignals for PostgresFleet {
+    async fn wake_counts(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError> {
         let pool = &self.leases.pool;
-        let mut counts = attempt!(pool, DEADLINE, "asking what came in", conn => wakes::counts(conn))?;
+        let mut counts =
+            attempt!(pool, TRANSACTION_DEADLINE, "asking what came in", conn => wakes::read_wake_counters(conn))?;
         counts.retain(|cluster, _| of.contains(cluster));
         Ok(counts)
     }

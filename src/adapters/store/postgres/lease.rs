@@ -1,166 +1,168 @@
-//! Leases: one row a cluster. The database's clock alone judges whether one has run out; the holder counts for itself from
-//! before it asked, and so always stops earlier. See `docs/decisions/leases.md`.
+//! Leases, one row per cluster. Only the database's clock decides whether a lease has expired. The holder counts from
+//! before it sent its request, so it always stops earlier. See `docs/decisions/leases.md`.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::seen::Trouble;
-use pitlane_ports::{Fence, Lease, LeaseCheck, LeaseHolder, Leases, Renewed};
+use pitlane_model::seen::PortError;
+use pitlane_ports::{FencingToken, Lease, LeaseCheck, LeaseHolder, LeasePort, RenewalResult};
 
-use super::conn::{Conn, Failure, READ, WRITE};
-use super::pool::{Pool, attempt};
-use super::schema::KNOWN;
+use super::conn::{BEGIN_READ, BEGIN_WRITE, PostgresConnection, TransactionError};
+use super::pool::{ConnectionPool, attempt};
+use super::schema::SCHEMA_VERSION;
 use crate::store::error::StoreError;
-use crate::store::sql::{Query, Row, query};
+use crate::store::sql::{SqlQuery, SqlRow, query};
 
-/// Limit of one renewal: a request without an answer must leave time to try again before the lease ends.
-const ASK_MAX: Duration = Duration::from_secs(3);
+/// The timeout of one lease request. An unanswered renewal must leave time to retry before the lease expires.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The holder stops so much earlier than the lease runs out, or a seventh of it where that is less: for clocks that do not run
-/// alike, and for answers on their way.
-const MARGIN: Duration = Duration::from_secs(2);
+/// How long before expiry the holder stops, capped at a seventh of the lease. Allows for clock drift and replies in
+/// transit.
+const EXPIRY_MARGIN: Duration = Duration::from_secs(2);
 
-/// Takes leases. Has connections of its own: a face that reads a long journal must not hold up a renewal.
+/// Acquires leases. It has its own connections, so that a front end reading a long journal cannot delay a renewal.
 pub struct PostgresLeases {
-    pub(super) pool: Arc<Pool>,
+    pub(super) pool: Arc<ConnectionPool>,
     pub(super) holder: String,
-    pub(super) lasts: Duration,
+    pub(super) duration: Duration,
 }
 
-struct Taken {
-    pool: Arc<Pool>,
+struct HeldLease {
+    pool: Arc<ConnectionPool>,
     cluster: ClusterName,
-    fence: Fence,
-    lasts: Duration,
-    /// `None`: lost, or given up.
-    until: Mutex<Option<Until>>,
+    fence: FencingToken,
+    duration: Duration,
+    /// `None` once the lease is lost or released.
+    until: Mutex<Option<LeaseDeadline>>,
 }
 
-/// The end, by a clock that nobody can set and by one that goes on while the machine is suspended. The earlier one counts.
+/// When the lease ends, by the monotonic clock and by the wall clock, which also advances during suspend. The earlier
+/// end applies.
 #[derive(Clone, Copy)]
-struct Until {
-    ran: Instant,
+struct LeaseDeadline {
+    monotonic: Instant,
     wall: SystemTime,
 }
 
-impl Until {
-    /// `sent`: before the database was asked.
-    fn counted(sent: (Instant, SystemTime), lasts: Duration) -> Self {
-        let good = lasts.saturating_sub(MARGIN.min(lasts / 7));
-        Self { ran: sent.0 + good, wall: sent.1 + good }
+impl LeaseDeadline {
+    /// `sent` must be taken before the request goes to the database.
+    fn from_request_time(sent: (Instant, SystemTime), lasts: Duration) -> Self {
+        let good = lasts.saturating_sub(EXPIRY_MARGIN.min(lasts / 7));
+        Self { monotonic: sent.0 + good, wall: sent.1 + good }
     }
 
-    fn left(self, now: (Instant, SystemTime)) -> Duration {
+    fn time_left(self, now: (Instant, SystemTime)) -> Duration {
         let wall = self.wall.duration_since(now.1).unwrap_or_default();
-        self.ran.saturating_duration_since(now.0).min(wall)
+        self.monotonic.saturating_duration_since(now.0).min(wall)
     }
 }
 
-fn now() -> (Instant, SystemTime) {
+fn read_both_clocks() -> (Instant, SystemTime) {
     (Instant::now(), SystemTime::now())
 }
 
 #[async_trait]
-impl Leases for PostgresLeases {
-    async fn take(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, Trouble> {
+impl LeasePort for PostgresLeases {
+    async fn try_acquire(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError> {
         let (pool, doing) = (&self.pool, "asking for a lease");
-        let mut sent = now();
-        let term = attempt!(pool, ASK_MAX, doing, conn => {
-            sent = now();
-            take(conn, cluster, &self.holder, self.lasts)
+        let mut sent = read_both_clocks();
+        let term = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
+            sent = read_both_clocks();
+            acquire_lease(conn, cluster, &self.holder, self.duration)
         })?;
         Ok(term.map(|term| {
-            Arc::new(Taken {
+            Arc::new(HeldLease {
                 pool: Arc::clone(&self.pool),
                 cluster: cluster.clone(),
-                fence: Fence { holder: self.holder.clone(), term },
-                lasts: self.lasts,
-                until: Mutex::new(Some(Until::counted(sent, self.lasts))),
+                fence: FencingToken { holder: self.holder.clone(), term },
+                duration: self.duration,
+                until: Mutex::new(Some(LeaseDeadline::from_request_time(sent, self.duration))),
             }) as Arc<dyn Lease>
         }))
     }
 
-    async fn holders(&self) -> Result<Vec<LeaseHolder>, Trouble> {
+    async fn list_holders(&self) -> Result<Vec<LeaseHolder>, PortError> {
         let (pool, doing) = (&self.pool, "reading the leases");
-        Ok(attempt!(pool, ASK_MAX, doing, conn => holders(conn))?)
+        Ok(attempt!(pool, REQUEST_TIMEOUT, doing, conn => load_lease_holders(conn))?)
     }
 
-    fn lasts(&self) -> Duration {
-        self.lasts
+    fn lease_duration(&self) -> Duration {
+        self.duration
     }
 }
 
-impl LeaseCheck for Taken {
-    fn fence(&self) -> Option<Fence> {
-        (!self.left().is_zero()).then(|| self.fence.clone())
+impl LeaseCheck for HeldLease {
+    fn fencing_token(&self) -> Option<FencingToken> {
+        (!self.time_left().is_zero()).then(|| self.fence.clone())
     }
 
-    fn left(&self) -> Duration {
+    fn time_left(&self) -> Duration {
         self.until
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
-            .map_or(Duration::ZERO, |until| until.left(now()))
+            .map_or(Duration::ZERO, |until| until.time_left(read_both_clocks()))
     }
 }
 
 #[async_trait]
-impl Lease for Taken {
-    async fn renew(&self) -> Result<Renewed, Trouble> {
-        // A lease that ended by our own clock has ended, even if the database has it still: others may have relied on that.
-        if self.left().is_zero() {
-            self.set(None);
-            return Ok(Renewed::Lost);
+impl Lease for HeldLease {
+    async fn renew(&self) -> Result<RenewalResult, PortError> {
+        // A lease that expired by the local clock is lost even if the database still shows it: other code may have
+        // relied on the expiry.
+        if self.time_left().is_zero() {
+            self.set_deadline(None);
+            return Ok(RenewalResult::Lost);
         }
         let (pool, doing) = (&self.pool, "renewing a lease");
-        let mut sent = now();
-        let still = attempt!(pool, ASK_MAX, doing, conn => {
-            sent = now();
-            renew(conn, &self.cluster, &self.fence, self.lasts)
+        let mut sent = read_both_clocks();
+        let still = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
+            sent = read_both_clocks();
+            renew_lease(conn, &self.cluster, &self.fence, self.duration)
         });
         match still {
-            Ok(true) if !self.left().is_zero() => {
-                self.set(Some(Until::counted(sent, self.lasts)));
-                Ok(Renewed::Still)
+            Ok(true) if !self.time_left().is_zero() => {
+                self.set_deadline(Some(LeaseDeadline::from_request_time(sent, self.duration)));
+                Ok(RenewalResult::Held)
             }
             Ok(_) => {
-                self.set(None);
-                Ok(Renewed::Lost)
+                self.set_deadline(None);
+                Ok(RenewalResult::Lost)
             }
             Err(error @ StoreError::NewerDatabase { .. }) => {
-                self.set(None);
+                self.set_deadline(None);
                 Err(error.into())
             }
             Err(error) => Err(error.into()),
         }
     }
 
-    async fn give_up(&self) -> Result<(), Trouble> {
-        self.set(None);
+    async fn release_lease(&self) -> Result<(), PortError> {
+        self.set_deadline(None);
         let (pool, doing) = (&self.pool, "giving a lease up");
-        Ok(attempt!(pool, ASK_MAX, doing, conn => give_up(conn, &self.cluster, &self.fence))?)
+        Ok(attempt!(pool, REQUEST_TIMEOUT, doing, conn => release_lease(conn, &self.cluster, &self.fence))?)
     }
 }
 
-impl Taken {
-    fn set(&self, until: Option<Until>) {
+impl HeldLease {
+    fn set_deadline(&self, until: Option<LeaseDeadline>) {
         *self.until.lock().unwrap_or_else(PoisonError::into_inner) = until;
     }
 }
 
-const SCHEMA: &str = "SELECT version, oldest_reader FROM schema WHERE one = 1";
+const SELECT_SCHEMA_VERSION: &str = "SELECT version, oldest_reader FROM schema WHERE one = 1";
 
-fn millis(lasts: Duration) -> i64 {
+fn to_millis(lasts: Duration) -> i64 {
     i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX)
 }
 
-async fn take(
-    conn: &Conn,
+async fn acquire_lease(
+    conn: &PostgresConnection,
     cluster: &ClusterName,
     holder: &str,
     lasts: Duration,
-) -> Result<Option<u64>, Failure> {
+) -> Result<Option<u64>, TransactionError> {
     let taking = query!(
         "INSERT INTO leases (cluster, holder, term, until)
          SELECT ?1, ?2, 1, now() + ?3 * INTERVAL '1 millisecond' FROM schema WHERE one = 1 AND oldest_reader <= ?4
@@ -168,15 +170,20 @@ async fn take(
          WHERE leases.until < now() RETURNING term",
         &cluster.0,
         holder,
-        millis(lasts),
-        KNOWN,
+        to_millis(lasts),
+        SCHEMA_VERSION,
     );
-    let answers = conn.whole(WRITE, vec![query!(SCHEMA), taking]).await?;
-    known(&answers[0])?;
-    Ok(answers[1].first().map(|row| row.count(0)).transpose()?)
+    let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), taking]).await?;
+    check_schema_version(&answers[0])?;
+    Ok(answers[1].first().map(|row| row.get_u64(0)).transpose()?)
 }
 
-async fn renew(conn: &Conn, cluster: &ClusterName, fence: &Fence, lasts: Duration) -> Result<bool, Failure> {
+async fn renew_lease(
+    conn: &PostgresConnection,
+    cluster: &ClusterName,
+    fence: &FencingToken,
+    lasts: Duration,
+) -> Result<bool, TransactionError> {
     let renewing = query!(
         "UPDATE leases SET until = now() + ?4 * INTERVAL '1 millisecond'
          WHERE cluster = ?1 AND holder = ?2 AND term = ?3 AND until >= now()
@@ -184,52 +191,56 @@ async fn renew(conn: &Conn, cluster: &ClusterName, fence: &Fence, lasts: Duratio
         &cluster.0,
         &fence.holder,
         fence.term,
-        millis(lasts),
-        KNOWN,
+        to_millis(lasts),
+        SCHEMA_VERSION,
     );
-    let answers = conn.whole(WRITE, vec![query!(SCHEMA), renewing]).await?;
-    known(&answers[0])?;
+    let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), renewing]).await?;
+    check_schema_version(&answers[0])?;
     Ok(!answers[1].is_empty())
 }
 
-fn known(schema: &[Row]) -> Result<(), Failure> {
+fn check_schema_version(schema: &[SqlRow]) -> Result<(), TransactionError> {
     match schema.first() {
-        Some(row) if row.number(1)? <= KNOWN => Ok(()),
-        Some(row) => Err(StoreError::NewerDatabase { found: row.number(0)?, known: KNOWN }.into()),
-        None => Err(Failure::No("the table schema is empty".to_owned())),
+        Some(row) if row.get_i64(1)? <= SCHEMA_VERSION => Ok(()),
+        Some(row) => Err(StoreError::NewerDatabase { found: row.get_i64(0)?, known: SCHEMA_VERSION }.into()),
+        None => Err(TransactionError::Rejected("the table schema is empty".to_owned())),
     }
 }
 
-async fn give_up(conn: &Conn, cluster: &ClusterName, fence: &Fence) -> Result<(), Failure> {
+async fn release_lease(
+    conn: &PostgresConnection,
+    cluster: &ClusterName,
+    fence: &FencingToken,
+) -> Result<(), TransactionError> {
     let giving = query!(
         "UPDATE leases SET until = now() WHERE cluster = ?1 AND holder = ?2 AND term = ?3 AND until > now()",
         &cluster.0,
         &fence.holder,
         fence.term,
     );
-    conn.whole(WRITE, vec![giving]).await.map(drop)
+    conn.run_transaction(BEGIN_WRITE, vec![giving]).await.map(drop)
 }
 
-async fn holders(conn: &Conn) -> Result<Vec<LeaseHolder>, Failure> {
+async fn load_lease_holders(conn: &PostgresConnection) -> Result<Vec<LeaseHolder>, TransactionError> {
     let holder = query!(
         "SELECT cluster, holder, term, CAST(floor(EXTRACT(EPOCH FROM until - now()) * 1000) AS BIGINT) FROM leases
          ORDER BY cluster",
     );
-    let answers = conn.whole(READ, vec![holder]).await?;
-    let holder = |row: &Row| {
-        let left = u64::try_from(row.number(3)?).ok().filter(|left| *left > 0);
+    let answers = conn.run_transaction(BEGIN_READ, vec![holder]).await?;
+    let holder = |row: &SqlRow| {
+        let left = u64::try_from(row.get_i64(3)?).ok().filter(|left| *left > 0);
         Ok(LeaseHolder {
-            cluster: ClusterName(row.text(0)?.to_owned()),
-            fence: Fence { holder: row.text(1)?.to_owned(), term: row.count(2)? },
+            cluster: ClusterName(row.get_text(0)?.to_owned()),
+            fence: FencingToken { holder: row.get_text(1)?.to_owned(), term: row.get_u64(2)? },
             left: left.map(Duration::from_millis),
         })
     };
     answers[0].iter().map(holder).collect()
 }
 
-/// The first statement of every transaction that decides: nobody can take the cluster until it has ended, and if somebody has
-/// it already, there is no row. `clock_timestamp`, because the transaction may have begun long before this is reached.
-pub(super) fn fencing(cluster: &ClusterName, fence: &Fence) -> Query {
+/// The first statement of every transaction that saves a decision. It locks the lease until the transaction ends, and
+/// returns no row if the lease is lost. It uses `clock_timestamp` because the transaction may have begun much earlier.
+pub(super) fn fencing_query(cluster: &ClusterName, fence: &FencingToken) -> SqlQuery {
     query!(
         "SELECT term FROM leases WHERE cluster = ?1 AND holder = ?2 AND term = ?3 AND until > clock_timestamp()",
         &cluster.0,
@@ -245,13 +256,13 @@ mod tests {
 
     #[test]
     fn the_holder_stops_before_the_lease_does_by_either_clock() {
-        let sent = now();
+        let sent = read_both_clocks();
         let lasts = Duration::from_secs(15);
-        let until = Until::counted(sent, lasts);
+        let until = LeaseDeadline::from_request_time(sent, lasts);
         let later = |ran: u64, wall: i64| {
             let passed = Duration::from_secs(wall.unsigned_abs());
             let wall = if wall < 0 { sent.1 - passed } else { sent.1 + passed };
-            until.left((sent.0 + Duration::from_secs(ran), wall))
+            until.time_left((sent.0 + Duration::from_secs(ran), wall))
         };
         assert_eq!(later(0, 0), Duration::from_secs(13));
         assert_eq!(later(12, 12), Duration::from_secs(1));

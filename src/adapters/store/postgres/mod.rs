@@ -1,15 +1,16 @@
-//! What pitlane remembers, in PostgreSQL: for several instances that look after the same clusters.
+//! The PostgreSQL store, for several instances that manage the same clusters.
 //!
-//! [`PostgresFleet`] is the database; [`PostgresStore`] is one cluster in it, under a lease. Every row carries its cluster's
-//! name. What decides holds the cluster's lease in its own transaction ([`lease`]); what is only taken in does not need one.
-//! No SQL in here that a distributed database with PostgreSQL's protocol lacks: see `docs/decisions/postgres.md`.
+//! [`PostgresFleet`] is the database; [`PostgresStore`] is one cluster in it, under a lease. Every row carries its
+//! cluster's name. A transaction that saves a decision checks and locks the cluster's lease ([`lease`]); one that only
+//! records input needs no lease. The SQL is limited to what PostgreSQL-compatible distributed databases support: see
+//! `docs/decisions/postgres.md`.
 
 mod budgets;
 mod cluster;
 mod conn;
 mod fleet;
+mod import;
 mod lease;
-mod moving;
 mod pool;
 mod schema;
 mod settings;
@@ -20,6 +21,6 @@ mod wakes;
 pub use budgets::PostgresBudgets;
 pub use cluster::PostgresStore;
 pub use fleet::PostgresFleet;
+pub use import::ImportedCluster;
 pub use lease::PostgresLeases;
-pub use moving::Moved;
-pub use settings::{LEASE, PostgresSettings, postgres_url};
+pub use settings::{LEASE_DURATION, PostgresOptions, validate_postgres_url};

@@ -1,5 +1,5 @@
-//! A few connections that are used again. Each use has a deadline, and makes a new connection where the old one is gone:
-//! that is all there is to reconnecting.
+//! A small connection pool. Each use has a deadline and opens a new connection if the old one is closed; there is no
+//! other reconnect logic.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,118 +8,121 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::super::error::StoreError;
-use super::conn::{Conn, Failure};
-use super::settings::Dial;
+use super::conn::{PostgresConnection, TransactionError};
+use super::settings::ConnectOptions;
 
-/// From asking to the answer. Alertmanager gives up after 10 s (group_interval under 10 s), and then repeats.
-pub(super) const DEADLINE: Duration = Duration::from_secs(9);
+/// The deadline of an ordinary transaction. It is below the 10 s after which Alertmanager gives up on a webhook and
+/// retries (if its `group_interval` is under 10 s).
+pub(super) const TRANSACTION_DEADLINE: Duration = Duration::from_secs(9);
 
-/// A person at the command line waits longer, for everything.
-pub(super) const PATIENCE: Duration = Duration::from_secs(600);
+/// The deadline of schema changes and of operator commands that read or import everything.
+pub(super) const BULK_DEADLINE: Duration = Duration::from_secs(600);
 
-/// Retries of a transaction that conflicted. After each conflict another transaction has committed.
+/// How often a transaction is tried. Each conflict means that another transaction has committed.
 const TRIES_MAX: u32 = 12;
 
-/// Connections that nobody used for so long may be cut by what lies between.
+/// Connections that idled longer are discarded, because a firewall or proxy may have dropped them.
 const IDLE_MAX: Duration = Duration::from_secs(300);
 
-pub(super) struct Pool {
-    dial: Dial,
-    idle: Mutex<Vec<Conn>>,
+pub(super) struct ConnectionPool {
+    options: ConnectOptions,
+    idle: Mutex<Vec<PostgresConnection>>,
     free: Arc<Semaphore>,
 }
 
-impl Pool {
-    pub(super) fn new(dial: Dial, connections: usize) -> Self {
-        Self { dial, idle: Mutex::default(), free: Arc::new(Semaphore::new(connections)) }
+impl ConnectionPool {
+    pub(super) fn new(options: ConnectOptions, connections: usize) -> Self {
+        Self { options, idle: Mutex::default(), free: Arc::new(Semaphore::new(connections)) }
     }
 
-    pub(super) async fn lend(self: &Arc<Self>) -> Result<Lent, StoreError> {
-        let permit = Arc::clone(&self.free).acquire_owned().await.map_err(|_| StoreError::Gone)?;
+    pub(super) async fn acquire_connection(self: &Arc<Self>) -> Result<PooledConnection, StoreError> {
+        let permit = Arc::clone(&self.free).acquire_owned().await.map_err(|_| StoreError::ThreadEnded)?;
         let idle = loop {
             let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
             match idle {
-                Some(conn) if conn.closed() || conn.since.elapsed() > IDLE_MAX => drop(conn),
+                Some(conn) if conn.is_closed() || conn.opened_at.elapsed() > IDLE_MAX => drop(conn),
                 found => break found,
             }
         };
         let conn = match idle {
             Some(conn) => conn,
-            None => Conn::open(&self.dial).await?,
+            None => PostgresConnection::open(&self.options).await?,
         };
-        Ok(Lent { conn, pool: Arc::clone(self), _permit: permit })
+        Ok(PooledConnection { conn, pool: Arc::clone(self), _permit: permit })
     }
 }
 
-/// A connection in use. Dropped in the middle it is closed: nobody knows what it still has to say.
-pub(super) struct Lent {
-    conn: Conn,
-    pool: Arc<Pool>,
+/// A connection in use. If it is dropped instead of returned, it is closed, because replies may still be pending on it.
+pub(super) struct PooledConnection {
+    conn: PostgresConnection,
+    pool: Arc<ConnectionPool>,
     _permit: OwnedSemaphorePermit,
 }
 
-impl Lent {
-    pub(super) fn conn(&self) -> &Conn {
+impl PooledConnection {
+    pub(super) fn connection(&self) -> &PostgresConnection {
         &self.conn
     }
 
-    fn back(mut self) {
-        self.conn.since = std::time::Instant::now();
+    fn return_to_pool(mut self) {
+        self.conn.opened_at = std::time::Instant::now();
         self.pool.idle.lock().unwrap_or_else(PoisonError::into_inner).push(self.conn);
     }
 
-    /// After the work: puts the connection back, and says what became of it. `None`: try again.
-    pub(super) async fn settle<T>(
+    /// Returns the connection to the pool, after a rollback if the attempt failed. Yields the final result, or `None`
+    /// after a backoff if the caller should retry.
+    pub(super) async fn finish_attempt<T>(
         self,
-        ended: Result<T, Failure>,
+        ended: Result<T, TransactionError>,
         tries: &mut u32,
         doing: &'static str,
     ) -> Option<Result<T, StoreError>> {
         let failure = match ended {
             Ok(done) => {
-                self.back();
+                self.return_to_pool();
                 return Some(Ok(done));
             }
             Err(failure) => failure,
         };
-        if self.conn.abandon().await {
-            self.back();
+        if self.conn.roll_back().await {
+            self.return_to_pool();
         }
         *tries += 1;
-        let again = matches!(failure, Failure::Raced(_) | Failure::Stale(_)) && *tries < TRIES_MAX;
+        let again =
+            matches!(failure, TransactionError::Raced(_) | TransactionError::ConnectionLost(_)) && *tries < TRIES_MAX;
         if again {
             let most = 5_u64 << (*tries).min(7);
             // A random delay, so that conflicting transactions do not retry together.
-            let chance = RandomState::new().hash_one(&tries);
-            tokio::time::sleep(Duration::from_millis(1 + chance % most)).await;
+            let random = RandomState::new().hash_one(&tries);
+            tokio::time::sleep(Duration::from_millis(1 + random % most)).await;
             return None;
         }
         Some(Err(match failure {
-            Failure::Own(error) => error,
-            Failure::Unknown(why) => StoreError::Unknown { doing, why },
-            Failure::Stale(why) => StoreError::Away { why },
-            Failure::Raced(why) | Failure::No(why) => StoreError::Remote { doing, why },
+            TransactionError::Store(error) => error,
+            TransactionError::CommitUnknown(why) => StoreError::CommitUnknown { doing, why },
+            TransactionError::ConnectionLost(why) => StoreError::Unreachable { why },
+            TransactionError::Raced(why) | TransactionError::Rejected(why) => StoreError::Remote { doing, why },
         }))
     }
 }
 
-/// Runs `$work` with a connection, again while it loses races, until `$limit` has passed.
+/// Runs `$work` on a pooled connection, retrying after conflicts and lost connections, for at most `$limit`.
 macro_rules! attempt {
     ($pool:expr, $limit:expr, $doing:expr, $conn:ident => $work:expr) => {{
         let round = async {
             let mut tries = 0;
             loop {
-                let lent = $pool.lend().await?;
+                let lent = $pool.acquire_connection().await?;
                 let ended = {
-                    let $conn = lent.conn();
+                    let $conn = lent.connection();
                     $work.await
                 };
-                if let Some(ended) = lent.settle(ended, &mut tries, $doing).await {
+                if let Some(ended) = lent.finish_attempt(ended, &mut tries, $doing).await {
                     break ended;
                 }
             }
         };
-        let late = $crate::store::error::StoreError::Late { doing: $doing, secs: $limit.as_secs() };
+        let late = $crate::store::error::StoreError::Timeout { doing: $doing, secs: $limit.as_secs() };
         tokio::time::timeout($limit, round).await.unwrap_or(Err(late))
     }};
 }

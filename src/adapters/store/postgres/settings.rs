@@ -1,4 +1,4 @@
-//! Where the database is, and how the way there is kept private.
+//! The PostgreSQL connection settings, and the choice of TLS for them.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -7,90 +7,88 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_model::database_address::{DatabaseAddress, RootCert, SslMode as Mode};
-use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use rustls::ClientConfig;
 use tokio_postgres::Config;
 use tokio_postgres::config::{Host, SslMode, TargetSessionAttrs};
 
 use super::super::error::StoreError;
 
-/// A lease lasts so long without being renewed.
-pub const LEASE: Duration = Duration::from_secs(15);
+/// How long a lease lasts without renewal.
+pub const LEASE_DURATION: Duration = Duration::from_secs(15);
 
-/// A database that does not let us in within this is away.
-const CONNECT_MAX: Duration = Duration::from_secs(5);
+/// A server that does not accept a connection within this time counts as unreachable.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Where the database is, and who we are there.
+/// The database's address and this instance's credentials.
 #[derive(Clone)]
-pub struct PostgresSettings {
-    /// `postgres://USER@HOST:PORT/DATABASE`, without a password; several hosts with commas between them.
+pub struct PostgresOptions {
+    /// `postgres://USER@HOST:PORT/DATABASE`, without a password. Several hosts are separated by commas.
     pub url: String,
     pub password: Option<String>,
-    /// Whom to believe, instead of the machine's authorities or those that the address names.
-    pub trust: Option<Trust>,
-    /// Shown to a server that asks for one.
-    pub certificate: Option<OwnCertificate>,
-    /// This life of this process, for people who look at the leases. Must never be used again.
+    /// Which server certificates to trust, instead of the system's authorities or those named in the URL.
+    pub trust: Option<TlsTrust>,
+    /// The client certificate, for a server that requires one.
+    pub certificate: Option<ClientCertificate>,
+    /// Identifies this run of the process as a lease holder; operators see it. It must never be reused.
     pub holder: String,
     pub lease: Duration,
 }
 
-impl fmt::Debug for PostgresSettings {
+impl fmt::Debug for PostgresOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // The password stays where it is.
-        f.debug_struct("PostgresSettings").field("url", &self.url).field("holder", &self.holder).finish()
+        // Leave out the password.
+        f.debug_struct("PostgresOptions").field("url", &self.url).field("holder", &self.holder).finish()
     }
 }
 
-/// The address as it is dialled.
-pub(super) struct Dial {
+/// The resolved options for opening a connection.
+pub(super) struct ConnectOptions {
     pub(super) config: Config,
     pub(super) tls: Option<Arc<ClientConfig>>,
 }
 
-/// Is this an address that can be used?
+/// Checks that `url` is a usable database address.
 ///
 /// # Errors
-/// What to write instead.
-pub fn postgres_url(url: &str) -> Result<(), StoreError> {
-    parsed(url).map(drop)
+/// The message says what to write instead.
+pub fn validate_postgres_url(url: &str) -> Result<(), StoreError> {
+    parse_database_url(url).map(drop)
 }
 
-pub(super) fn dial(settings: &PostgresSettings) -> Result<Dial, StoreError> {
-    let (mut config, address) = parsed(&settings.url)?;
+pub(super) fn build_connect_options(settings: &PostgresOptions) -> Result<ConnectOptions, StoreError> {
+    let (mut config, address) = parse_database_url(&settings.url)?;
     if let Some(password) = &settings.password {
         config.password(password);
     }
     config
         .application_name("pitlane")
-        .connect_timeout(CONNECT_MAX)
+        .connect_timeout(CONNECT_TIMEOUT)
         .tcp_user_timeout(Duration::from_secs(10))
         .keepalives_idle(Duration::from_secs(30))
-        // A standby answers, too, and takes nothing.
+        // Skip standbys: they accept connections but not writes.
         .target_session_attrs(TargetSessionAttrs::ReadWrite);
-    let tls = match believed(settings, &address, config.get_hosts())? {
+    let tls = match resolve_server_trust(settings, &address, config.get_hosts())? {
         Some(trust) => {
-            let own = own_certificate(settings, &address)?;
+            let own = resolve_client_certificate(settings, &address)?;
             let tls = trust.client_config(own.as_ref()).map_err(|e| StoreError::Address(e.to_string()))?;
             Some(Arc::new(tls))
         }
         None => None,
     };
     config.ssl_mode(if tls.is_some() { SslMode::Require } else { SslMode::Disable });
-    Ok(Dial { config, tls })
+    Ok(ConnectOptions { config, tls })
 }
 
-fn parsed(url: &str) -> Result<(Config, DatabaseAddress), StoreError> {
+fn parse_database_url(url: &str) -> Result<(Config, DatabaseAddress), StoreError> {
     let refuse = |why: &str| StoreError::Address(why.to_owned());
     let address = DatabaseAddress::parse(url).map_err(StoreError::Address)?;
     let config: Config = address
-        .rest
+        .url_without_tls
         .parse()
         .map_err(|_| refuse("it is no address of a database; write postgres://USER@HOST:5432/DATABASE"))?;
     if config.get_password().is_some() {
-        return Err(refuse(
-            "the password does not belong into it; put it into a file and name that as password_file",
-        ));
+        return Err(refuse("the password does not belong into it; put it into a file and name that as password_file"));
     }
     if config.get_hosts().is_empty() {
         return Err(refuse("it names no host; write postgres://USER@HOST:5432/DATABASE"));
@@ -104,21 +102,21 @@ fn parsed(url: &str) -> Result<(Config, DatabaseAddress), StoreError> {
         _ if config.get_ssl_mode() == SslMode::Disable => Some("disable"),
         _ => None,
     };
-    if let Some(word) = clear.filter(|_| config.get_hosts().iter().any(far)) {
+    if let Some(word) = clear.filter(|_| config.get_hosts().iter().any(is_remote_host)) {
         return Err(refuse(&format!("sslmode={word} would carry everything in the clear; leave it out")));
     }
     Ok((config, address))
 }
 
-/// Whose certificate the server must show. `None`: without TLS, which never leaves this machine.
+/// Decides which server certificates to trust. `None` means no TLS, which is allowed only on this machine.
 ///
-/// As libpq has it, but for two things: what `require` and `prefer` leave unchecked is checked beyond this machine, and no file of
-/// the user's home directory is read.
-fn believed(
-    settings: &PostgresSettings,
+/// This follows libpq with two exceptions: for remote hosts, `require` and `prefer` also verify the certificate, and no
+/// file in the user's home directory is read.
+fn resolve_server_trust(
+    settings: &PostgresOptions,
     address: &DatabaseAddress,
     hosts: &[Host],
-) -> Result<Option<Trust>, StoreError> {
+) -> Result<Option<TlsTrust>, StoreError> {
     let refuse = |why: &str| StoreError::Address(why.to_owned());
     let any_name = matches!(
         (address.mode, &address.root),
@@ -128,56 +126,53 @@ fn believed(
         (Some(_), Some(_)) => {
             return Err(refuse("sslrootcert and ca_file or fingerprint all say whom to believe; leave one"));
         }
-        (Some(Trust::Authorities(pem)), None) if any_name => Some(Trust::AuthoritiesForAnyName(pem.clone())),
+        (Some(TlsTrust::Authorities(pem)), None) if any_name => Some(TlsTrust::AuthoritiesForAnyName(pem.clone())),
         (Some(trust), None) => Some(trust.clone()),
         (None, Some(RootCert::File(path))) if any_name => {
-            Some(Trust::AuthoritiesForAnyName(file("sslrootcert", path)?))
+            Some(TlsTrust::AuthoritiesForAnyName(read_tls_file("sslrootcert", path)?))
         }
-        (None, Some(RootCert::File(path))) => Some(Trust::File(path.clone())),
+        (None, Some(RootCert::File(path))) => Some(TlsTrust::File(path.clone())),
         (None, _) if address.mode == Some(Mode::VerifyCa) => {
             return Err(refuse(
                 "sslmode=verify-ca says nothing while every authority counts; name yours with sslrootcert or ca_file, or write \
                  verify-full",
             ));
         }
-        (None, Some(RootCert::System)) => Some(Trust::System),
+        (None, Some(RootCert::System)) => Some(TlsTrust::System),
         (None, None) => None,
     };
-    let own = address.own.is_some() || settings.certificate.is_some();
+    let own = address.client_identity.is_some() || settings.certificate.is_some();
     let wanted = named.is_some() || own || address.mode == Some(Mode::VerifyFull);
     let over_sockets = hosts.iter().all(|host| matches!(host, Host::Unix(_)));
-    if over_sockets || address.mode == Some(Mode::Disable) || !(wanted || hosts.iter().any(far)) {
+    if over_sockets || address.mode == Some(Mode::Disable) || !(wanted || hosts.iter().any(is_remote_host)) {
         return Ok(None);
     }
     Ok(Some(named.unwrap_or_default()))
 }
 
-fn own_certificate(
-    settings: &PostgresSettings,
+fn resolve_client_certificate(
+    settings: &PostgresOptions,
     address: &DatabaseAddress,
-) -> Result<Option<OwnCertificate>, StoreError> {
-    match (&settings.certificate, &address.own) {
+) -> Result<Option<ClientCertificate>, StoreError> {
+    match (&settings.certificate, &address.client_identity) {
         (Some(_), Some(_)) => {
             Err(StoreError::Address("sslcert and cert_file both name our certificate; leave one".to_owned()))
         }
         (own, None) => Ok(own.clone()),
         (None, Some((chain, key))) => {
-            Ok(Some(OwnCertificate { chain: file("sslcert", chain)?, key: file("sslkey", key)? }))
+            Ok(Some(ClientCertificate { chain: read_tls_file("sslcert", chain)?, key: read_tls_file("sslkey", key)? }))
         }
     }
 }
 
-fn file(word: &str, path: &Path) -> Result<Vec<u8>, StoreError> {
+fn read_tls_file(word: &str, path: &Path) -> Result<Vec<u8>, StoreError> {
     let read = std::fs::read(path);
     read.map_err(|why| StoreError::Address(format!("{word}: cannot read {}: {why}", path.display())))
 }
 
-/// Beyond this machine.
-fn far(host: &Host) -> bool {
+fn is_remote_host(host: &Host) -> bool {
     match host {
-        Host::Tcp(name) => {
-            name != "localhost" && !name.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
-        }
+        Host::Tcp(name) => name != "localhost" && !name.parse::<IpAddr>().is_ok_and(|address| address.is_loopback()),
         Host::Unix(_) => false,
     }
 }
@@ -186,14 +181,14 @@ fn far(host: &Host) -> bool {
 mod tests {
     use super::*;
 
-    fn settings(url: &str) -> PostgresSettings {
-        PostgresSettings {
+    fn settings_with_url(url: &str) -> PostgresOptions {
+        PostgresOptions {
             url: url.to_owned(),
             password: Some("a b'c".to_owned()),
             trust: None,
             certificate: None,
             holder: "me".to_owned(),
-            lease: LEASE,
+            lease: LEASE_DURATION,
         }
     }
 
@@ -210,7 +205,7 @@ mod tests {
             ("postgres://pitlane@localhost/pitlane?sslmode=verify-full", true),
             ("postgres://pitlane@localhost/pitlane?sslrootcert=system", true),
         ] {
-            let dial = dial(&settings(url)).expect(url);
+            let dial = build_connect_options(&settings_with_url(url)).expect(url);
             assert_eq!(dial.tls.is_some(), tls, "{url}");
             assert_eq!(dial.config.get_ssl_mode() == SslMode::Require, tls, "{url}");
         }
@@ -223,31 +218,22 @@ mod tests {
             ("postgres://pitlane:secret@db/pitlane", "password_file"),
             ("postgres:///pitlane", "names no host"),
             ("postgres://pitlane@db", "names no database"),
-            (
-                "postgres://pitlane@db/pitlane?sslmode=disable",
-                "sslmode=disable would carry everything in the clear",
-            ),
-            (
-                "postgres://pitlane@db/pitlane?sslmode=allow",
-                "sslmode=allow would carry everything in the clear",
-            ),
+            ("postgres://pitlane@db/pitlane?sslmode=disable", "sslmode=disable would carry everything in the clear"),
+            ("postgres://pitlane@db/pitlane?sslmode=allow", "sslmode=allow would carry everything in the clear"),
             ("host=db dbname=pitlane sslmode=disable", "in the clear"),
             ("postgres://pitlane@db/pitlane?sslcrl=/crl.pem", "sslcrl cannot be honoured"),
         ] {
-            let error = postgres_url(url).expect_err(url).to_string();
+            let error = validate_postgres_url(url).expect_err(url).to_string();
             assert!(error.contains(want) && !error.contains("secret"), "{url}: {error}");
         }
         for (url, want) in [
             ("postgres://pitlane@db/pitlane?sslmode=verify-ca", "every authority counts"),
             ("postgres://pitlane@db/pitlane?sslrootcert=/nowhere/ca.pem", "/nowhere/ca.pem cannot be read"),
-            (
-                "postgres://pitlane@db/pitlane?sslcert=/nowhere/c.pem&sslkey=/nowhere/k.pem",
-                "sslcert: cannot read",
-            ),
+            ("postgres://pitlane@db/pitlane?sslcert=/nowhere/c.pem&sslkey=/nowhere/k.pem", "sslcert: cannot read"),
         ] {
-            let error = dial(&settings(url)).err().expect(url).to_string();
+            let error = build_connect_options(&settings_with_url(url)).err().expect(url).to_string();
             assert!(error.contains(want), "{url}: {error}");
         }
-        assert!(!format!("{:?}", settings("postgres://pitlane@db/pitlane")).contains("a b'c"));
+        assert!(!format!("{:?}", settings_with_url("postgres://pitlane@db/pitlane")).contains("a b'c"));
     }
 }

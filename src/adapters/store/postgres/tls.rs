@@ -1,4 +1,4 @@
-//! TLS to the database, by the same library as everywhere else.
+//! TLS for PostgreSQL connections, using rustls like the rest of pitlane.
 
 use std::io;
 use std::pin::Pin;
@@ -13,59 +13,55 @@ use tokio_postgres::Socket;
 use tokio_postgres::tls::{ChannelBinding, MakeTlsConnect, TlsConnect, TlsStream};
 use tokio_rustls::TlsConnector;
 
-/// Makes a connector for each host that is tried.
+/// Creates a TLS connector for each host that is tried.
 #[derive(Clone)]
-pub(super) struct Rustls(pub(super) Arc<ClientConfig>);
+pub(super) struct RustlsConnectorFactory(pub(super) Arc<ClientConfig>);
 
-impl MakeTlsConnect<Socket> for Rustls {
-    type Stream = Private;
-    type TlsConnect = Host;
+impl MakeTlsConnect<Socket> for RustlsConnectorFactory {
+    type Stream = PostgresTlsStream;
+    type TlsConnect = HostTlsConnector;
     type Error = io::Error;
 
-    fn make_tls_connect(&mut self, host: &str) -> Result<Host, io::Error> {
+    fn make_tls_connect(&mut self, host: &str) -> Result<HostTlsConnector, io::Error> {
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-        Ok(Host { name, connector: TlsConnector::from(Arc::clone(&self.0)) })
+        Ok(HostTlsConnector { name, connector: TlsConnector::from(Arc::clone(&self.0)) })
     }
 }
 
-/// One host, and whose certificate is expected of it.
-pub(super) struct Host {
+/// A TLS connector for one host, with the name that its certificate must match.
+pub(super) struct HostTlsConnector {
     name: ServerName<'static>,
     connector: TlsConnector,
 }
 
-impl TlsConnect<Socket> for Host {
-    type Stream = Private;
+impl TlsConnect<Socket> for HostTlsConnector {
+    type Stream = PostgresTlsStream;
     type Error = io::Error;
-    type Future = BoxFuture<'static, io::Result<Private>>;
+    type Future = BoxFuture<'static, io::Result<PostgresTlsStream>>;
 
     fn connect(self, socket: Socket) -> Self::Future {
         Box::pin(
-            async move { self.connector.connect(self.name, socket).await.map(|it| Private(Box::new(it))) },
+            async move { self.connector.connect(self.name, socket).await.map(|it| PostgresTlsStream(Box::new(it))) },
         )
     }
 }
 
-pub(super) struct Private(Box<tokio_rustls::client::TlsStream<Socket>>);
+pub(super) struct PostgresTlsStream(Box<tokio_rustls::client::TlsStream<Socket>>);
 
-impl TlsStream for Private {
-    /// The certificate is always checked against the host's name, which is what a binding would add.
+impl TlsStream for PostgresTlsStream {
+    /// Channel binding is not offered, because the server's certificate is always verified.
     fn channel_binding(&self) -> ChannelBinding {
         ChannelBinding::none()
     }
 }
 
-impl AsyncRead for Private {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+impl AsyncRead for PostgresTlsStream {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.0).poll_read(cx, buf)
     }
 }
 
-impl AsyncWrite for Private {
+impl AsyncWrite for PostgresTlsStream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.0).poll_write(cx, buf)
     }

@@ -1,57 +1,57 @@
-//! Values as PostgreSQL takes and gives them.
+//! Converts the store's values to and from PostgreSQL's types.
 
 use tokio_postgres::Row as Found;
 use tokio_postgres::types::{ToSql, Type};
 
-use crate::store::sql::{Kind, Row, Value};
+use crate::store::sql::{NullType, SqlRow, SqlValue};
 
-/// With its type, so that the database need not be asked for one.
-pub(super) fn typed(value: Value) -> (Box<dyn ToSql + Sync + Send>, Type) {
+/// Pairs the value with its SQL type, which saves the round trip of preparing the statement.
+pub(super) fn to_typed_parameter(value: SqlValue) -> (Box<dyn ToSql + Sync + Send>, Type) {
     match value {
-        Value::Text(text) => (Box::new(without_nul(text)), Type::TEXT),
-        Value::Number(number) => (Box::new(number), Type::INT8),
-        Value::Flag(flag) => (Box::new(flag), Type::BOOL),
-        Value::Bytes(bytes) => (Box::new(bytes), Type::BYTEA),
-        Value::Null(Kind::Text) => (Box::new(None::<String>), Type::TEXT),
-        Value::Null(Kind::Number) => (Box::new(None::<i64>), Type::INT8),
-        Value::Null(Kind::Bytes) => (Box::new(None::<Vec<u8>>), Type::BYTEA),
+        SqlValue::Text(text) => (Box::new(escape_nul(text)), Type::TEXT),
+        SqlValue::Number(number) => (Box::new(number), Type::INT8),
+        SqlValue::Flag(flag) => (Box::new(flag), Type::BOOL),
+        SqlValue::Bytes(bytes) => (Box::new(bytes), Type::BYTEA),
+        SqlValue::Null(NullType::Text) => (Box::new(None::<String>), Type::TEXT),
+        SqlValue::Null(NullType::Number) => (Box::new(None::<i64>), Type::INT8),
+        SqlValue::Null(NullType::Bytes) => (Box::new(None::<Vec<u8>>), Type::BYTEA),
     }
 }
 
 /// # Errors
-/// A column has a type that none of ours has.
-pub(super) fn row(found: &Found) -> Result<Row, tokio_postgres::Error> {
+/// A column has a type that pitlane's schema does not use.
+pub(super) fn convert_row(found: &Found) -> Result<SqlRow, tokio_postgres::Error> {
     let one = |column: usize| {
         Ok(match *found.columns()[column].type_() {
             Type::INT8 => {
-                found.try_get::<_, Option<i64>>(column)?.map_or(Value::Null(Kind::Number), Value::Number)
+                found.try_get::<_, Option<i64>>(column)?.map_or(SqlValue::Null(NullType::Number), SqlValue::Number)
             }
             Type::INT4 => found
                 .try_get::<_, Option<i32>>(column)?
-                .map_or(Value::Null(Kind::Number), |number| Value::Number(number.into())),
+                .map_or(SqlValue::Null(NullType::Number), |number| SqlValue::Number(number.into())),
             Type::BOOL => {
-                found.try_get::<_, Option<bool>>(column)?.map_or(Value::Null(Kind::Number), Value::Flag)
+                found.try_get::<_, Option<bool>>(column)?.map_or(SqlValue::Null(NullType::Number), SqlValue::Flag)
             }
             Type::BYTEA => {
-                found.try_get::<_, Option<Vec<u8>>>(column)?.map_or(Value::Null(Kind::Bytes), Value::Bytes)
+                found.try_get::<_, Option<Vec<u8>>>(column)?.map_or(SqlValue::Null(NullType::Bytes), SqlValue::Bytes)
             }
             _ => found
                 .try_get::<_, Option<String>>(column)?
-                .map_or(Value::Null(Kind::Text), |text| Value::Text(with_nul(text))),
+                .map_or(SqlValue::Null(NullType::Text), |text| SqlValue::Text(unescape_nul(text))),
         })
     };
-    (0..found.len()).map(one).collect::<Result<_, _>>().map(Row)
+    (0..found.len()).map(one).collect::<Result<_, _>>().map(SqlRow)
 }
 
-/// PostgreSQL's text cannot hold a NUL, and an alert's fingerprint may. Two texts never become the same one.
-fn without_nul(text: String) -> String {
+/// Escapes NUL reversibly: PostgreSQL's text cannot hold it, but an alert's fingerprint may.
+fn escape_nul(text: String) -> String {
     match text.contains(['\0', ESCAPE]) {
         false => text,
         true => text.replace(ESCAPE, "\u{1}1").replace('\0', "\u{1}0"),
     }
 }
 
-fn with_nul(text: String) -> String {
+fn unescape_nul(text: String) -> String {
     match text.contains(ESCAPE) {
         false => text,
         true => text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}"),
@@ -69,9 +69,9 @@ mod tests {
     proptest! {
         #[test]
         fn every_text_comes_back_as_it_was(text in "[\u{0}\u{1}01a]{0,8}") {
-            let stored = without_nul(text.clone());
+            let stored = escape_nul(text.clone());
             prop_assert!(!stored.contains('\0'));
-            prop_assert_eq!(with_nul(stored), text);
+            prop_assert_eq!(unescape_nul(stored), text);
         }
     }
 }

@@ -1,23 +1,25 @@
-//! One row a cluster, which counts how often something came in for it. Counted in the transaction that takes it in, so that an
-//! instance that sees the count finds what it was counted for.
+//! A counter per cluster that wakes its loop when new input arrives. It is incremented in the transaction that stores
+//! the input, so an instance that sees the new count also sees the input.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::ClusterName;
 
-use super::conn::{Conn, Failure, READ};
-use crate::store::sql::{Query, Row, query};
+use super::conn::{BEGIN_READ, PostgresConnection, TransactionError};
+use crate::store::sql::{SqlQuery, SqlRow, query};
 
-pub(super) fn wake(cluster: &ClusterName) -> Query {
+pub(super) fn increment_wake_counter(cluster: &ClusterName) -> SqlQuery {
     query!(
         "INSERT INTO bells (cluster, rung) VALUES (?1, 1) ON CONFLICT (cluster) DO UPDATE SET rung = bells.rung + 1",
         &cluster.0,
     )
 }
 
-/// Of all clusters: the table is as short as the list of them.
-pub(super) async fn counts(conn: &Conn) -> Result<BTreeMap<ClusterName, u64>, Failure> {
-    let answers = conn.whole(READ, vec![query!("SELECT cluster, rung FROM bells")]).await?;
-    let one = |row: &Row| Ok((ClusterName(row.text(0)?.to_owned()), row.count(1)?));
+/// Reads the counters of all clusters; the table has only one row for each.
+pub(super) async fn read_wake_counters(
+    conn: &PostgresConnection,
+) -> Result<BTreeMap<ClusterName, u64>, TransactionError> {
+    let answers = conn.run_transaction(BEGIN_READ, vec![query!("SELECT cluster, rung FROM bells")]).await?;
+    let one = |row: &SqlRow| Ok((ClusterName(row.get_text(0)?.to_owned()), row.get_u64(1)?));
     answers[0].iter().map(one).collect()
 }

@@ -1,10 +1,11 @@
-//! A copy of the store, and a store from a copy.
+//! Backup and restore of the SQLite store.
 //!
-//! A backup is made beside a running service: SQLite copies one moment of the database, and the copy is inspected before it
-//! gets its name. It never overwrites anything. A restored store is another matter: it knows nothing of what happened since
-//! its backup, so it begins paused, its next case has a number well beyond those that are known to be used, and the file that
-//! it replaces is kept. Paused, because an old store is late and not wrong: a case that was draining at the backup would go on
-//! draining. New case numbers, because ticket systems tell repeated orders by the number.
+//! A backup can be made while the service runs: SQLite copies one snapshot, and the copy is verified before it gets its
+//! final name. It never overwrites a file.
+//!
+//! A restored store knows nothing of what happened after its backup. It starts paused, because a case that was draining
+//! at the time of the backup would otherwise continue to drain. It skips case numbers, because ticket systems recognise
+//! repeated work orders by the number. The file that it replaces is kept.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::ErrorKind;
@@ -14,116 +15,118 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use pitlane_model::ids::Person;
 use pitlane_model::note::{Note, Noted};
-use pitlane_model::state::{Decision, Pause};
+use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::time::Time;
 use rusqlite::Connection;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::config::DbConfig;
 
-use super::error::{StoreError, sql};
-use super::inspect::{inspect, inspected};
-use super::swap::{give_to_owner, swap, synced, there};
-use super::transaction::OnFile;
-use super::{mark, open};
-use crate::store::inspect::Inspected;
-use crate::store::meta::Meta;
+use super::error::{StoreError, map_sqlite_error};
+use super::inspect::{inspect_connection, inspect_file};
+use super::swap::{chown_to_dir_owner, path_exists, swap_database, sync_directory};
+use super::transaction::SqliteTransaction;
+use super::{commit_mark, open};
+use crate::store::inspect::InspectionReport;
+use crate::store::meta::MetaTable;
 use crate::store::state;
 
-/// Cases that may have been opened since the backup. Their numbers are keys in other people's systems.
-const NUMBERS_LEFT_OUT: u64 = 1_000;
+/// How many case numbers a restore skips. Cases may have been opened since the backup, and external systems use their
+/// numbers as keys.
+const CASE_NUMBERS_SKIPPED: u64 = 1_000;
 
-/// Who is named in the journal and in the pause.
-const BY: &str = "store restore";
+/// The author of the journal entry and the pause that a restore writes.
+const RESTORE_AUTHOR: &str = "store restore";
 
-/// Copies the store of this state directory to a new file, for its owner alone (mode 0600).
+/// Copies the store in `dir` to the new file `to`, readable only by its owner (mode 0600).
 ///
 /// # Errors
-/// The store cannot be read or is not whole, or the file cannot be made, or is there already.
-pub fn backup(dir: &Path, to: &Path) -> Result<Inspected, StoreError> {
+/// The store is unreadable or corrupt, or the file already exists or cannot be created.
+pub fn create_backup(dir: &Path, to: &Path) -> Result<InspectionReport, StoreError> {
     let refuse = |why: String| StoreError::File { file: to.into(), why };
     let taken = || refuse("it is there already, and is not overwritten; name another file".into());
-    if there(to) {
+    if path_exists(to) {
         return Err(taken());
     }
-    let source = open::readable(dir)?;
-    let part = Part::beside(to)?;
-    let found = part.fill(&source)?;
-    // A name that came up meanwhile is kept: a link does not replace.
+    let source = open::open_readable(dir)?;
+    let part = PartialCopy::create_next_to(to)?;
+    let found = part.copy_from(&source)?;
+    // Use a hard link: unlike a rename, it fails if the name was taken in the meantime.
     let named = fs::hard_link(&part.0, to).or_else(|_| {
-        // A file system without links has only a name that replaces: after a last look.
-        if there(to) { Err(ErrorKind::AlreadyExists.into()) } else { fs::rename(&part.0, to) }
+        // Without hard links, fall back to a rename. It would overwrite, so check once more first.
+        if path_exists(to) { Err(ErrorKind::AlreadyExists.into()) } else { fs::rename(&part.0, to) }
     });
     let beside = to.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    match named.and_then(|()| synced(beside)) {
+    match named.and_then(|()| sync_directory(beside)) {
         Ok(()) => Ok(found),
         Err(why) if why.kind() == ErrorKind::AlreadyExists => Err(taken()),
         Err(why) => Err(refuse(format!("the copy cannot be given its name: {why}"))),
     }
 }
 
-/// Puts a backup in the place of the store, also one of an older version. The service must be stopped; it begins paused.
+/// Replaces the store with a backup, which may be of an older version. The service must be stopped, and will start
+/// paused.
 ///
-/// Where the file is that was there before, `None` if there was none.
+/// Returns a summary of the contents, and the path to which the previous store was moved, if there was one.
 ///
 /// # Errors
-/// The backup is not whole, a pitlane runs, or the directory cannot be written. Until the new file is complete nothing is
-/// changed; an error after that leaves the old store, the new one, or one that is refused as [`StoreError::Behind`], and
-/// beside it whatever was put aside: restore again.
-pub fn restore(dir: &Path, from: &Path, now: Time) -> Result<(Inspected, Option<PathBuf>), StoreError> {
-    restored(dir, from, now, &mut || ())
+/// The backup is corrupt, pitlane is running, or the directory is not writable. Nothing changes until the new file is
+/// complete. A later error leaves the old store, the new one, or one that is refused with [`StoreError::CommitsLost`],
+/// plus any files that were moved aside; run the restore again.
+pub fn restore_backup(dir: &Path, from: &Path, now: Time) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
+    restore_backup_with_hook(dir, from, now, &mut || ())
 }
 
-/// As [`restore`]; `moved` is called after each change in the directory.
-pub(super) fn restored(
+/// Like [`restore_backup`], but calls `moved` after each change to the directory.
+pub(super) fn restore_backup_with_hook(
     dir: &Path,
     from: &Path,
     now: Time,
     moved: &mut dyn FnMut(),
-) -> Result<(Inspected, Option<PathBuf>), StoreError> {
-    match inspect(from) {
-        // It is upgraded in the copy, and inspected there. What has no version holds nothing.
-        Err(StoreError::Older { found: 1.., .. }) => {}
-        looked => drop(looked?),
+) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
+    match inspect_file(from) {
+        // An older schema is upgraded and verified in the copy. Version 0 is an empty database, and is refused.
+        Err(StoreError::SchemaTooOld { found: 1.., .. }) => {}
+        inspected_backup => drop(inspected_backup?),
     }
-    open::prepare(dir)?;
-    let lock = dir.join(open::LOCK);
-    let _lock = open::hold(&lock)?;
-    give_to_owner(dir, &lock)?;
-    let database = dir.join(open::DATABASE);
+    open::prepare_state_dir(dir)?;
+    let lock = dir.join(open::LOCK_FILE);
+    let _lock = open::acquire_lock_file(&lock)?;
+    chown_to_dir_owner(dir, &lock)?;
+    let database = dir.join(open::DATABASE_FILE);
     let source = open::connect_read_only(from)?;
-    let part = Part::beside(&database)?;
-    part.fill(&source)?;
-    let found = part.begin_anew(numbers_used(&database), now)?;
-    give_to_owner(dir, &part.0)?;
-    let old_store = swap(dir, &part.0, now, moved)?;
+    let part = PartialCopy::create_next_to(&database)?;
+    part.copy_from(&source)?;
+    let found = part.pause_and_skip_case_numbers(read_next_case_number(&database), now)?;
+    chown_to_dir_owner(dir, &part.0)?;
+    let old_store = swap_database(dir, &part.0, now, moved)?;
     Ok((found, old_store))
 }
 
-/// The next case's number in the store that is replaced; 1 where it cannot be read or believed.
-fn numbers_used(database: &Path) -> u64 {
+/// The next case number of the store that is being replaced, or 1 if it is unreadable or corrupt.
+fn read_next_case_number(database: &Path) -> u64 {
     let read = || -> Option<u64> {
         let conn = open::connect_read_only(database).ok()?;
-        // Looking at it must not write its log back: it is kept as it was.
+        // Disable the checkpoint on close, so that reading leaves the old store unchanged.
         conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).ok()?;
-        Meta::of(&mut OnFile::new(&conn, "reading the next case's number")).ok()?.next_case().ok()
+        MetaTable::load(&mut SqliteTransaction::new(&conn, "reading the next case's number")).ok()?.next_case().ok()
     };
     read().unwrap_or(1)
 }
 
-/// A file in the making. It goes when it is dropped: by then it has another name, or it is nothing.
-struct Part(PathBuf);
+/// A database copy under a temporary name, which is removed on drop. A finished copy has its final name by then.
+struct PartialCopy(PathBuf);
 
-impl Drop for Part {
+impl Drop for PartialCopy {
     fn drop(&mut self) {
-        // After it was renamed there is nothing to be removed; what cannot be removed says by its name what it is.
+        // Ignore errors: the file may have been renamed, and a leftover is recognisable by its name.
         let _ = fs::remove_file(&self.0);
     }
 }
 
-impl Part {
-    fn beside(file: &Path) -> Result<Self, StoreError> {
+impl PartialCopy {
+    fn create_next_to(file: &Path) -> Result<Self, StoreError> {
         let mut name = file.as_os_str().to_owned();
-        // In a container each process has the same number, and one that was killed leaves its part behind.
+        // Add the time: in a container every run has the same process id, and a killed one leaves its file behind.
         let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
         name.push(format!(".part-{}-{time}", std::process::id()));
         let part = PathBuf::from(name);
@@ -136,61 +139,63 @@ impl Part {
         Ok(Self(part))
     }
 
-    /// One moment of the source, of our version, inspected, on the disk.
-    fn fill(&self, source: &Connection) -> Result<Inspected, StoreError> {
-        let mut conn = self.open()?;
-        // All pages in one step: a service that writes meanwhile neither waits nor makes it begin again.
+    /// Copies a snapshot of `source`, upgrades it to the current schema, verifies it and syncs it to disk.
+    fn copy_from(&self, source: &Connection) -> Result<InspectionReport, StoreError> {
+        let mut conn = self.open_connection()?;
+        // Copy all pages in one step, so that concurrent writes neither wait nor restart the copy.
         let copied = Backup::new(source, &mut conn)
             .and_then(|copy| copy.step(-1))
-            .map_err(sql("copying the database"))?;
+            .map_err(map_sqlite_error("copying the database"))?;
         if !matches!(copied, StepResult::Done) {
             let why = "the database could not be copied: another program holds a lock on it; try again";
             return Err(StoreError::File { file: self.0.clone(), why: why.into() });
         }
-        // One file that needs no others beside it, and can be read where nothing can be written.
+        // Turn off WAL mode, so that the copy is a single file that can be read on a read-only file system.
         conn.pragma_update_and_check(None, "journal_mode", "DELETE", |_| Ok(()))
-            .map_err(sql("closing the copy"))?;
-        open::upgrade(&mut conn, &self.0)?;
-        let found = inspected(&conn, &self.0)?;
+            .map_err(map_sqlite_error("closing the copy"))?;
+        open::upgrade_to_latest_schema(&mut conn, &self.0)?;
+        let found = inspect_connection(&conn, &self.0)?;
         drop(conn);
-        self.sync()?;
+        self.sync_to_disk()?;
         Ok(found)
     }
 
-    /// What a store needs that knows nothing of the days since it was copied, in the place of one that would have given its next
-    /// case the number `used`.
-    fn begin_anew(&self, used: u64, now: Time) -> Result<Inspected, StoreError> {
-        let mut conn = self.open()?;
+    /// Pauses the restored store and skips case numbers beyond both its own next number and `used`, that of the store
+    /// it replaces.
+    fn pause_and_skip_case_numbers(&self, used: u64, now: Time) -> Result<InspectionReport, StoreError> {
+        let mut conn = self.open_connection()?;
         let changing = "changing the copy";
-        let tx = conn.transaction().map_err(sql(changing))?;
-        let copy = &mut OnFile::new(&tx, changing);
-        let mut meta = Meta::of(copy)?;
-        let next = meta.next_case()?.max(used).saturating_add(NUMBERS_LEFT_OUT);
+        let tx = conn.transaction().map_err(map_sqlite_error(changing))?;
+        let copy = &mut SqliteTransaction::new(&tx, changing);
+        let mut meta = MetaTable::load(copy)?;
+        let next = meta.next_case()?.max(used).saturating_add(CASE_NUMBERS_SKIPPED);
         meta.set_next_case(next);
-        meta.write(copy)?;
-        let reason = "restored from a backup; compare what the cluster holds with `pitlane owed`, abort cases that are over, \
+        meta.save_changes(copy)?;
+        let reason =
+            "restored from a backup; compare what the cluster holds with `pitlane owed`, abort cases that are over, \
                       then resume"
-            .to_owned();
-        let what = Noted::Remark { by: Person::from(BY), text: format!("{reason}. The next case is {next}") };
-        let decision = Decision {
+                .to_owned();
+        let what =
+            Noted::Remark { by: Person::from(RESTORE_AUTHOR), text: format!("{reason}. The next case is {next}") };
+        let decision = TurnDecision {
             notes: vec![Note { at: now, case: None, what }],
-            pause: Some(Some(Pause { by: Person::from(BY), at: now, reason })),
-            ..Decision::default()
+            pause: Some(Some(OperatorPause { by: Person::from(RESTORE_AUTHOR), at: now, reason })),
+            ..TurnDecision::default()
         };
-        state::commit(copy, &decision, now)?;
-        mark::count(&tx)?;
-        tx.commit().map_err(sql(changing))?;
-        let found = inspected(&conn, &self.0)?;
+        state::save_decision(copy, &decision, now)?;
+        commit_mark::increment_commit_count(&tx)?;
+        tx.commit().map_err(map_sqlite_error(changing))?;
+        let found = inspect_connection(&conn, &self.0)?;
         drop(conn);
-        self.sync()?;
+        self.sync_to_disk()?;
         Ok(found)
     }
 
-    fn open(&self) -> Result<Connection, StoreError> {
+    fn open_connection(&self) -> Result<Connection, StoreError> {
         Connection::open(&self.0).map_err(|source| StoreError::Open { file: self.0.clone(), source })
     }
 
-    fn sync(&self) -> Result<(), StoreError> {
+    fn sync_to_disk(&self) -> Result<(), StoreError> {
         let synced = File::open(&self.0).and_then(|file| file.sync_all());
         synced.map_err(|e| StoreError::File { file: self.0.clone(), why: e.to_string() })
     }

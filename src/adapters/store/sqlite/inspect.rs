@@ -1,54 +1,53 @@
-//! Looking at a whole file: is every page in order, does every row name rows that are there, and is everything what was written?
+//! Verifies a whole SQLite file: its pages, its foreign keys and the checksums of its rows.
 
 use std::path::Path;
 
 use rusqlite::Connection;
 
 use super::error::StoreError;
-use super::transaction::OnFile;
-use super::{mark, open};
-use crate::store::inspect::{self, Inspected};
+use super::transaction::SqliteTransaction;
+use super::{commit_mark, open};
+use crate::store::inspect::{self, InspectionReport};
 
-/// Inspects a file that no service uses: a backup, or what is left of a store.
+/// Inspects a file that no service uses, such as a backup or a damaged store.
 ///
 /// # Errors
-/// The first thing that is wrong.
-pub fn inspect(file: &Path) -> Result<Inspected, StoreError> {
+/// The first problem found.
+pub fn inspect_file(file: &Path) -> Result<InspectionReport, StoreError> {
     let refuse = |why: &str| StoreError::File { file: file.into(), why: why.into() };
-    let about = std::fs::metadata(file).map_err(|e| refuse(&e.to_string()))?;
-    if !about.is_file() {
+    let metadata = std::fs::metadata(file).map_err(|e| refuse(&e.to_string()))?;
+    if !metadata.is_file() {
         return Err(refuse("it is no file; name a backup, or nothing for the store of the configuration"));
     }
-    if about.len() == 0 {
+    if metadata.len() == 0 {
         return Err(refuse("it is empty; a backup that was interrupted leaves no file at all"));
     }
-    inspected(&open::connect_read_only(file)?, file)
+    inspect_connection(&open::connect_read_only(file)?, file)
 }
 
-/// Inspects the store of a state directory, beside a running service or without one.
+/// Inspects the store in a state directory; the service may keep running.
 ///
 /// # Errors
-/// The first thing that is wrong.
-pub fn inspect_state(dir: &Path) -> Result<Inspected, StoreError> {
-    inspected(&open::readable(dir)?, &dir.join(open::DATABASE))
+/// The first problem found.
+pub fn inspect_state_dir(dir: &Path) -> Result<InspectionReport, StoreError> {
+    inspect_connection(&open::open_readable(dir)?, &dir.join(open::DATABASE_FILE))
 }
 
-pub(super) fn inspected(conn: &Connection, file: &Path) -> Result<Inspected, StoreError> {
-    open::current(conn, file)?;
-    // One snapshot, so that the counts belong together while a service writes on.
-    let tx = conn.unchecked_transaction().map_err(|e| open::explain(file, e))?;
-    open::whole(&tx, file)?;
-    references(&tx, file)?;
-    let found = inspect::inspect(&mut OnFile::new(&tx, "inspecting the store"))?;
-    Ok(Inspected { commits: Some(mark::commits(&tx)?), ..found })
+pub(super) fn inspect_connection(conn: &Connection, file: &Path) -> Result<InspectionReport, StoreError> {
+    open::ensure_readable_schema(conn, file)?;
+    // Read one snapshot, so that the counts are consistent while the service writes.
+    let tx = conn.unchecked_transaction().map_err(|e| open::classify_open_error(file, e))?;
+    open::check_integrity(&tx, file)?;
+    check_foreign_keys(&tx, file)?;
+    let found = inspect::inspect_store(&mut SqliteTransaction::new(&tx, "inspecting the store"))?;
+    Ok(InspectionReport { commits: Some(commit_mark::read_commit_count(&tx)?), ..found })
 }
 
-/// Rows that name a row which is not there.
-fn references(conn: &Connection, file: &Path) -> Result<(), StoreError> {
+fn check_foreign_keys(conn: &Connection, file: &Path) -> Result<(), StoreError> {
     let lost: Option<String> = conn
         .prepare("PRAGMA foreign_key_check")
         .and_then(|mut ask| ask.query_map([], |row| row.get(0))?.next().transpose())
-        .map_err(|e| open::explain(file, e))?;
+        .map_err(|e| open::classify_open_error(file, e))?;
     match lost {
         None => Ok(()),
         Some(table) => {

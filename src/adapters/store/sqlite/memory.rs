@@ -1,4 +1,4 @@
-//! The same tables in memory: for stories and other tests, which need no disk.
+//! An in-memory SQLite store with the same tables, for stories and other tests that need no disk.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,47 +6,52 @@ use std::sync::{Arc, Mutex, PoisonError};
 use pitlane_ports::Clock;
 use rusqlite::Connection;
 
-use super::error::{StoreError, sql};
+use super::error::{StoreError, map_sqlite_error};
 use super::open;
-use super::transaction::OnFile;
+use super::transaction::SqliteTransaction;
 use crate::store::SqlStore;
-use crate::store::sql::{Access, Database, Transaction};
+use crate::store::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 
-/// Everything is gone with its last clone.
-pub type MemoryStore = SqlStore<InMemory>;
+/// A store whose data is lost when its last clone is dropped.
+pub type MemoryStore = SqlStore<InMemoryDatabase>;
 
-pub struct InMemory {
+pub struct InMemoryDatabase {
     conn: Mutex<Connection>,
-    written: AtomicU64,
+    write_count: AtomicU64,
 }
 
 impl MemoryStore {
     /// # Panics
-    /// SQLite cannot be had at all.
+    /// If SQLite cannot create an in-memory database.
     pub fn in_memory(clock: Arc<dyn Clock>) -> Self {
-        let conn = open::in_memory().expect("SQLite works in memory");
-        Self::new(InMemory { conn: Mutex::new(conn), written: AtomicU64::new(0) }, clock)
+        let conn = open::open_in_memory().expect("SQLite works in memory");
+        Self::new(InMemoryDatabase { conn: Mutex::new(conn), write_count: AtomicU64::new(0) }, clock)
     }
 }
 
-impl Database for InMemory {
-    async fn run<T, F>(&self, access: Access, doing: &'static str, work: F) -> Result<T, StoreError>
+impl SqlDatabase for InMemoryDatabase {
+    async fn run_transaction<T, F>(
+        &self,
+        access: TransactionMode,
+        doing: &'static str,
+        work: F,
+    ) -> Result<T, StoreError>
     where
         T: Send + 'static,
-        F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static,
+        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
         let conn = self.conn.lock().unwrap_or_else(PoisonError::into_inner);
-        // Taken back where the work fails.
-        let tx = conn.unchecked_transaction().map_err(sql(doing))?;
-        let done = work(&mut OnFile::new(&tx, doing))?;
-        tx.commit().map_err(sql(doing))?;
-        if !matches!(access, Access::Read | Access::ReadAll) {
-            self.written.fetch_add(1, Ordering::SeqCst);
+        // Dropping `tx` rolls it back if the work fails.
+        let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;
+        let done = work(&mut SqliteTransaction::new(&tx, doing))?;
+        tx.commit().map_err(map_sqlite_error(doing))?;
+        if !matches!(access, TransactionMode::Read | TransactionMode::ReadAll) {
+            self.write_count.fetch_add(1, Ordering::SeqCst);
         }
         Ok(done)
     }
 
-    async fn written(&self) -> Result<Option<u64>, StoreError> {
-        Ok(Some(self.written.load(Ordering::SeqCst)))
+    async fn write_count(&self) -> Result<Option<u64>, StoreError> {
+        Ok(Some(self.write_count.load(Ordering::SeqCst)))
     }
 }

@@ -1,21 +1,22 @@
-//! What pitlane remembers, in one SQLite file beside the process, for one instance.
+//! The SQLite store: one local file, for a single instance.
 //!
-//! One thread owns the one connection that writes ([`writer`]); reads go beside it ([`reader`]). What is acknowledged is on the disk.
+//! One thread owns the only writing connection ([`writer`]); reads use separate connections ([`reader`]). An
+//! acknowledged write is on disk.
 //!
-//! rusqlite, and not sqlx: the webhook answers only when a delivery is on the disk, and a driver that sends each row through a channel
-//! costs more than SQLite itself.
+//! It uses rusqlite instead of sqlx: the webhook replies only once a delivery is on disk, and a driver that passes each
+//! row through a channel costs more than SQLite itself.
 
 mod backup;
-mod copies;
-mod copying;
+mod backup_directory;
+mod backup_schedule;
+mod budget_slots;
+mod commit_mark;
+mod export;
 mod inspect;
-mod leaving;
-mod mark;
 mod memory;
 mod open;
-mod place;
-mod places;
 mod reader;
+mod state_dir;
 mod swap;
 #[cfg(test)]
 mod tests;
@@ -26,80 +27,90 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use backup::{backup, restore};
-pub use copies::Copies;
-pub use copying::{Copied, keep_copying};
-pub use inspect::{inspect, inspect_state};
-pub(super) use leaving::Leaving;
-pub use leaving::nothing_left;
+pub use backup::{create_backup, restore_backup};
+pub use backup_directory::BackupDirectory;
+pub use backup_schedule::{BackupStatus, run_periodic_backups};
+pub use budget_slots::SqliteFleet;
+pub(super) use export::StateExport;
+pub use export::ensure_no_unmoved_store;
+pub use inspect::{inspect_file, inspect_state_dir};
 pub use memory::MemoryStore;
 use pitlane_ports::Clock;
-pub use place::fit;
-pub use places::SqliteFleet;
+pub use state_dir::check_state_dir;
 
 use super::SqlStore;
 use super::error::{self, StoreError};
-use super::sql::{Access, Database, Transaction};
+use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 
-/// For one read, waiting for a free connection included.
-const READ: Duration = Duration::from_secs(10);
+/// The timeout of one read, including the wait for a free connection.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A person waits longer: some millions of entries.
-const READ_ALL: Duration = Duration::from_secs(300);
+/// The timeout of operator commands that read everything, which may be millions of entries.
+const BULK_READ_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// The store, with the right to write or for reading alone. The state directory is held until the last clone is gone.
-pub type SqliteStore = SqlStore<File>;
+/// The SQLite store, writable or read-only. A writable one locks the state directory until its last clone is dropped.
+pub type SqliteStore = SqlStore<SqliteDatabase>;
 
-pub struct File {
-    /// `None`: opened for reading, beside a running service or without one.
-    writer: Option<writer::Writer>,
-    readers: reader::Readers,
+pub struct SqliteDatabase {
+    /// `None` if the store was opened read-only, which also works while the service runs.
+    writer: Option<writer::WriterHandle>,
+    readers: reader::ReaderPool,
 }
 
-/// Opens the state directory, making it where it is missing. Blocks for a moment: call it while starting.
+/// Opens the store in the state directory for writing, and creates both if necessary. Blocks briefly, so call it during
+/// startup.
 ///
 /// # Errors
-/// The directory is not ours to use, another pitlane holds it, or the file is damaged or of a newer version: each
-/// with the file's name and what to do.
-pub fn open(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, StoreError> {
-    let writable = open::writable(dir)?;
-    let readers = reader::Readers::open(dir)?;
-    let writer = writer::Writer::start(writable).map_err(|e| StoreError::Directory {
+/// The directory is unusable or locked by another pitlane, or the file is corrupt or has a newer schema. The message
+/// names the file and says what to do.
+pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, StoreError> {
+    let writable = open::open_writable(dir)?;
+    let readers = reader::ReaderPool::open(dir)?;
+    let writer = writer::WriterHandle::spawn_thread(writable).map_err(|e| StoreError::Directory {
         dir: dir.into(),
         why: format!("the store's thread does not start: {e}"),
     })?;
-    Ok(SqlStore::new(File { writer: Some(writer), readers }, clock))
+    Ok(SqlStore::new(SqliteDatabase { writer: Some(writer), readers }, clock))
 }
 
-/// Opens a state directory that a service has used, for reading alone. The service need not be stopped. `whole`: looks at every
-/// page first, for answers that a person acts on without the service.
+/// Opens an existing store read-only; the service may keep running. `check_integrity` checks every page first, for
+/// results that an operator acts on without the service.
 ///
 /// # Errors
-/// There is no database, or it is damaged, or of another version.
-pub fn open_to_read(dir: &Path, clock: Arc<dyn Clock>, whole: bool) -> Result<SqliteStore, StoreError> {
-    if whole {
-        open::readable_whole(dir)?;
+/// The database is missing or corrupt, or has another schema version.
+pub fn open_store_read_only(
+    dir: &Path,
+    clock: Arc<dyn Clock>,
+    check_integrity: bool,
+) -> Result<SqliteStore, StoreError> {
+    if check_integrity {
+        open::check_readable_and_intact(dir)?;
     }
-    Ok(SqlStore::new(File { writer: None, readers: reader::Readers::open(dir)? }, clock))
+    Ok(SqlStore::new(SqliteDatabase { writer: None, readers: reader::ReaderPool::open(dir)? }, clock))
 }
 
-impl Database for File {
-    async fn run<T, F>(&self, access: Access, doing: &'static str, work: F) -> Result<T, StoreError>
+impl SqlDatabase for SqliteDatabase {
+    async fn run_transaction<T, F>(
+        &self,
+        access: TransactionMode,
+        doing: &'static str,
+        work: F,
+    ) -> Result<T, StoreError>
     where
         T: Send + 'static,
-        F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static,
+        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
         match (access, &self.writer) {
-            (Access::Read, _) => self.readers.read(doing, READ, work).await,
-            (Access::ReadAll, _) => self.readers.read(doing, READ_ALL, work).await,
-            (_, Some(writer)) => writer.write(doing, work).await,
+            (TransactionMode::Read, _) => self.readers.run_read(doing, READ_TIMEOUT, work).await,
+            (TransactionMode::ReadAll, _) => self.readers.run_read(doing, BULK_READ_TIMEOUT, work).await,
+            (_, Some(writer)) => writer.run_write(doing, work).await,
             (_, None) => Err(StoreError::Uncommitted(format!("{doing}: the store was opened for reading"))),
         }
     }
 
-    async fn written(&self) -> Result<Option<u64>, StoreError> {
+    async fn write_count(&self) -> Result<Option<u64>, StoreError> {
         match &self.writer {
-            Some(writer) => writer.written().await.map(Some),
+            Some(writer) => writer.write_count().await.map(Some),
             None => Ok(None),
         }
     }

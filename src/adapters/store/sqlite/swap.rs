@@ -1,7 +1,8 @@
-//! A new database in the place of the old one, in an order of which every step may be the last.
+//! Replaces the database with a new one, in an order that survives a crash after any step.
 //!
-//! After each of them the directory holds the old store, the new one, or one that is refused as
-//! [`StoreError::Behind`](super::StoreError::Behind): never a database that is read with another one's log. It never removes what was there.
+//! After each step the directory holds the old store, the new one, or one that is refused with
+//! [`StoreError::CommitsLost`](super::StoreError::CommitsLost). A database is never paired with another one's log, and
+//! the old files are never deleted.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -11,13 +12,14 @@ use std::path::{Path, PathBuf};
 use pitlane_model::time::Time;
 
 use super::error::StoreError;
-use super::{mark, open};
+use super::{commit_mark, open};
 
-/// Puts `new` in the database's place, and says where the old one is, if there was one. `moved` is called after each change.
+/// Moves `new` into the database's place, and returns the old database's new path if there was one. `moved` is called
+/// after each change.
 ///
 /// # Errors
-/// The directory cannot be written; the old store is then whole, or put aside as far as its names say.
-pub(super) fn swap(
+/// The directory is not writable. The old store is then intact, although some of its files may have been renamed.
+pub(super) fn swap_database(
     dir: &Path,
     new: &Path,
     now: Time,
@@ -26,58 +28,59 @@ pub(super) fn swap(
     let refuse = |why: String| StoreError::Directory { dir: dir.into(), why };
     let stamp = now.to_string().replace([':', '-'], "");
     let aside = |name: &str, end: &str| dir.join(format!("{name}.before-restore-{stamp}{end}"));
-    let database = dir.join(open::DATABASE);
-    // They belong together: SQLite finds the log of the old database under the old database's new name.
-    let old = aside(open::DATABASE, "");
+    let database = dir.join(open::DATABASE_FILE);
+    // Rename the log files to match, because SQLite finds a log by its database's name.
+    let old = aside(open::DATABASE_FILE, "");
     let logs = ["-wal", "-shm"]
-        .map(|end| (dir.join(format!("{}{end}", open::DATABASE)), aside(open::DATABASE, end)));
-    let note = (dir.join(mark::MARK), aside(mark::MARK, ""));
-    for taken in [&old, &logs[0].1, &logs[1].1, &note.1] {
-        if there(taken) {
+        .map(|end| (dir.join(format!("{}{end}", open::DATABASE_FILE)), aside(open::DATABASE_FILE, end)));
+    let mark_paths = (dir.join(commit_mark::MARK_FILE), aside(commit_mark::MARK_FILE, ""));
+    for taken in [&old, &logs[0].1, &logs[1].1, &mark_paths.1] {
+        if path_exists(taken) {
             return Err(refuse(format!("{} is there already", taken.display())));
         }
     }
-    let old_store = there(&database).then_some(old);
+    let old_store = path_exists(&database).then_some(old);
     if let Some(old) = &old_store {
-        // A second name, so that there is a database under the first one at every moment.
-        let link = fs::hard_link(&database, old).or_else(|_| copy(&database, old));
-        link.map_err(|e| refuse(format!("{} cannot be put aside: {e}", open::DATABASE)))?;
+        // Link instead of renaming, so that a database exists under the original name at all times.
+        let link = fs::hard_link(&database, old).or_else(|_| copy_and_sync(&database, old));
+        link.map_err(|e| refuse(format!("{} cannot be put aside: {e}", open::DATABASE_FILE)))?;
         moved();
     }
-    // Without its log the old database knows fewer commits than the note says, and is refused.
+    // Without its log the old database has fewer commits than the mark says, so a crash here leaves a store that is
+    // refused.
     for (here, aside) in &logs {
-        put_aside(here, aside).map_err(refuse)?;
+        rename_if_exists(here, aside).map_err(refuse)?;
         moved();
     }
-    // The log's going must not be what a loss of power undoes: it would be read as the new database's.
-    synced(dir).map_err(|e| refuse(e.to_string()))?;
+    // Sync first: if a power loss undid the log's rename, it would be read as the new database's log.
+    sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
     fs::rename(new, &database).map_err(|e| refuse(format!("the copy cannot be given its name: {e}")))?;
     moved();
-    synced(dir).map_err(|e| refuse(e.to_string()))?;
-    // Last: until here it guards against the half of an old store.
-    put_aside(&note.0, &note.1).map_err(refuse)?;
+    sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
+    // Move the mark last: until now it keeps an incomplete old store from being used.
+    rename_if_exists(&mark_paths.0, &mark_paths.1).map_err(refuse)?;
     moved();
-    synced(dir).map_err(|e| refuse(e.to_string()))?;
+    sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
     Ok(old_store)
 }
 
-/// Also when it is a link to nothing.
-pub(super) fn there(path: &Path) -> bool {
+/// Whether anything has this name, including a dangling symlink.
+pub(super) fn path_exists(path: &Path) -> bool {
     !matches!(fs::symlink_metadata(path), Err(why) if why.kind() == ErrorKind::NotFound)
 }
 
-/// A file that root made belongs to the directory's owner: otherwise the service could not open it. Other users cannot change
-/// a file's owner, and need not.
+/// Gives a file created by root to the directory's owner, so that the service can open it. Does nothing for other
+/// users' files.
 ///
 /// # Errors
-/// It is root's and cannot be given.
-pub(super) fn give_to_owner(dir: &Path, path: &Path) -> Result<(), StoreError> {
+/// The file belongs to root and its owner cannot be changed.
+pub(super) fn chown_to_dir_owner(dir: &Path, path: &Path) -> Result<(), StoreError> {
     let give = || -> io::Result<()> {
         let (owner, made) = (fs::metadata(dir)?, fs::symlink_metadata(path)?);
         if made.uid() != 0 || (owner.uid(), owner.gid()) == (made.uid(), made.gid()) {
             return Ok(());
         }
-        // Not through a link: the directory's owner could have put one there.
+        // Do not follow symlinks: the directory's owner could have planted one.
         lchown(path, Some(owner.uid()), Some(owner.gid()))
     };
     give().map_err(|e| StoreError::Directory {
@@ -86,26 +89,24 @@ pub(super) fn give_to_owner(dir: &Path, path: &Path) -> Result<(), StoreError> {
     })
 }
 
-/// File systems without links.
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
+/// The fallback for file systems without hard links.
+fn copy_and_sync(from: &Path, to: &Path) -> io::Result<()> {
     let copied = fs::copy(from, to).and_then(|_| File::open(to)?.sync_all());
     if copied.is_err() {
-        // Half a copy would look like what was there.
+        // Remove a partial copy, which could be mistaken for the old store.
         let _ = fs::remove_file(to);
     }
     copied
 }
 
-fn put_aside(here: &Path, aside: &Path) -> Result<(), String> {
+fn rename_if_exists(here: &Path, aside: &Path) -> Result<(), String> {
     match fs::rename(here, aside) {
-        Err(why) if why.kind() != ErrorKind::NotFound => {
-            Err(format!("{} cannot be put aside: {why}", here.display()))
-        }
+        Err(why) if why.kind() != ErrorKind::NotFound => Err(format!("{} cannot be put aside: {why}", here.display())),
         _ => Ok(()),
     }
 }
 
-/// The names in a directory, on the disk.
-pub(super) fn synced(dir: &Path) -> io::Result<()> {
+/// Flushes the directory's entries to disk.
+pub(super) fn sync_directory(dir: &Path) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }

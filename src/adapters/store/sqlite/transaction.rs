@@ -1,4 +1,4 @@
-//! The store's statements on one connection to a file.
+//! Runs the store's statements on one SQLite connection.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,44 +6,45 @@ use std::sync::{Arc, Mutex, PoisonError};
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, params_from_iter};
 
-use super::error::{StoreError, sql};
-use crate::store::sql::{Kind, Query, Row, Transaction, Value};
+use super::error::{StoreError, map_sqlite_error};
+use crate::store::sql::{NullType, SqlQuery, SqlRow, SqlTransaction, SqlValue};
 
-/// A transaction that the caller has begun, and ends.
-pub struct OnFile<'c> {
+/// Runs statements within a transaction that the caller begins and ends.
+pub struct SqliteTransaction<'c> {
     conn: &'c Connection,
-    /// For errors.
+    /// The current operation, for error messages.
     doing: &'static str,
-    /// In a file of several clusters: whose rows are meant. A file of one cluster has no name for it.
+    /// The cluster to work on, in a file that several clusters share. `None` for a single cluster's file, which has no
+    /// cluster column.
     cluster: Option<&'c str>,
 }
 
-impl<'c> OnFile<'c> {
+impl<'c> SqliteTransaction<'c> {
     pub fn new(conn: &'c Connection, doing: &'static str) -> Self {
         Self { conn, doing, cluster: None }
     }
 
-    pub fn of_cluster(conn: &'c Connection, doing: &'static str, cluster: &'c str) -> Self {
+    pub fn for_cluster(conn: &'c Connection, doing: &'static str, cluster: &'c str) -> Self {
         Self { conn, doing, cluster: Some(cluster) }
     }
 
-    fn run(
+    fn run_query(
         &mut self,
-        query: &Query,
-        row: &mut dyn FnMut(&Row) -> Result<(), StoreError>,
+        query: &SqlQuery,
+        row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        let text = if self.cluster.is_some() { query.text.into() } else { translated(query.text) };
-        let mut statement = self.conn.prepare_cached(&text).map_err(sql(self.doing))?;
+        let text = if self.cluster.is_some() { query.text.into() } else { cached_translation(query.text) };
+        let mut statement = self.conn.prepare_cached(&text).map_err(map_sqlite_error(self.doing))?;
         let cluster = ToSqlOutput::from(self.cluster.unwrap_or_default());
-        let values = [cluster].into_iter().chain(query.values.iter().map(of_value));
+        let values = [cluster].into_iter().chain(query.values.iter().map(to_sqlite_value));
         let values = values.take(statement.parameter_count());
         let columns = statement.column_count();
-        let mut rows = statement.query(params_from_iter(values)).map_err(sql(self.doing))?;
-        let mut found = Row::default();
-        while let Some(next) = rows.next().map_err(sql(self.doing))? {
+        let mut rows = statement.query(params_from_iter(values)).map_err(map_sqlite_error(self.doing))?;
+        let mut found = SqlRow::default();
+        while let Some(next) = rows.next().map_err(map_sqlite_error(self.doing))? {
             found.0.clear();
             for column in 0..columns {
-                found.0.push(value(next.get_ref(column).map_err(sql(self.doing))?));
+                found.0.push(from_sqlite_value(next.get_ref(column).map_err(map_sqlite_error(self.doing))?));
             }
             row(&found)?;
         }
@@ -51,12 +52,12 @@ impl<'c> OnFile<'c> {
     }
 }
 
-impl Transaction for OnFile<'_> {
-    fn ask(&mut self, queries: Vec<Query>) -> Result<Vec<Vec<Row>>, StoreError> {
+impl SqlTransaction for SqliteTransaction<'_> {
+    fn query_batch(&mut self, queries: Vec<SqlQuery>) -> Result<Vec<Vec<SqlRow>>, StoreError> {
         let mut answers = Vec::with_capacity(queries.len());
         for query in &queries {
             let mut rows = Vec::new();
-            self.run(query, &mut |row| {
+            self.run_query(query, &mut |row| {
                 rows.push(row.clone());
                 Ok(())
             })?;
@@ -65,29 +66,30 @@ impl Transaction for OnFile<'_> {
         Ok(answers)
     }
 
-    fn each(
+    fn for_each_row(
         &mut self,
-        query: Query,
-        row: &mut dyn FnMut(&Row) -> Result<(), StoreError>,
+        query: SqlQuery,
+        row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        self.run(&query, row)
+        self.run_query(&query, row)
     }
 
-    fn write(&mut self, query: Query) -> Result<(), StoreError> {
-        self.run(&query, &mut |_| Ok(()))
+    fn execute(&mut self, query: SqlQuery) -> Result<(), StoreError> {
+        self.run_query(&query, &mut |_| Ok(()))
     }
 }
 
-/// Each statement is translated once: there are some hundred, and each turn and each delivery runs several.
-fn translated(text: &'static str) -> Arc<str> {
-    static ALL: Mutex<BTreeMap<&str, Arc<str>>> = Mutex::new(BTreeMap::new());
-    let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
-    Arc::clone(all.entry(text).or_insert_with(|| translate(text).into()))
+/// Returns the statement in SQLite's dialect, from a cache: there are only about a hundred, and every turn and delivery
+/// runs several.
+fn cached_translation(text: &'static str) -> Arc<str> {
+    static TRANSLATIONS: Mutex<BTreeMap<&str, Arc<str>>> = Mutex::new(BTreeMap::new());
+    let mut all = TRANSLATIONS.lock().unwrap_or_else(PoisonError::into_inner);
+    Arc::clone(all.entry(text).or_insert_with(|| translate_to_sqlite(text).into()))
 }
 
-/// As SQLite takes it. The tables of a file have no column for the cluster; a comment's place is its row's number; and only
-/// `done = 0` finds the index of what is owed.
-fn translate(text: &str) -> String {
+/// Rewrites a statement for SQLite: its tables have no `cluster` column, a comment's `place` is its `rowid`, and the
+/// index of pending deliveries is used only for `done = 0`.
+fn translate_to_sqlite(text: &str) -> String {
     let text = text.replace("(cluster, ", "(").replace("VALUES (?1, ", "VALUES (");
     let mut translated = String::with_capacity(text.len());
     let of_word = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
@@ -107,25 +109,25 @@ fn translate(text: &str) -> String {
     translated + rest
 }
 
-fn of_value(value: &Value) -> ToSqlOutput<'_> {
+fn to_sqlite_value(value: &SqlValue) -> ToSqlOutput<'_> {
     ToSqlOutput::Borrowed(match value {
-        Value::Text(text) => ValueRef::Text(text.as_bytes()),
-        Value::Number(number) => ValueRef::Integer(*number),
-        Value::Flag(flag) => ValueRef::Integer(i64::from(*flag)),
-        Value::Bytes(bytes) => ValueRef::Blob(bytes),
-        Value::Null(_) => ValueRef::Null,
+        SqlValue::Text(text) => ValueRef::Text(text.as_bytes()),
+        SqlValue::Number(number) => ValueRef::Integer(*number),
+        SqlValue::Flag(flag) => ValueRef::Integer(i64::from(*flag)),
+        SqlValue::Bytes(bytes) => ValueRef::Blob(bytes),
+        SqlValue::Null(_) => ValueRef::Null,
     })
 }
 
-fn value(found: ValueRef<'_>) -> Value {
+fn from_sqlite_value(found: ValueRef<'_>) -> SqlValue {
     match found {
-        // The strict check is several times faster, and only a damaged file fails it.
-        ValueRef::Text(text) => Value::Text(
+        // Try the strict conversion first: it is several times faster, and fails only on a corrupt file.
+        ValueRef::Text(text) => SqlValue::Text(
             str::from_utf8(text).map_or_else(|_| String::from_utf8_lossy(text).into_owned(), str::to_owned),
         ),
-        ValueRef::Integer(number) => Value::Number(number),
-        ValueRef::Blob(bytes) => Value::Bytes(bytes.to_vec()),
-        ValueRef::Null | ValueRef::Real(_) => Value::Null(Kind::Text),
+        ValueRef::Integer(number) => SqlValue::Number(number),
+        ValueRef::Blob(bytes) => SqlValue::Bytes(bytes.to_vec()),
+        ValueRef::Null | ValueRef::Real(_) => SqlValue::Null(NullType::Text),
     }
 }
 
@@ -134,11 +136,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_names_no_cluster() {
+    fn translation_removes_the_cluster_column() {
         let put = "INSERT INTO meta (cluster, key) VALUES (?1, ?2) ON CONFLICT (cluster, key) DO NOTHING";
-        assert_eq!(translate(put), "INSERT INTO meta (key) VALUES (?2) ON CONFLICT (key) DO NOTHING");
-        let joined =
-            "SELECT place FROM a JOIN b ON b.cluster = a.cluster WHERE a.cluster = ?1 AND done = FALSE";
-        assert_eq!(translate(joined), "SELECT rowid FROM a JOIN b ON '' = '' WHERE '' = ?1 AND done = 0");
+        assert_eq!(translate_to_sqlite(put), "INSERT INTO meta (key) VALUES (?2) ON CONFLICT (key) DO NOTHING");
+        let joined = "SELECT place FROM a JOIN b ON b.cluster = a.cluster WHERE a.cluster = ?1 AND done = FALSE";
+        assert_eq!(translate_to_sqlite(joined), "SELECT rowid FROM a JOIN b ON '' = '' WHERE '' = ?1 AND done = 0");
     }
 }

@@ -1,8 +1,8 @@
-//! The one thread that writes. Everything that waits when it looks goes into one transaction, and every waiter is
-//! answered after the COMMIT: a hundred deliveries cost one wait for the disk.
+//! The single writer thread, with group commit. All queued writes go into one transaction, so a hundred deliveries cost
+//! one disk sync.
 //!
-//! A write that fails by itself (a conflict, a rule) is undone alone; a COMMIT that fails fails all it carried.
-//! Nothing is ever answered before it is durable.
+//! A write that fails on its own, for example with a conflict, is rolled back alone; a failed COMMIT fails the whole
+//! group. No caller gets its result before the data is durable.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,183 +12,185 @@ use std::time::Duration;
 use rusqlite::Connection;
 use tokio::sync::{mpsc, oneshot};
 
-use super::error::{StoreError, in_words};
-use super::mark;
-use super::open::Writable;
-use super::transaction::OnFile;
-use crate::store::meta::Meta;
-use crate::store::sql::Transaction;
+use super::commit_mark;
+use super::error::{StoreError, describe_commit_error};
+use super::open::WriteConnection;
+use super::transaction::SqliteTransaction;
+use crate::store::meta::MetaTable;
+use crate::store::sql::SqlTransaction;
 
-/// Writes that may wait. With more, the next write fails after [`DEADLINE`].
+/// The capacity of the write queue. When it is full, a further write waits and fails after [`TRANSACTION_DEADLINE`].
 const WAITING_MAX: usize = 1024;
 
-/// Writes in one transaction: enough to make the disk's wait cheap, few enough that the first need not wait long.
+/// The most writes in one transaction: enough to amortise the disk sync, few enough that the first does not wait long.
 const GROUP_MAX: usize = 256;
 
-/// From asking to the answer. Alertmanager gives up after 10 s (group_interval under 10 s), and then repeats.
+/// The deadline of one write. It is below the 10 s after which Alertmanager gives up on a webhook and retries (if its
+/// `group_interval` is under 10 s).
 const DEADLINE: Duration = Duration::from_secs(9);
 
-/// Bytes that a disk has to take before it is believed to have room again, and the name under which they are written.
-const TRIED_WITH: usize = 256 << 10;
-const TRIED: &str = "tried";
+/// The size of the test write that shows whether the disk has room again. It is stored under the `meta` key
+/// `PROBE_KEY`.
+const PROBE_BYTES: usize = 256 << 10;
+const PROBE_KEY: &str = "tried";
 
-/// What carries writes to the thread. Dropping it ends the thread, after what was accepted is written.
-pub(super) struct Writer {
-    /// The last commit failed as a whole.
+/// The handle that sends writes to the writer thread. Dropping it stops the thread once the queued writes are done.
+pub(super) struct WriterHandle {
+    /// Whether the last commit failed as a whole.
     failing: Arc<AtomicBool>,
-    /// Commits so far, also those that failed: nobody knows what became of them.
-    written: Arc<AtomicU64>,
-    jobs: Option<mpsc::Sender<Box<dyn Job>>>,
+    /// The number of commits so far. Failed ones count too, because they may have taken effect.
+    commit_count: Arc<AtomicU64>,
+    jobs: Option<mpsc::Sender<Box<dyn WriteJob>>>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Writer {
-    pub(super) fn start(open: Writable) -> std::io::Result<Self> {
+impl WriterHandle {
+    pub(super) fn spawn_thread(open: WriteConnection) -> std::io::Result<Self> {
         let (jobs, waiting) = mpsc::channel(WAITING_MAX);
-        let (failing, written) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-        let (fails, count) = (Arc::clone(&failing), Arc::clone(&written));
+        let (failing, commit_count) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
+        let (fails, count) = (Arc::clone(&failing), Arc::clone(&commit_count));
         let thread = std::thread::Builder::new()
             .name("store".into())
-            .spawn(move || run(&open, waiting, &fails, &count))?;
-        Ok(Self { failing, written, jobs: Some(jobs), thread: Some(thread) })
+            .spawn(move || run_writer_loop(&open, waiting, &fails, &count))?;
+        Ok(Self { failing, commit_count, jobs: Some(jobs), thread: Some(thread) })
     }
 
-    /// A new number after every commit, before the commit is reported. No other process writes to this file.
+    /// Returns a counter that changes with every commit, before the commit is reported. No other process writes to this
+    /// file.
     ///
     /// # Errors
-    /// The disk takes no writes, as far as the last one showed. After one that failed as much is written as a delivery may
-    /// need, so that a loop that has nothing to write does not look well while deliveries are turned away.
-    pub(super) async fn written(&self) -> Result<u64, StoreError> {
+    /// The disk refuses writes. After a failed commit this makes a test write as large as an alert delivery, so that an
+    /// idle loop does not look healthy while deliveries are rejected.
+    pub(super) async fn write_count(&self) -> Result<u64, StoreError> {
         if self.failing.load(Ordering::SeqCst) {
-            for value in [Some("0".repeat(TRIED_WITH)), None] {
-                let attempt = move |tx: &mut dyn Transaction| {
-                    let mut meta = Meta::of(tx)?;
-                    meta.set(TRIED, value.clone());
-                    meta.write(tx)
+            for value in [Some("0".repeat(PROBE_BYTES)), None] {
+                let attempt = move |tx: &mut dyn SqlTransaction| {
+                    let mut meta = MetaTable::load(tx)?;
+                    meta.set(PROBE_KEY, value.clone());
+                    meta.save_changes(tx)
                 };
-                self.write("trying whether the disk takes writes again", attempt).await?;
+                self.run_write("trying whether the disk takes writes again", attempt).await?;
             }
         }
-        Ok(self.written.load(Ordering::SeqCst))
+        Ok(self.commit_count.load(Ordering::SeqCst))
     }
 
     /// Runs `work` inside a transaction on the writer's thread, and returns when that is committed.
-    pub(super) async fn write<T, F>(&self, doing: &'static str, work: F) -> Result<T, StoreError>
+    pub(super) async fn run_write<T, F>(&self, doing: &'static str, work: F) -> Result<T, StoreError>
     where
         T: Send + 'static,
-        F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send + 'static,
+        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
         let (reply, answer) = oneshot::channel();
-        let job = Box::new(Write { doing, work, result: None, reply });
-        let round = async {
-            let jobs = self.jobs.as_ref().ok_or(StoreError::Gone)?;
-            jobs.send(job).await.map_err(|_| StoreError::Gone)?;
-            answer.await.map_err(|_| StoreError::Gone)?
+        let job = Box::new(QueuedWrite { doing, work, result: None, reply });
+        let write = async {
+            let jobs = self.jobs.as_ref().ok_or(StoreError::ThreadEnded)?;
+            jobs.send(job).await.map_err(|_| StoreError::ThreadEnded)?;
+            answer.await.map_err(|_| StoreError::ThreadEnded)?
         };
-        let late = StoreError::Late { doing, secs: DEADLINE.as_secs() };
-        tokio::time::timeout(DEADLINE, round).await.unwrap_or(Err(late))
+        let late = StoreError::Timeout { doing, secs: DEADLINE.as_secs() };
+        tokio::time::timeout(DEADLINE, write).await.unwrap_or(Err(late))
     }
 }
 
-impl Drop for Writer {
+impl Drop for WriterHandle {
     /// Waits for the thread, so that the directory's lock is free when this returns.
     fn drop(&mut self) {
         self.jobs = None;
         if let Some(thread) = self.thread.take() {
-            // A panic in there was already printed by the thread itself; here is nobody to tell it to.
+            // Ignore a panic of the thread: it has already been printed, and `drop` cannot report it.
             let _ = thread.join();
         }
     }
 }
 
-trait Job: Send {
-    /// Does the work, from the beginning each time. `false`: it failed by itself, and is to be undone.
-    fn run(&mut self, conn: &Connection) -> bool;
-    /// Tells the waiter, once the fate of the transaction is known.
-    fn answer(self: Box<Self>, committed: Result<(), &str>);
+trait WriteJob: Send {
+    /// Runs the work; may be called again after a rollback. Returns `false` if it failed and must be rolled back.
+    fn run_work(&mut self, conn: &Connection) -> bool;
+    /// Sends the result to the caller, once the transaction has committed or failed.
+    fn send_result(self: Box<Self>, committed: Result<(), &str>);
 }
 
-struct Write<T, F> {
+struct QueuedWrite<T, F> {
     doing: &'static str,
     work: F,
     result: Option<Result<T, StoreError>>,
     reply: oneshot::Sender<Result<T, StoreError>>,
 }
 
-impl<T, F> Job for Write<T, F>
+impl<T, F> WriteJob for QueuedWrite<T, F>
 where
     T: Send,
-    F: Fn(&mut dyn Transaction) -> Result<T, StoreError> + Send,
+    F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send,
 {
-    fn run(&mut self, conn: &Connection) -> bool {
-        let result = (self.work)(&mut OnFile::new(conn, self.doing));
-        let stays = result.is_ok();
+    fn run_work(&mut self, conn: &Connection) -> bool {
+        let result = (self.work)(&mut SqliteTransaction::new(conn, self.doing));
+        let succeeded = result.is_ok();
         self.result = Some(result);
-        stays
+        succeeded
     }
 
-    fn answer(self: Box<Self>, committed: Result<(), &str>) {
+    fn send_result(self: Box<Self>, committed: Result<(), &str>) {
         let lost = |why: &str| Err(StoreError::Uncommitted(why.to_owned()));
-        let fate = match (committed, self.result) {
+        let outcome = match (committed, self.result) {
             (Ok(()), Some(result)) => result,
-            // It had failed by itself, and that reason is the better one.
+            // The write had already failed on its own, and that error is more specific.
             (Err(_), Some(Err(own))) => Err(own),
             (Err(why), _) => lost(why),
             (Ok(()), None) => lost("it was not reached"),
         };
-        // A caller that gave up waiting looks again by itself.
-        let _ = self.reply.send(fate);
+        // Ignore the error: the caller has timed out, and will read the state again.
+        let _ = self.reply.send(outcome);
     }
 }
 
-fn run(
-    open: &Writable,
-    mut waiting: mpsc::Receiver<Box<dyn Job>>,
+fn run_writer_loop(
+    open: &WriteConnection,
+    mut waiting: mpsc::Receiver<Box<dyn WriteJob>>,
     failing: &AtomicBool,
     written: &AtomicU64,
 ) {
     let mut group = Vec::with_capacity(GROUP_MAX);
     while waiting.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
-        let committed = together(&open.conn, &mut group);
+        let committed = commit_group(&open.conn, &mut group);
         if let Err(error) = &committed {
             if !open.conn.is_autocommit() {
-                // If even this fails, the next BEGIN does too, and everybody hears of it.
+                // Ignore the error: if the rollback fails, the next BEGIN fails too, and that is reported.
                 let _ = open.conn.execute_batch("ROLLBACK");
             }
             tracing::error!("the store could not commit {} writes: {error}", group.len());
         }
         failing.store(committed.is_err(), Ordering::SeqCst);
         written.fetch_add(1, Ordering::SeqCst);
-        let committed = committed.map(|commits| open.mark.write(commits));
+        let committed = committed.map(|commits| open.mark.record_commits(commits));
         for job in group.drain(..) {
-            job.answer(committed.as_ref().copied().map_err(String::as_str));
+            job.send_result(committed.as_ref().copied().map_err(String::as_str));
         }
     }
 }
 
-/// One transaction for all. Where SQLite itself gives the transaction up (a full disk), the next statement fails, and
-/// so does the whole group. The answer is the commit's number; the error is in words for people.
-fn together(conn: &Connection, group: &mut [Box<dyn Job>]) -> Result<u64, String> {
-    sql(conn, "BEGIN IMMEDIATE")?;
-    // To go back to before a job, SQLite keeps every page that it changes a second time. Jobs hardly ever fail, and can be done
-    // again: so they first run without.
-    if !group.iter_mut().all(|job| job.run(conn)) {
-        // SQLite may have given it up by itself; then this fails, and so does everything.
-        sql(conn, "ROLLBACK")?;
-        sql(conn, "BEGIN IMMEDIATE")?;
+/// Runs all jobs in one transaction, and returns the commit's number or an error message. If SQLite aborts the
+/// transaction, for example on a full disk, the whole group fails.
+fn commit_group(conn: &Connection, group: &mut [Box<dyn WriteJob>]) -> Result<u64, String> {
+    execute_statement(conn, "BEGIN IMMEDIATE")?;
+    // Try without savepoints first: they make SQLite copy every changed page, and jobs rarely fail and can be rerun.
+    if !group.iter_mut().all(|job| job.run_work(conn)) {
+        // If SQLite has already aborted the transaction, this fails, and with it the whole group.
+        execute_statement(conn, "ROLLBACK")?;
+        execute_statement(conn, "BEGIN IMMEDIATE")?;
         for job in &mut *group {
-            sql(conn, "SAVEPOINT job")?;
-            if !job.run(conn) {
-                sql(conn, "ROLLBACK TO job")?;
+            execute_statement(conn, "SAVEPOINT job")?;
+            if !job.run_work(conn) {
+                execute_statement(conn, "ROLLBACK TO job")?;
             }
-            sql(conn, "RELEASE job")?;
+            execute_statement(conn, "RELEASE job")?;
         }
     }
-    let commits = mark::count(conn).map_err(|error| error.chain())?;
-    sql(conn, "COMMIT")?;
+    let commits = commit_mark::increment_commit_count(conn).map_err(|error| error.full_message())?;
+    execute_statement(conn, "COMMIT")?;
     Ok(commits)
 }
 
-fn sql(conn: &Connection, statement: &str) -> Result<(), String> {
-    conn.prepare_cached(statement).and_then(|mut done| done.execute([])).map(drop).map_err(in_words)
+fn execute_statement(conn: &Connection, statement: &str) -> Result<(), String> {
+    conn.prepare_cached(statement).and_then(|mut done| done.execute([])).map(drop).map_err(describe_commit_error)
 }

@@ -1,92 +1,93 @@
-//! Any ticket system that speaks JSON over HTTP, told by a template: data, no code.
+//! Any ticket system with a JSON API over HTTP, described by a template instead of code.
 //!
-//! It must never guess: a list that is missing is not an empty list, a status word that the template does not name is not
-//! "open", and a ticket that does not carry the very id is not ours.
+//! It never guesses: a missing list is not an empty list, a status that the template does not name is not "open", and a
+//! ticket without the exact correlation id is not pitlane's.
 
-mod talk;
+mod client;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use client::TemplatedClient;
 use minijinja::Value as Given;
-use pitlane_model::ticket_template::{Pointer, TicketTemplate, TicketTemplateParts};
-use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_model::ticket_template::{JsonPointer, TicketTemplate, TicketTemplateParts};
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::{StatusCode, Url};
 use serde_json::{Map, Value};
-use talk::Talk;
 
-use super::contract::{Become, Carries, Depth, NewTicket, Ticket, TicketSystem};
+use super::contract::{CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TicketSystem};
 use super::error::TicketError;
-use crate::template::{Fill, at, text_of};
+use crate::template::{TemplateContext, scalar_to_string, value_at};
 
-/// More tickets of one case than this nobody could have made.
+/// A search that finds more tickets for one case is assumed to have ignored its filter.
 const FOUND_MAX: usize = 200;
 
-/// Where the system is, its manners, and what they need.
+/// The ticket system's address, its template, and the values and secrets that the template uses.
 #[derive(Clone)]
-pub struct HttpConfig {
+pub struct HttpTicketConfig {
     pub url: Url,
-    pub trust: Trust,
-    /// Shown to a server that asks for a certificate.
-    pub certificate: Option<OwnCertificate>,
+    pub trust: TlsTrust,
+    /// The client certificate, for a server that requires one.
+    pub certificate: Option<ClientCertificate>,
     pub template: TicketTemplate,
     pub values: BTreeMap<String, String>,
     pub secrets: BTreeMap<String, String>,
 }
 
-/// A system told by a template, as a desk.
+/// A `TicketSystem` whose API calls are described by a template.
 pub struct HttpTickets {
-    talk: Arc<Talk>,
+    client: Arc<TemplatedClient>,
     template: TicketTemplate,
 }
 
 impl HttpTickets {
     /// # Errors
-    /// A matter of configuration: the address or the certificates.
-    pub fn new(config: HttpConfig) -> Result<Self, TicketError> {
+    /// The configured address or certificates are invalid.
+    pub fn new(config: HttpTicketConfig) -> Result<Self, TicketError> {
         let template = config.template.clone();
-        Ok(Self { talk: Arc::new(Talk::new(config)?), template })
+        Ok(Self { client: Arc::new(TemplatedClient::new(config)?), template })
     }
 
-    fn nonsense(&self, why: impl Into<String>) -> TicketError {
-        self.talk.caller.nonsense(why)
+    fn bad_response(&self, why: impl Into<String>) -> TicketError {
+        self.client.http.bad_response(why)
     }
 
-    /// `None`: it is in the answer, and it is not ours.
-    fn ticket(
+    /// Parses one ticket of a response. Returns `None` if it does not carry the correlation id `id`.
+    fn parse_ticket(
         &self,
         body: &Value,
         parts: &TicketTemplateParts,
         id: &str,
-    ) -> Result<Option<Ticket>, TicketError> {
-        let need = |pointer: &Pointer, what: &str| {
-            at(body, pointer)
-                .and_then(text_of)
-                .ok_or_else(|| self.nonsense(format!("a ticket has no {what} at {:?}", pointer.0)))
+    ) -> Result<Option<ExternalTicket>, TicketError> {
+        let need = |pointer: &JsonPointer, what: &str| {
+            value_at(body, pointer)
+                .and_then(scalar_to_string)
+                .ok_or_else(|| self.bad_response(format!("a ticket has no {what} at {:?}", pointer.0)))
         };
         let title = need(&parts.title, "title")?;
         let tagged = title.contains(&format!("[{id}]"));
-        let carries = match &parts.id {
-            None if tagged => Carries::Id,
-            Some(pointer) if holds(at(body, pointer), id) => Carries::Id,
-            Some(_) if tagged => Carries::TitleOnly,
+        let case_link = match &parts.id {
+            None if tagged => CaseLink::Id,
+            Some(pointer) if contains_id(value_at(body, pointer), id) => CaseLink::Id,
+            Some(_) if tagged => CaseLink::TitleOnly,
             _ => return Ok(None),
         };
         let number = need(&parts.number, "number")?;
-        let word = need(&parts.status, "status")?;
-        let status = self.template.statuses.read(&word).ok_or_else(|| {
-            self.nonsense(format!("ticket {number} is {word:?}, which the template's statuses do not name"))
+        let status_name = need(&parts.status, "status")?;
+        let status = self.template.statuses.parse_status(&status_name).ok_or_else(|| {
+            self.bad_response(format!("ticket {number} is {status_name:?}, which the template's statuses do not name"))
         })?;
-        let name = parts.name.as_ref().and_then(|pointer| at(body, pointer)).and_then(text_of);
-        let owner = parts.owner.as_ref().and_then(|pointer| at(body, pointer)).and_then(text_of);
-        let fill = Fill::plain(self.talk.base()).with("ticket", ticket_value(&number));
-        let url = self.template.page.as_deref().map(|page| fill.url(page)).transpose()?;
-        Ok(Some(Ticket {
+        let name = parts.name.as_ref().and_then(|pointer| value_at(body, pointer)).and_then(scalar_to_string);
+        let owner = parts.owner.as_ref().and_then(|pointer| value_at(body, pointer)).and_then(scalar_to_string);
+        let fill = TemplateContext::from_variables(self.client.public_variables())
+            .with_variable("ticket", ticket_number_value(&number));
+        let url = self.template.page.as_deref().map(|page| fill.render_url(page)).transpose()?;
+        Ok(Some(ExternalTicket {
             name: name.unwrap_or_else(|| number.clone()),
             number,
-            carries,
+            case_link,
             status,
             title,
             owner: owner.filter(|who| !who.is_empty()),
@@ -94,14 +95,14 @@ impl HttpTickets {
         }))
     }
 
-    /// Those of these numbers that are ours.
-    async fn read_each(&self, numbers: &[Value], id: &str) -> Result<Vec<Ticket>, TicketError> {
+    /// Reads the tickets with these numbers, and keeps those that carry the correlation id.
+    async fn read_tickets_by_number(&self, numbers: &[Value], id: &str) -> Result<Vec<ExternalTicket>, TicketError> {
         let mut tickets = Vec::new();
         for number in numbers {
-            let number = text_of(number).ok_or_else(|| {
-                self.nonsense("its search lists more than numbers; the template must say find.ticket")
+            let number = scalar_to_string(number).ok_or_else(|| {
+                self.bad_response("its search lists more than numbers; the template must say find.ticket")
             })?;
-            match self.read(&number, id).await {
+            match self.read_ticket(&number, id).await {
                 Ok(ticket) => tickets.push(ticket),
                 Err(TicketError::NoTicket(_)) => {}
                 Err(other) => return Err(other),
@@ -110,18 +111,18 @@ impl HttpTickets {
         Ok(tickets)
     }
 
-    fn on(&self, number: &str) -> BTreeMap<&'static str, Given> {
-        [("ticket", ticket_value(number))].into()
+    fn ticket_variables(&self, number: &str) -> BTreeMap<&'static str, Given> {
+        [("ticket", ticket_number_value(number))].into()
     }
 }
 
-fn ticket_value(number: &str) -> Given {
-    // A number stays one in a body.
+fn ticket_number_value(number: &str) -> Given {
+    // Pass a numeric id as a number, so that it is not quoted in a JSON body.
     number.parse::<u64>().map_or_else(|_| Given::from(number), Given::from)
 }
 
-/// The field is the id, or a list with it.
-fn holds(field: Option<&Value>, id: &str) -> bool {
+/// Whether the field equals the id or is a list that contains it.
+fn contains_id(field: Option<&Value>, id: &str) -> bool {
     match field {
         Some(Value::Array(all)) => all.iter().any(|one| one.as_str() == Some(id)),
         Some(Value::String(text)) => text == id,
@@ -131,31 +132,29 @@ fn holds(field: Option<&Value>, id: &str) -> bool {
 
 #[async_trait]
 impl TicketSystem for HttpTickets {
-    async fn find(&self, id: &str, _depth: Depth) -> Result<Vec<Ticket>, TicketError> {
+    async fn find_tickets(&self, id: &str, _depth: SearchScope) -> Result<Vec<ExternalTicket>, TicketError> {
         const DOING: &str = "searching for the ticket";
         let find = &self.template.find;
-        let body = self.talk.say(DOING, &find.request, [("id", Given::from(id))].into()).await?;
-        let count = find.count.as_ref().map(|pointer| at(&body, pointer).and_then(text_of));
-        let list = match (at(&body, &find.list).and_then(Value::as_array), count.flatten().as_deref()) {
+        let body = self.client.send_in_session(DOING, &find.request, [("id", Given::from(id))].into()).await?;
+        let count = find.count.as_ref().map(|pointer| value_at(&body, pointer).and_then(scalar_to_string));
+        let list = match (value_at(&body, &find.list).and_then(Value::as_array), count.flatten().as_deref()) {
             (Some(list), _) => list,
             (None, Some("0")) => return Ok(Vec::new()),
             (None, _) if find.empty && body == Value::Object(Map::new()) => return Ok(Vec::new()),
-            _ => return Err(self.nonsense(format!("a search without a list at {:?}", find.list.0))),
+            _ => return Err(self.bad_response(format!("a search without a list at {:?}", find.list.0))),
         };
         if list.len() > FOUND_MAX {
-            return Err(
-                self.nonsense(format!("{} tickets for one id: its search does not search", list.len()))
-            );
+            return Err(self.bad_response(format!("{} tickets for one id: its search does not search", list.len())));
         }
         match &find.ticket {
-            Some(parts) => list.iter().filter_map(|body| self.ticket(body, parts, id).transpose()).collect(),
-            None => self.read_each(list, id).await,
+            Some(parts) => list.iter().filter_map(|body| self.parse_ticket(body, parts, id).transpose()).collect(),
+            None => self.read_tickets_by_number(list, id).await,
         }
     }
 
-    async fn create(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError> {
+    async fn create_ticket(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError> {
         const DOING: &str = "creating the ticket";
-        let given = BTreeMap::from([
+        let variables = BTreeMap::from([
             ("id", Given::from(ticket.id)),
             ("case", Given::from(ticket.case.0)),
             ("node", Given::from(ticket.order.node.as_str())),
@@ -164,79 +163,83 @@ impl TicketSystem for HttpTickets {
             ("checklist", Given::from(ticket.order.checklist.clone())),
         ]);
         let create = &self.template.create;
-        let body = self.talk.say(DOING, &create.request, given).await?;
-        at(&body, &create.number)
-            .and_then(text_of)
-            .ok_or_else(|| self.nonsense(format!("a new ticket without a number at {:?}", create.number.0)))
+        let body = self.client.send_in_session(DOING, &create.request, variables).await?;
+        value_at(&body, &create.number)
+            .and_then(scalar_to_string)
+            .ok_or_else(|| self.bad_response(format!("a new ticket without a number at {:?}", create.number.0)))
     }
 
-    async fn read(&self, number: &str, id: &str) -> Result<Ticket, TicketError> {
+    async fn read_ticket(&self, number: &str, id: &str) -> Result<ExternalTicket, TicketError> {
         const DOING: &str = "reading a ticket";
         let read = &self.template.read;
-        let body = match self.talk.say(DOING, &read.request, self.on(number)).await {
+        let body = match self.client.send_in_session(DOING, &read.request, self.ticket_variables(number)).await {
             Err(TicketError::Refused { status: StatusCode::NOT_FOUND | StatusCode::GONE, .. }) => {
                 return Err(TicketError::NoTicket(id.to_owned()));
             }
             other => other?,
         };
-        self.ticket(&body, &read.ticket, id)?.ok_or_else(|| TicketError::NoTicket(id.to_owned()))
+        self.parse_ticket(&body, &read.ticket, id)?.ok_or_else(|| TicketError::NoTicket(id.to_owned()))
     }
 
-    async fn adopt(&self, number: &str, id: &str) -> Result<(), TicketError> {
+    async fn set_correlation_id(&self, number: &str, id: &str) -> Result<(), TicketError> {
         let Some(adopt) = &self.template.adopt else { return Ok(()) };
-        let mut given = self.on(number);
-        given.insert("id", Given::from(id));
-        self.talk.say("writing the correlation id", adopt, given).await.map(drop)
+        let mut variables = self.ticket_variables(number);
+        variables.insert("id", Given::from(id));
+        self.client.send_in_session("writing the correlation id", adopt, variables).await.map(drop)
     }
 
-    async fn become_(&self, number: &str, to: Become, text: &str) -> Result<(), TicketError> {
+    async fn set_status(&self, number: &str, to: TargetStatus, text: &str) -> Result<(), TicketError> {
         let request = match to {
-            Become::Open => &self.template.reopen,
-            Become::Closed => &self.template.close,
-            Become::Cancelled => &self.template.cancel,
+            TargetStatus::Open => &self.template.reopen,
+            TargetStatus::Closed => &self.template.close,
+            TargetStatus::Cancelled => &self.template.cancel,
         };
-        let mut given = self.on(number);
-        given.insert("text", Given::from(text));
-        self.talk.say("changing the ticket's status", request, given).await.map(drop)
+        let mut variables = self.ticket_variables(number);
+        variables.insert("text", Given::from(text));
+        self.client.send_in_session("changing the ticket's status", request, variables).await.map(drop)
     }
 
-    async fn comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError> {
-        let mut given = self.on(number);
-        given.insert("text", Given::from(text));
-        given.insert("receipt", Given::from(receipt));
-        self.talk.say("commenting on the ticket", &self.template.comment, given).await.map(drop)
+    async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError> {
+        let mut variables = self.ticket_variables(number);
+        variables.insert("text", Given::from(text));
+        variables.insert("receipt", Given::from(receipt));
+        self.client.send_in_session("commenting on the ticket", &self.template.comment, variables).await.map(drop)
     }
 
     async fn has_comment(&self, number: &str, receipt: &str) -> Result<bool, TicketError> {
         let Some(comments) = &self.template.comments else { return Ok(false) };
-        let body = self.talk.say("reading the ticket's comments", &comments.request, self.on(number)).await?;
-        let list = at(&body, &comments.list)
+        let body = self
+            .client
+            .send_in_session("reading the ticket's comments", &comments.request, self.ticket_variables(number))
+            .await?;
+        let list = value_at(&body, &comments.list)
             .and_then(Value::as_array)
-            .ok_or_else(|| self.nonsense(format!("comments without a list at {:?}", comments.list.0)))?;
-        // Rich text is a tree; its words stand somewhere in it.
-        let says = |entry: &Value| at(entry, &comments.text).is_some_and(|text| mentions(text, receipt));
+            .ok_or_else(|| self.bad_response(format!("comments without a list at {:?}", comments.list.0)))?;
+        // A comment may be a rich-text tree, so search all of its strings.
+        let says = |entry: &Value| value_at(entry, &comments.text).is_some_and(|text| contains_receipt(text, receipt));
         Ok(list.iter().any(says))
     }
 
-    /// A title is the team's to change, where the system is not known well enough to change it alone.
-    async fn retitle(&self, _number: &str, _title: &str) -> Result<(), TicketError> {
+    /// Does nothing: a template has no request for changing a title, so that is left to the team.
+    async fn set_title(&self, _number: &str, _title: &str) -> Result<(), TicketError> {
         Ok(())
     }
 
-    async fn preflight(&self) -> Vec<String> {
+    async fn check_configuration(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for request in &self.template.check {
-            if let Err(error) = self.talk.say("a check", request, BTreeMap::new()).await {
+            if let Err(error) = self.client.send_in_session("a check", request, BTreeMap::new()).await {
                 wrong.push(error.to_string());
             }
         }
         wrong
     }
 
-    /// The template's `check` says who we are, if it has one. What else it lacks is told by `preflight`.
-    async fn knows_us(&self) -> Result<(), TicketError> {
+    /// Uses the template's `check` requests, if any, to test the credentials. Other refusals are reported by
+    /// `check_configuration`.
+    async fn check_authentication(&self) -> Result<(), TicketError> {
         for request in &self.template.check {
-            match self.talk.say("a check", request, BTreeMap::new()).await {
+            match self.client.send_in_session("a check", request, BTreeMap::new()).await {
                 Ok(_) | Err(TicketError::Refused { .. }) => {}
                 Err(other) => return Err(other),
             }
@@ -244,31 +247,30 @@ impl TicketSystem for HttpTickets {
         Ok(())
     }
 
-    fn number_of(&self, name: &str) -> Option<String> {
+    fn number_from_name(&self, name: &str) -> Option<String> {
         let found = self.template.find.ticket.as_ref();
-        let named =
-            found.is_some_and(|ticket| ticket.name.is_some()) || self.template.read.ticket.name.is_some();
+        let named = found.is_some_and(|ticket| ticket.name.is_some()) || self.template.read.ticket.name.is_some();
         (!named).then(|| name.to_owned())
     }
 
-    fn done(&self) -> Option<&str> {
+    fn done_status(&self) -> Option<&str> {
         self.template.statuses.done.first().map(String::as_str)
     }
 
-    fn lag(&self) -> Duration {
+    fn search_lag(&self) -> Duration {
         self.template.index_lag.map(|lag| lag.0).unwrap_or_default()
     }
 }
 
-/// `case-1/work-order/close-1` is not said by `…close-10`.
-fn mentions(text: &Value, receipt: &str) -> bool {
+/// Whether any string in `text` contains the receipt as a whole token, so that `…/close-10` does not match `…/close-1`.
+fn contains_receipt(text: &Value, receipt: &str) -> bool {
     match text {
         Value::String(text) => text.match_indices(receipt).any(|(i, _)| {
             let next = text[i + receipt.len()..].chars().next();
             next.is_none_or(|c| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '/')))
         }),
-        Value::Array(all) => all.iter().any(|part| mentions(part, receipt)),
-        Value::Object(parts) => parts.values().any(|part| mentions(part, receipt)),
+        Value::Array(all) => all.iter().any(|part| contains_receipt(part, receipt)),
+        Value::Object(parts) => parts.values().any(|part| contains_receipt(part, receipt)),
         _ => false,
     }
 }
@@ -282,14 +284,14 @@ mod tests {
     #[test]
     fn a_receipt_is_found_in_rich_text_and_not_in_a_longer_one() {
         let text = json!({"type": "doc", "content": [{"text": "done (pitlane case-1/work-order/close-1)"}]});
-        assert!(mentions(&text, "pitlane case-1/work-order/close-1"));
-        assert!(!mentions(&json!("pitlane case-1/work-order/close-10"), "pitlane case-1/work-order/close-1"));
+        assert!(contains_receipt(&text, "pitlane case-1/work-order/close-1"));
+        assert!(!contains_receipt(&json!("pitlane case-1/work-order/close-10"), "pitlane case-1/work-order/close-1"));
     }
 
     #[test]
-    fn a_list_of_labels_holds_the_very_id() {
-        assert!(holds(Some(&json!(["a", "pitlane:lab:case-1"])), "pitlane:lab:case-1"));
-        assert!(!holds(Some(&json!(["pitlane:lab:case-10"])), "pitlane:lab:case-1"));
-        assert!(!holds(None, "pitlane:lab:case-1"));
+    fn a_list_of_labels_must_contain_the_exact_id() {
+        assert!(contains_id(Some(&json!(["a", "pitlane:lab:case-1"])), "pitlane:lab:case-1"));
+        assert!(!contains_id(Some(&json!(["pitlane:lab:case-10"])), "pitlane:lab:case-1"));
+        assert!(!contains_id(None, "pitlane:lab:case-1"));
     }
 }

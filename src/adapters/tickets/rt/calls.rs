@@ -1,25 +1,25 @@
-//! Every question and order for Request Tracker's REST 2.0: a closed list.
+//! The complete list of calls that pitlane makes to Request Tracker's REST 2.0 API.
 
-use pitlane_model::reach::{Call, Effect, System};
-use pitlane_net::http::encoded;
+use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_net::http::percent_encode;
 use reqwest::Method;
 
 /// One call below `REST/2.0/`.
 #[derive(Clone, Copy, Debug)]
-pub enum ApiCall<'a> {
+pub enum RtCall<'a> {
     Version,
     Queue(&'a str),
     Search,
     Read(&'a str),
     Comments(&'a str),
     Create,
-    /// Status, subject or our field.
+    /// Changes a ticket's status, subject or correlation field.
     Change(&'a str),
     Comment(&'a str),
 }
 
-impl ApiCall<'_> {
-    pub fn method(self) -> Method {
+impl RtCall<'_> {
+    pub fn http_method(self) -> Method {
         match self {
             Self::Version | Self::Queue(_) | Self::Search | Self::Read(_) | Self::Comments(_) => Method::GET,
             Self::Create | Self::Comment(_) => Method::POST,
@@ -30,43 +30,43 @@ impl ApiCall<'_> {
     pub fn path(self) -> String {
         match self {
             Self::Version => "rt".to_owned(),
-            Self::Queue(name) => format!("queue/{}", encoded(name)),
+            Self::Queue(name) => format!("queue/{}", percent_encode(name)),
             Self::Search => "tickets".to_owned(),
             Self::Create => "ticket".to_owned(),
-            Self::Read(number) | Self::Change(number) => format!("ticket/{}", encoded(number)),
-            Self::Comments(number) => format!("ticket/{}/attachments", encoded(number)),
-            Self::Comment(number) => format!("ticket/{}/comment", encoded(number)),
+            Self::Read(number) | Self::Change(number) => format!("ticket/{}", percent_encode(number)),
+            Self::Comments(number) => format!("ticket/{}/attachments", percent_encode(number)),
+            Self::Comment(number) => format!("ticket/{}/comment", percent_encode(number)),
         }
     }
 
-    fn needs(self) -> (&'static str, Effect) {
+    fn rights_and_effect(self) -> (&'static str, CallEffect) {
         match self {
-            Self::Version => ("anybody who is logged in", Effect::Read),
-            Self::Queue(_) => ("SeeQueue, SeeCustomField", Effect::Read),
-            Self::Search | Self::Read(_) => ("ShowTicket, SeeCustomField", Effect::Read),
-            Self::Comments(_) => ("ShowTicket, ShowTicketComments", Effect::Read),
-            Self::Create => ("CreateTicket, ModifyCustomField", Effect::Tell),
-            Self::Change(_) => ("ModifyTicket, ModifyCustomField", Effect::Tell),
-            Self::Comment(_) => ("CommentOnTicket", Effect::Tell),
+            Self::Version => ("anybody who is logged in", CallEffect::Read),
+            Self::Queue(_) => ("SeeQueue, SeeCustomField", CallEffect::Read),
+            Self::Search | Self::Read(_) => ("ShowTicket, SeeCustomField", CallEffect::Read),
+            Self::Comments(_) => ("ShowTicket, ShowTicketComments", CallEffect::Read),
+            Self::Create => ("CreateTicket, ModifyCustomField", CallEffect::Tell),
+            Self::Change(_) => ("ModifyTicket, ModifyCustomField", CallEffect::Tell),
+            Self::Comment(_) => ("CommentOnTicket", CallEffect::Tell),
         }
     }
 
-    /// What pitlane can say to Request Tracker.
-    pub fn statement() -> Vec<Call> {
+    /// Lists the calls that pitlane can make to Request Tracker.
+    pub fn list_calls() -> Vec<ExternalCall> {
         let all = [
-            ApiCall::Version,
-            ApiCall::Queue("QUEUE"),
-            ApiCall::Search,
-            ApiCall::Read("TICKET"),
-            ApiCall::Comments("TICKET"),
-            ApiCall::Create,
-            ApiCall::Change("TICKET"),
-            ApiCall::Comment("TICKET"),
+            RtCall::Version,
+            RtCall::Queue("QUEUE"),
+            RtCall::Search,
+            RtCall::Read("TICKET"),
+            RtCall::Comments("TICKET"),
+            RtCall::Create,
+            RtCall::Change("TICKET"),
+            RtCall::Comment("TICKET"),
         ];
-        let describe = |call: ApiCall| {
-            let (needs, effect) = call.needs();
+        let describe = |call: RtCall| {
+            let (needs, effect) = call.rights_and_effect();
             let path = format!("/REST/2.0/{}", call.path());
-            Call::new(System::RequestTracker, call.method(), path, effect, needs)
+            ExternalCall::new(ExternalSystem::RequestTracker, call.http_method(), path, effect, needs)
         };
         all.map(describe).into()
     }
@@ -78,6 +78,6 @@ mod tests {
 
     #[test]
     fn a_queue_with_a_space_is_one_segment() {
-        assert_eq!(ApiCall::Queue("Hard ware/ü").path(), "queue/Hard%20ware%2F%C3%BC");
+        assert_eq!(RtCall::Queue("Hard ware/ü").path(), "queue/Hard%20ware%2F%C3%BC");
     }
 }

@@ -1,65 +1,68 @@
-//! Request Tracker 5, through its REST 2 API. Measured manners, each with a recording in `tests/data/rt`:
+//! Request Tracker 5, through its REST 2 API. It has these quirks, each recorded in `tests/data/rt`:
 //!
-//! - A unique custom field does not refuse a second create: it answers 201 and leaves the field out.
-//! - An unknown custom field is dropped with a 201, so the queue is asked for its fields before anything is created.
-//! - A status that does not exist is refused inside a 200. Every change is read back.
-//! - An unknown queue is "no permission": both are said.
-//! - `open` is set by RT itself when anybody replies; only an owner means that a person took it.
-//! - Ids are numbers here and strings there.
+//! - A duplicate value in a unique custom field is not refused: RT answers 201 and omits the field.
+//! - An unknown custom field is dropped with a 201, so the queue's fields are checked before creating a ticket.
+//! - An unknown status is refused in the body of a 200, so every change is read back.
+//! - An unknown queue gives "no permission", so the error message names both causes.
+//! - RT sets `open` when anybody replies; only an owner means that a person took the ticket.
+//! - Ids are sometimes numbers and sometimes strings.
 //!
-//! It must never send an empty comment (RT keeps it), nor `correspond` (that mails the requestor: a second voice).
+//! pitlane never sends an empty comment, which RT would keep, and never uses `correspond`, which would mail the
+//! requestor in addition to pitlane's own messages.
 
 mod calls;
+mod statuses;
 mod wire;
-mod words;
 
 use std::time::Duration;
 
 use async_trait::async_trait;
-pub use calls::ApiCall;
+pub use calls::RtCall;
 use pitlane_model::observed::WorkOrderStatus;
-use pitlane_model::tickets::StatusWords;
-use pitlane_net::tls::{OwnCertificate, Trust};
+use pitlane_model::tickets::TicketStatusNames;
+use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, IF_MATCH};
 use reqwest::{StatusCode, Url};
 use serde_json::{Value, json};
 
-use super::call::{Answer, Caller};
-use super::contract::{Become, Carries, Depth, NewTicket, Survey, Ticket, TicketSystem};
+use super::call::{TicketHttpClient, TicketResponse};
+use super::contract::{
+    CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TicketSetupReport, TicketSystem,
+};
 use super::error::TicketError;
 
-/// More tickets of one case than this nobody could have made.
+/// The most search results that are read; no case can have more tickets.
 const FOUND_MAX: usize = 50;
-/// Attachments that are read to find a comment of ours: four pages.
+/// How many pages of attachments are searched for one of pitlane's comments.
 const PAGES_MAX: usize = 4;
 
-/// How Request Tracker is reached, and what it calls things.
+/// How to connect to Request Tracker, and the names of its queue, field and statuses.
 #[derive(Clone)]
 pub struct RtConfig {
-    /// `https://rt.example.org/` with the path prefix, if it has one.
+    /// The base URL, such as `https://rt.example.org/`, including any path prefix.
     pub url: Url,
     pub token: String,
-    pub trust: Trust,
-    /// Shown to a server that asks for a certificate.
-    pub certificate: Option<OwnCertificate>,
+    pub trust: TlsTrust,
+    /// The client certificate, for a server that requires one.
+    pub certificate: Option<ClientCertificate>,
     pub queue: String,
     /// The custom field that holds the correlation id.
     pub field: String,
-    /// Whom RT mails as requestor: a robot's address, or nobody.
+    /// The requestor of new tickets, to whom RT sends mail: a service account's address, or none.
     pub requestor: Option<String>,
-    pub statuses: StatusWords,
+    pub statuses: TicketStatusNames,
 }
 
-/// Request Tracker, as a desk.
+/// The `TicketSystem` for Request Tracker.
 pub struct RequestTracker {
-    caller: Caller,
+    http: TicketHttpClient,
     config: RtConfig,
     headers: HeaderMap,
 }
 
 impl RequestTracker {
     /// # Errors
-    /// A matter of configuration: the address, the token, the certificates.
+    /// The configured address, token or certificates are invalid.
     pub fn new(mut config: RtConfig) -> Result<Self, TicketError> {
         if !matches!(config.url.scheme(), "http" | "https") {
             return Err(TicketError::Setup(format!("{} is no address of Request Tracker", config.url)));
@@ -74,23 +77,24 @@ impl RequestTracker {
         token.set_sensitive(true);
         headers.insert(AUTHORIZATION, token);
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
-        let caller =
-            Caller::new("Request Tracker", std::mem::take(&mut config.trust), config.certificate.take())?;
-        Ok(Self { caller, config, headers })
+        let http =
+            TicketHttpClient::new("Request Tracker", std::mem::take(&mut config.trust), config.certificate.take())?;
+        Ok(Self { http, config, headers })
     }
 
-    async fn call(
+    async fn call_api(
         &self,
         doing: &'static str,
-        api_call: ApiCall<'_>,
+        api_call: RtCall<'_>,
         query: &[(&str, &str)],
         body: Option<Value>,
         etag: Option<&str>,
-    ) -> Result<Answer, TicketError> {
-        let mut url =
-            self.config.url.join(&format!("REST/2.0/{}", api_call.path())).map_err(|_| {
-                TicketError::Setup(format!("{} is no path of Request Tracker", api_call.path()))
-            })?;
+    ) -> Result<TicketResponse, TicketError> {
+        let mut url = self
+            .config
+            .url
+            .join(&format!("REST/2.0/{}", api_call.path()))
+            .map_err(|_| TicketError::Setup(format!("{} is no path of Request Tracker", api_call.path())))?;
         if !query.is_empty() {
             url.query_pairs_mut().extend_pairs(query);
         }
@@ -101,34 +105,35 @@ impl RequestTracker {
         if let Some(etag) = etag.and_then(|tag| tag.parse().ok()) {
             headers.insert(IF_MATCH, etag);
         }
-        self.caller.send(doing, api_call.method(), url, headers, body.map(|body| body.to_string())).await
+        self.http.send_request(doing, api_call.http_method(), url, headers, body.map(|body| body.to_string())).await
     }
 
-    /// The body of a yes. RT's 400 shows paths of its server, so of that nothing is shown.
-    fn yes(&self, answer: Answer, doing: &'static str) -> Result<Value, TicketError> {
+    /// Returns the body of a successful response. The message of a 400 is withheld, because it reveals paths on RT's
+    /// server.
+    fn success_body(&self, answer: TicketResponse, doing: &'static str) -> Result<Value, TicketError> {
         let has_message = answer.status != StatusCode::BAD_REQUEST;
-        answer.yes(&self.caller, doing, |body| {
+        answer.into_success_body(&self.http, doing, |body| {
             body["message"].as_str().filter(|_| has_message).map(str::to_owned)
         })
     }
 
-    /// The queue, with what to say when it cannot be seen.
-    async fn queue(&self) -> Result<Value, TicketError> {
+    /// Reads the configured queue. If it is not visible, the error explains the likely causes.
+    async fn fetch_queue(&self) -> Result<Value, TicketError> {
         const DOING: &str = "reading the queue";
         let queue = &self.config.queue;
-        let answer = self.call(DOING, ApiCall::Queue(queue), &[], None, None).await?;
+        let answer = self.call_api(DOING, RtCall::Queue(queue), &[], None, None).await?;
         if matches!(answer.status, StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
             return Err(TicketError::Setup(format!(
                 "Request Tracker shows no queue {queue}: it does not exist (RT spells names with capitals), or the \
                  robot lacks SeeQueue there"
             )));
         }
-        self.yes(answer, DOING)
+        self.success_body(answer, DOING)
     }
 
-    async fn queue_has_the_field(&self) -> Result<(), TicketError> {
+    async fn check_correlation_field(&self) -> Result<(), TicketError> {
         let (queue, field) = (&self.config.queue, &self.config.field);
-        let fields = wire::fields_of(&self.queue().await?);
+        let fields = wire::custom_field_names(&self.fetch_queue().await?);
         if fields.iter().any(|name| name == field) {
             return Ok(());
         }
@@ -139,11 +144,11 @@ impl RequestTracker {
         )))
     }
 
-    fn ticket(&self, body: &Value, id: &str) -> Result<Ticket, TicketError> {
-        let raw = wire::ticket(body, &self.config.field)
-            .ok_or_else(|| self.caller.nonsense("a ticket without number, subject or status"))?;
-        let status = self.config.statuses.read(&raw.status).ok_or_else(|| {
-            self.caller.nonsense(format!(
+    fn parse_ticket(&self, body: &Value, id: &str) -> Result<ExternalTicket, TicketError> {
+        let raw = wire::parse_ticket(body, &self.config.field)
+            .ok_or_else(|| self.http.bad_response("a ticket without number, subject or status"))?;
+        let status = self.config.statuses.parse_status(&raw.status).ok_or_else(|| {
+            self.http.bad_response(format!(
                 "ticket {} is {:?}, which tickets.statuses does not know; add the word there",
                 raw.number, raw.status
             ))
@@ -152,13 +157,13 @@ impl RequestTracker {
             (WorkOrderStatus::Open, Some(_)) => WorkOrderStatus::InProgress,
             (status, _) => status,
         };
-        let carries = if raw.id.as_deref() == Some(id) { Carries::Id } else { Carries::TitleOnly };
+        let case_link = if raw.id.as_deref() == Some(id) { CaseLink::Id } else { CaseLink::TitleOnly };
         let number = raw.number.to_string();
         let page = self.config.url.join(&format!("Ticket/Display.html?id={number}")).ok();
-        Ok(Ticket {
+        Ok(ExternalTicket {
             name: format!("RT-{number}"),
             number,
-            carries,
+            case_link,
             status,
             title: raw.subject,
             owner: raw.owner,
@@ -166,19 +171,19 @@ impl RequestTracker {
         })
     }
 
-    /// One change, on the ticket as we just saw it; what came of it is for the caller to read.
-    async fn put(&self, doing: &'static str, number: &str, change: &Value) -> Result<(), TicketError> {
+    /// Applies one change, conditional on the ETag just read. The caller must read the ticket back to confirm it.
+    async fn update_ticket(&self, doing: &'static str, number: &str, change: &Value) -> Result<(), TicketError> {
         for last in [false, true] {
-            let before = self.call("reading a ticket", ApiCall::Read(number), &[], None, None).await?;
+            let before = self.call_api("reading a ticket", RtCall::Read(number), &[], None, None).await?;
             let etag = before.etag.clone();
-            self.yes(before, "reading a ticket")?;
+            self.success_body(before, "reading a ticket")?;
             let answer =
-                self.call(doing, ApiCall::Change(number), &[], Some(change.clone()), etag.as_deref()).await?;
-            // The ticket was changed in between: read it again, once.
+                self.call_api(doing, RtCall::Change(number), &[], Some(change.clone()), etag.as_deref()).await?;
+            // The ticket changed after it was read; retry once.
             if answer.status == StatusCode::PRECONDITION_FAILED && !last {
                 continue;
             }
-            self.yes(answer, doing)?;
+            self.success_body(answer, doing)?;
             return Ok(());
         }
         Ok(())
@@ -187,11 +192,11 @@ impl RequestTracker {
 
 #[async_trait]
 impl TicketSystem for RequestTracker {
-    async fn find(&self, id: &str, depth: Depth) -> Result<Vec<Ticket>, TicketError> {
+    async fn find_tickets(&self, id: &str, depth: SearchScope) -> Result<Vec<ExternalTicket>, TicketError> {
         const DOING: &str = "searching for the ticket";
-        let mut query = format!("CF.{{{}}} = '{}'", self.config.field, wire::quoted(id));
-        if depth == Depth::Titles {
-            query += &format!(" OR Subject LIKE '[{}]'", wire::quoted(id));
+        let mut query = format!("CF.{{{}}} = '{}'", self.config.field, wire::escape_query_string(id));
+        if depth == SearchScope::FieldAndTitle {
+            query += &format!(" OR Subject LIKE '[{}]'", wire::escape_query_string(id));
         }
         let most = FOUND_MAX.to_string();
         let search = [
@@ -200,22 +205,22 @@ impl TicketSystem for RequestTracker {
             ("orderby", "id"),
             ("per_page", most.as_str()),
         ];
-        let answer = self.call(DOING, ApiCall::Search, &search, None, None).await?;
-        let body = self.yes(answer, DOING)?;
-        let items = wire::items(&body).ok_or_else(|| self.caller.nonsense("a search without a list"))?;
+        let answer = self.call_api(DOING, RtCall::Search, &search, None, None).await?;
+        let body = self.success_body(answer, DOING)?;
+        let items = wire::result_items(&body).ok_or_else(|| self.http.bad_response("a search without a list"))?;
         let tag = format!("[{id}]");
         let own = |body: &&Value| {
-            let raw = wire::ticket(body, &self.config.field);
-            // Databases compare without case, and LIKE has wildcards: held against the very id.
+            let raw = wire::parse_ticket(body, &self.config.field);
+            // Filter by the exact id, because the database compares case-insensitively and LIKE has wildcards.
             raw.is_none_or(|raw| raw.id.as_deref() == Some(id) || raw.subject.contains(&tag))
         };
-        items.iter().filter(own).map(|body| self.ticket(body, id)).collect()
+        items.iter().filter(own).map(|body| self.parse_ticket(body, id)).collect()
     }
 
-    async fn create(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError> {
+    async fn create_ticket(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError> {
         const DOING: &str = "creating the ticket";
-        // Without its field a ticket would be created, and never found again.
-        self.queue_has_the_field().await?;
+        // Without the correlation field, RT would create a ticket that cannot be found by it.
+        self.check_correlation_field().await?;
         let mut body = json!({
             "Queue": self.config.queue,
             "Subject": ticket.title,
@@ -226,44 +231,42 @@ impl TicketSystem for RequestTracker {
         if let Some(requestor) = &self.config.requestor {
             body["Requestor"] = json!(requestor);
         }
-        let answer = self.call(DOING, ApiCall::Create, &[], Some(body), None).await?;
-        let body = self.yes(answer, DOING)?;
-        let number = wire::number(&body["id"]);
-        number
-            .map(|n| n.to_string())
-            .ok_or_else(|| self.caller.nonsense("a ticket was created without number"))
+        let answer = self.call_api(DOING, RtCall::Create, &[], Some(body), None).await?;
+        let body = self.success_body(answer, DOING)?;
+        let number = wire::parse_id(&body["id"]);
+        number.map(|n| n.to_string()).ok_or_else(|| self.http.bad_response("a ticket was created without number"))
     }
 
-    async fn read(&self, number: &str, id: &str) -> Result<Ticket, TicketError> {
+    async fn read_ticket(&self, number: &str, id: &str) -> Result<ExternalTicket, TicketError> {
         const DOING: &str = "reading a ticket";
-        let answer = self.call(DOING, ApiCall::Read(number), &[], None, None).await?;
+        let answer = self.call_api(DOING, RtCall::Read(number), &[], None, None).await?;
         if matches!(answer.status, StatusCode::NOT_FOUND | StatusCode::FORBIDDEN) {
             return Err(TicketError::NoTicket(id.to_owned()));
         }
-        self.ticket(&self.yes(answer, DOING)?, id)
+        self.parse_ticket(&self.success_body(answer, DOING)?, id)
     }
 
-    async fn adopt(&self, number: &str, id: &str) -> Result<(), TicketError> {
+    async fn set_correlation_id(&self, number: &str, id: &str) -> Result<(), TicketError> {
         let change = json!({"CustomFields": {&self.config.field: id}});
-        self.put("writing the correlation id", number, &change).await
+        self.update_ticket("writing the correlation id", number, &change).await
     }
 
-    async fn become_(&self, number: &str, to: Become, _text: &str) -> Result<(), TicketError> {
+    async fn set_status(&self, number: &str, to: TargetStatus, _text: &str) -> Result<(), TicketError> {
         let words = &self.config.statuses;
-        let word = match to {
-            Become::Open => words.open.first(),
-            Become::Closed => words.done.first(),
-            Become::Cancelled => words.cancelled.first().or(words.done.first()),
+        let status_name = match to {
+            TargetStatus::Open => words.open.first(),
+            TargetStatus::Closed => words.done.first(),
+            TargetStatus::Cancelled => words.cancelled.first().or(words.done.first()),
         };
-        let word = word.ok_or_else(|| TicketError::Setup("tickets.statuses lacks a word".into()))?;
-        self.put("changing the ticket's status", number, &json!({"Status": word})).await
+        let status_name = status_name.ok_or_else(|| TicketError::Setup("tickets.statuses lacks a word".into()))?;
+        self.update_ticket("changing the ticket's status", number, &json!({"Status": status_name})).await
     }
 
-    async fn comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError> {
+    async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError> {
         const DOING: &str = "commenting on the ticket";
         let body = json!({"Subject": receipt, "Content": text, "ContentType": "text/plain"});
-        let answer = self.call(DOING, ApiCall::Comment(number), &[], Some(body), None).await?;
-        self.yes(answer, DOING).map(drop)
+        let answer = self.call_api(DOING, RtCall::Comment(number), &[], Some(body), None).await?;
+        self.success_body(answer, DOING).map(drop)
     }
 
     async fn has_comment(&self, number: &str, receipt: &str) -> Result<bool, TicketError> {
@@ -271,10 +274,10 @@ impl TicketSystem for RequestTracker {
         for page in 1..=PAGES_MAX {
             let page = page.to_string();
             let query = [("fields", "Subject"), ("per_page", "100"), ("page", page.as_str())];
-            let answer = self.call(DOING, ApiCall::Comments(number), &query, None, None).await?;
-            let body = self.yes(answer, DOING)?;
+            let answer = self.call_api(DOING, RtCall::Comments(number), &query, None, None).await?;
+            let body = self.success_body(answer, DOING)?;
             let items =
-                wire::items(&body).ok_or_else(|| self.caller.nonsense("attachments without a list"))?;
+                wire::result_items(&body).ok_or_else(|| self.http.bad_response("attachments without a list"))?;
             if items.iter().any(|item| item["Subject"].as_str() == Some(receipt)) {
                 return Ok(true);
             }
@@ -282,41 +285,41 @@ impl TicketSystem for RequestTracker {
                 return Ok(false);
             }
         }
-        Err(self.caller.nonsense("more comments than pitlane reads"))
+        Err(self.http.bad_response("more comments than pitlane reads"))
     }
 
-    async fn retitle(&self, number: &str, title: &str) -> Result<(), TicketError> {
-        self.put("changing the ticket's subject", number, &json!({"Subject": title})).await
+    async fn set_title(&self, number: &str, title: &str) -> Result<(), TicketError> {
+        self.update_ticket("changing the ticket's subject", number, &json!({"Subject": title})).await
     }
 
-    async fn preflight(&self) -> Vec<String> {
+    async fn check_configuration(&self) -> Vec<String> {
         const DOING: &str = "asking for its version";
-        let known = match self.call(DOING, ApiCall::Version, &[], None, None).await {
-            Ok(answer) => self.yes(answer, DOING).map(drop),
+        let known = match self.call_api(DOING, RtCall::Version, &[], None, None).await {
+            Ok(answer) => self.success_body(answer, DOING).map(drop),
             Err(error) => Err(error),
         };
         let ready = match known {
-            Ok(()) => self.queue_has_the_field().await,
+            Ok(()) => self.check_correlation_field().await,
             Err(error) => Err(error),
         };
         ready.err().map(|error| error.to_string()).into_iter().collect()
     }
 
-    async fn words(&self, survey: &mut Survey) -> Result<(), TicketError> {
-        self.hold_words(survey).await
+    async fn check_vocabulary(&self, survey: &mut TicketSetupReport) -> Result<(), TicketError> {
+        self.compare_statuses(survey).await
     }
 
-    fn number_of(&self, name: &str) -> Option<String> {
+    fn number_from_name(&self, name: &str) -> Option<String> {
         let number = name.strip_prefix("RT-")?;
         number.bytes().all(|byte| byte.is_ascii_digit()).then(|| number.to_owned())
     }
 
-    fn done(&self) -> Option<&str> {
+    fn done_status(&self) -> Option<&str> {
         self.config.statuses.done.first().map(String::as_str)
     }
 
-    /// It searches its database, not an index.
-    fn lag(&self) -> Duration {
+    /// RT searches its database directly, so results are always current.
+    fn search_lag(&self) -> Duration {
         Duration::ZERO
     }
 }

@@ -1,21 +1,21 @@
-//! What Request Tracker's JSON says, read leniently: numbers come as strings, owners as objects, pages as `0.0`.
+//! Parses Request Tracker's JSON leniently: numbers may come as strings, owners as objects, and page counts as `0.0`.
 
 use serde_json::Value;
 
-/// What we need of a ticket.
+/// The fields of an RT ticket that pitlane uses.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Raw {
+pub struct RawRtTicket {
     pub number: u64,
     pub subject: String,
     pub status: String,
-    /// `None`: nobody has taken it.
+    /// `None` if nobody has taken the ticket.
     pub owner: Option<String>,
-    /// What the correlation field holds.
+    /// The value of the correlation field.
     pub id: Option<String>,
 }
 
-/// A ticket, from a search or from its own page.
-pub fn ticket(body: &Value, field: &str) -> Option<Raw> {
+/// Parses a ticket from a search result or from a single read. `field` is the correlation field's name.
+pub fn parse_ticket(body: &Value, field: &str) -> Option<RawRtTicket> {
     let text = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(n) => Some(n.to_string()),
@@ -27,8 +27,8 @@ pub fn ticket(body: &Value, field: &str) -> Option<Raw> {
     };
     let fields = body["CustomFields"].as_array();
     let value = fields.into_iter().flatten().find(|f| f["name"].as_str() == Some(field));
-    Some(Raw {
-        number: number(&body["id"])?,
+    Some(RawRtTicket {
+        number: parse_id(&body["id"])?,
         subject: body["Subject"].as_str()?.to_owned(),
         status: body["Status"].as_str()?.to_owned(),
         owner: owner.filter(|who| who != "Nobody" && !who.is_empty()),
@@ -36,39 +36,37 @@ pub fn ticket(body: &Value, field: &str) -> Option<Raw> {
     })
 }
 
-/// `7` or `"7"`.
-pub fn number(value: &Value) -> Option<u64> {
+/// Parses an id written as `7` or `"7"`.
+pub fn parse_id(value: &Value) -> Option<u64> {
     match value {
         Value::String(digits) => digits.parse().ok(),
         other => other.as_u64(),
     }
 }
 
-/// The list of a search.
-pub fn items(body: &Value) -> Option<&Vec<Value>> {
+pub fn result_items(body: &Value) -> Option<&Vec<Value>> {
     body["items"].as_array()
 }
 
-/// Names of the ticket fields of a queue.
-pub fn fields_of(queue: &Value) -> Vec<String> {
+/// The names of the custom fields that a queue's tickets have.
+pub fn custom_field_names(queue: &Value) -> Vec<String> {
     let fields = queue["TicketCustomFields"].as_array();
     fields.into_iter().flatten().filter_map(|f| f["name"].as_str()).map(str::to_owned).collect()
 }
 
-/// The name of the queue's lifecycle.
-pub fn lifecycle_of(queue: &Value) -> Option<String> {
+pub fn lifecycle_name(queue: &Value) -> Option<String> {
     queue["Lifecycle"].as_str().map(str::to_owned)
 }
 
-/// What a ticket can be set to from where it is, as its page offers it.
-pub fn ways_on(ticket: &Value) -> Vec<String> {
+/// The statuses to which the ticket can change, according to its lifecycle links.
+pub fn next_statuses(ticket: &Value) -> Vec<String> {
     let links = ticket["_hyperlinks"].as_array().into_iter().flatten();
     let of_lifecycle = links.filter(|link| link["ref"] == "lifecycle");
     of_lifecycle.filter_map(|link| link["to"].as_str()).map(str::to_owned).collect()
 }
 
-/// A text within the quotes of a query: the backslash first.
-pub fn quoted(text: &str) -> String {
+/// Escapes text for a quoted string in a search query.
+pub fn escape_query_string(text: &str) -> String {
     text.replace('\\', "\\\\").replace('\'', "\\'")
 }
 
@@ -80,21 +78,21 @@ mod tests {
 
     #[test]
     fn a_number_is_a_number_however_it_is_written() {
-        assert_eq!(number(&json!("17")), Some(17));
-        assert_eq!(number(&json!(17)), Some(17));
-        assert_eq!(number(&json!("x")), None);
+        assert_eq!(parse_id(&json!("17")), Some(17));
+        assert_eq!(parse_id(&json!(17)), Some(17));
+        assert_eq!(parse_id(&json!("x")), None);
     }
 
     #[test]
     fn the_user_nobody_means_no_owner() {
         let body = json!({"id": "1", "Subject": "s", "Status": "open", "Owner": {"id": "Nobody"}, "CustomFields": [
             {"name": "CorrelationId", "values": []}]});
-        let raw = ticket(&body, "CorrelationId").expect("a ticket");
+        let raw = parse_ticket(&body, "CorrelationId").expect("a ticket");
         assert_eq!((raw.owner, raw.id), (None, None));
     }
 
     #[test]
     fn quotes_do_not_end_the_text() {
-        assert_eq!(quoted(r"it's \"), r"it\'s \\");
+        assert_eq!(escape_query_string(r"it's \"), r"it\'s \\");
     }
 }

@@ -1,91 +1,89 @@
-//! One guest in full: what decides whether it can move, how, and where to.
+//! The details of a guest that determine whether, how and where it can migrate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{LiveState, Power};
+use super::{GuestLiveState, PowerState};
 use crate::ids::NodeName;
-use crate::observed::{Replica, Requirements};
+use crate::observed::{GuestRequirements, ReplicationJob};
 
-/// What its node and its configuration say. A disk that is made anew at the target (cloud-init) is none of these.
+/// A guest's live state and configuration. A disk that is regenerated on the target (cloud-init) is left out of the
+/// disk fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct GuestDetail {
-    pub live: Option<LiveState>,
+    pub live: Option<GuestLiveState>,
     pub onboot: bool,
     /// Devices and other bindings to the machine: `hostpci0`, `usb0`, a bind mount.
     pub devices: Vec<String>,
-    /// Disks on storage that only this node has, volume (`local-lvm:vm-103-disk-0`) → bytes.
+    /// The size in bytes of each volume on node-local storage, such as `local-lvm:vm-103-disk-0`.
     pub local_disks: BTreeMap<String, u64>,
-    /// A CD image on local storage or the physical drive: blocks every migration whatever the target has.
+    /// A CD image on local storage, or the physical drive. It blocks a migration to any target.
     pub local_cdrom: Option<String>,
-    /// The drive that holds it now (`ide2`); `None`: only a snapshot remembers it there.
+    /// The drive that holds `local_cdrom`, such as `ide2`; `None` if only a snapshot refers to it.
     #[serde(default)]
     pub cdrom_drive: Option<String>,
-    /// Nodes that Proxmox rules out, with its reason. Silence about a node is no promise.
+    /// Target nodes that Proxmox rules out, with its reason. A node that is not listed may still be unsuitable.
     pub refused: BTreeMap<NodeName, String>,
-    /// Storages under its disks, local and shared.
+    /// The local and shared storages that hold the guest's disks.
     #[serde(default)]
     pub storages: BTreeSet<String>,
-    /// The whole size of the disks that its backups hold.
+    /// The total size of the disks that are included in backups.
     #[serde(default)]
     pub backup_bytes: u64,
-    /// Tells its backups from those of another guest with its ID.
+    /// Distinguishes this guest's backups from those of another guest with the same ID.
     #[serde(default)]
     pub identity: crate::observed::GuestIdentity,
     #[serde(flatten)]
-    pub requirements: Requirements,
-    /// Addresses of its network cards, lower case.
+    pub requirements: GuestRequirements,
+    /// The MAC addresses of the network cards, in lower case.
     #[serde(default)]
     pub macs: BTreeSet<String>,
     /// IP addresses in its configuration.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub addresses: BTreeSet<String>,
-    /// Local volumes that snapshots refer to → their names.
+    /// The names of the snapshots that refer to each local volume.
     #[serde(default)]
     pub snapshots: BTreeMap<String, BTreeSet<String>>,
-    /// Its replication jobs. Asked for only where it has local disks.
+    /// The guest's replication jobs, read only if it has local disks.
     #[serde(default)]
-    pub replicas: Vec<Replica>,
-    /// Local disks that its jobs leave out.
+    pub replicas: Vec<ReplicationJob>,
+    /// Local disks that are excluded from replication.
     #[serde(default)]
     pub unreplicated: BTreeSet<String>,
-    /// Its hook script, where the nodes do not share the storage that holds it.
+    /// The guest's hook script, if it is on storage that the nodes do not share.
     #[serde(default)]
     pub hookscript: Option<String>,
-    /// Bridges under its network cards.
+    /// The bridges to which the network cards are attached.
     #[serde(default)]
     pub bridges: BTreeSet<String>,
-    /// In small letters. They may name a customer, so a bug report does not contain them.
+    /// The guest's tags in lower case. They may name a customer, so they are left out of bug reports.
     #[serde(skip)]
     pub tags: BTreeSet<String>,
-    /// The customer whom its notes name.
+    /// The customer named in the guest's notes.
     #[serde(skip)]
     pub customer: Option<String>,
 }
 
 impl GuestDetail {
-    /// Its own status before the cluster's list, which lags.
-    pub fn power(&self, listed: Power) -> Power {
+    /// The power state from the guest's own status if known, otherwise `listed` from the cluster's list, which lags.
+    pub fn current_power(&self, listed: PowerState) -> PowerState {
         self.live.as_ref().map_or(listed, |live| live.power)
     }
 
-    /// Its disks lie on another node already, up to what changed since the last run of the job.
-    pub fn replicated(&self) -> bool {
-        self.replicas.iter().any(Replica::current)
+    /// Whether another node has the guest's disks, except for changes since the last replication run.
+    pub fn is_replicated(&self) -> bool {
+        self.replicas.iter().any(ReplicationJob::is_current)
     }
 
-    /// Disks that a move has to copy whole, volume → bytes.
-    pub fn to_copy(&self) -> impl Iterator<Item = (&String, u64)> {
-        let there = self.replicated();
+    /// The volumes that a migration has to copy completely, with their sizes in bytes.
+    pub fn disks_to_copy(&self) -> impl Iterator<Item = (&String, u64)> {
+        let there = self.is_replicated();
         let whole = move |volume: &String| !there || self.unreplicated.contains(volume);
-        self.local_disks
-            .iter()
-            .filter(move |(volume, _)| whole(volume))
-            .map(|(volume, bytes)| (volume, *bytes))
+        self.local_disks.iter().filter(move |(volume, _)| whole(volume)).map(|(volume, bytes)| (volume, *bytes))
     }
 
     pub fn bytes_to_copy(&self) -> u64 {
-        self.to_copy().map(|(_, bytes)| bytes).sum()
+        self.disks_to_copy().map(|(_, bytes)| bytes).sum()
     }
 }

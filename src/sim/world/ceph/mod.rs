@@ -1,155 +1,158 @@
-//! Ceph: OSDs, monitors, managers, flags. What it shows is partly old, and the world knows which part.
+//! Simulated Ceph: OSDs, monitors, managers and flags. It tracks both the true state and the partly outdated state that
+//! Ceph reports.
 
 use serde::{Deserialize, Serialize};
 
-mod act;
+mod actions;
 mod pgs;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
-use pitlane_model::observed::{CephView, HealthCheck, Pool};
-use pitlane_model::time::{Time, after, age};
+use pitlane_model::observed::{CephHealthCheck, CephPool, CephView};
+use pitlane_model::time::{Time, age_at, time_after};
 
-use super::{Actor, Cut, NodeState, World};
+use super::{PartitionKind, SimActor, SimCluster, SimNodeState};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Ceph {
-    /// Host bucket → member.
+pub struct SimCeph {
+    /// The member that each CRUSH host bucket belongs to.
     pub hosts: BTreeMap<HostName, NodeName>,
-    pub osds: BTreeMap<OsdId, Osd>,
-    /// Monitor → member.
+    pub osds: BTreeMap<OsdId, SimOsd>,
+    /// The member that each monitor runs on.
     pub mons: BTreeMap<String, NodeName>,
-    /// Monitors whose daemon alone is dead.
+    /// Monitors whose daemon is stopped while their host keeps running.
     #[serde(default)]
     pub stopped_mons: BTreeSet<String>,
-    /// Manager → member.
+    /// The member that each manager runs on.
     pub mgrs: BTreeMap<String, NodeName>,
     pub active_mgr: Option<String>,
-    pub pools: Vec<Placed>,
-    /// Cluster-wide flags, and who set them first. Ceph itself does not know who.
-    pub flags: BTreeMap<String, (Actor, Time)>,
-    /// noout on a host, and who set it first.
-    pub host_noout: BTreeMap<HostName, (Actor, Time)>,
-    /// Other flags of single hosts.
+    pub pools: Vec<SimPool>,
+    /// The cluster-wide flags, with who first set each and when. Real Ceph does not record that.
+    pub flags: BTreeMap<String, (SimActor, Time)>,
+    /// The hosts with noout, with who first set it and when.
+    pub host_noout: BTreeMap<HostName, (SimActor, Time)>,
+    /// Per-host flags other than noout.
     #[serde(default)]
     pub host_flags: BTreeMap<HostName, BTreeSet<String>>,
-    /// Further health codes: benign ones, or trouble that a story wants.
-    pub checks: BTreeMap<String, HealthCheck>,
+    /// Extra health checks that a test has raised, whether harmless or serious.
+    pub checks: BTreeMap<String, CephHealthCheck>,
     pub muted: BTreeSet<String>,
-    /// `mon_osd_down_out_interval`, seconds.
+    /// `mon_osd_down_out_interval`, in seconds.
     pub out_after: u64,
-    /// What the active manager last reported to the monitors.
-    pub(crate) shown: BTreeMap<String, u64>,
+    /// The PG counts by state that the active manager last reported to the monitors.
+    #[serde(rename = "shown")]
+    pub(crate) reported_pg_states: BTreeMap<String, u64>,
     pub(crate) mgr_lost: Option<Time>,
     pub(crate) electing_until: Time,
     pub(crate) quorum_lost: Option<Time>,
     pub(crate) quorum_was: Vec<String>,
-    /// When that changed.
+    /// When the set of running monitors last changed.
     pub(crate) mons_since: Time,
-    pub(crate) last: Option<CephView>,
-    /// When a daemon last came, went or moved: PG states follow within [`SETTLED_AFTER`].
+    #[serde(rename = "last")]
+    pub(crate) view_before_quorum_loss: Option<CephView>,
+    /// When a daemon last started, stopped or moved. PG states settle within [`SETTLED_AFTER_SECS`] of that.
     pub(crate) changed: Time,
-    /// When noout was last taken off a host: its out timer starts anew there.
+    /// When noout was last cleared on each host. The down-out timer of its OSDs restarts then.
     pub(crate) noout_gone: BTreeMap<HostName, Time>,
-    /// OSDs that run something else than the rest.
+    /// The Ceph version of each OSD that does not run the default release.
     #[serde(default)]
     pub versions: BTreeMap<OsdId, String>,
-    /// Metadata servers, named after their nodes; those that serve a filesystem, with its name.
+    /// The metadata servers by node. An active one has the name of its file system, and a standby has `None`.
     #[serde(default)]
     pub mds: BTreeMap<NodeName, Option<String>>,
 }
 
-/// What daemons run, unless a story upgrades them.
-pub const RELEASE: &str = "18.2.7";
+/// The Ceph version that all daemons run, unless a test upgrades them.
+pub const DEFAULT_CEPH_RELEASE: &str = "18.2.7";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Osd {
+pub struct SimOsd {
     pub host: HostName,
-    /// As the map says: a dead one is up for some seconds more.
+    /// The state in the OSD map. A dead OSD stays up there for a few more seconds.
     pub up: bool,
     pub r#in: bool,
-    /// Its disk or daemon is broken: it does not come back with its host.
+    /// The disk or daemon is broken, so the OSD does not come back with its host.
     pub failed: bool,
-    /// Since when `up` is what it is.
+    /// When `up` last changed.
     pub since: Time,
-    /// The map took it out by itself; it comes in again by itself.
+    /// The OSD was marked out automatically, so it is marked in again when it comes back.
     pub(crate) auto_out: bool,
-    /// Since when the daemon is in truth not what the map says.
+    /// Since when the daemon's true state has differed from the OSD map.
     pub(crate) differs: Option<Time>,
 }
 
-impl Osd {
-    /// One that has not started yet.
-    pub(super) fn fresh(host: HostName, since: Time) -> Self {
+impl SimOsd {
+    /// Returns an OSD that has not started yet.
+    pub(super) fn new_down(host: HostName, since: Time) -> Self {
         Self { host, up: false, r#in: true, failed: false, since, auto_out: false, differs: None }
     }
 }
 
-/// A pool, and where its PGs lie.
+/// A pool with the placement of its PGs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Placed {
-    pub pool: Pool,
-    pub pgs: Vec<Pg>,
+pub struct SimPool {
+    pub pool: CephPool,
+    pub pgs: Vec<SimPg>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Pg {
-    /// Where CRUSH puts it while everything is in.
+pub struct SimPg {
+    /// The OSDs that CRUSH chooses while all OSDs are in.
     pub home: Vec<OsdId>,
     pub acting: Vec<OsdId>,
-    /// Copies are being made until then.
+    /// The PG is backfilling until this time.
     pub(crate) moving_until: Time,
 }
 
-/// A machine without power refuses nothing: its OSDs count as up for about half a minute.
-const DOWN_AFTER_POWER_LOSS: u64 = 30;
-const DOWN_AFTER_SHUTDOWN: u64 = 10;
-/// The daemon alone: its host refuses connections at once.
-const DOWN_AFTER_DAEMON: u64 = 1;
-/// An OSD is up again so long after its host joined.
-const UP_AFTER: u64 = 18;
-/// A standby manager takes over.
-const MGR_FAILOVER: u64 = 47;
-const MGR_HANDOVER: u64 = 2;
-/// Longer than peering and recovery take.
-const SETTLED_AFTER: u64 = 60;
-/// Monitors elect: nothing answers meanwhile.
-const ELECTION_POWER_LOSS: u64 = 12;
-const ELECTION_SHUTDOWN: u64 = 6;
+/// A machine without power does not refuse connections, so its OSDs count as up for about half a minute.
+const DOWN_AFTER_POWER_LOSS_SECS: u64 = 30;
+const DOWN_AFTER_SHUTDOWN_SECS: u64 = 10;
+/// If only the daemon dies, its host refuses connections and the OSD is marked down at once.
+const DOWN_AFTER_CRASH_SECS: u64 = 1;
+/// How long after its host is back an OSD is marked up.
+const UP_AFTER_SECS: u64 = 18;
+/// How long a standby manager takes to replace one that died without warning.
+const MGR_FAILOVER_SECS: u64 = 47;
+const MGR_HANDOVER_SECS: u64 = 2;
+/// How long PG states are recomputed after a change; longer than peering and recovery take.
+const SETTLED_AFTER_SECS: u64 = 60;
+/// How long the monitor election takes after a power loss. Ceph does not respond during an election.
+const ELECTION_POWER_LOSS_SECS: u64 = 12;
+const ELECTION_SHUTDOWN_SECS: u64 = 6;
 
-impl Ceph {
-    /// The next auto-out, if one is coming.
-    pub fn next_timer(&self) -> Option<Time> {
-        self.osds.values().filter(|o| !o.up && o.r#in).filter_map(|o| self.out_at(o)).min()
+impl SimCeph {
+    /// Returns when the next down OSD will be marked out, if any.
+    pub fn next_auto_out(&self) -> Option<Time> {
+        self.osds.values().filter(|o| !o.up && o.r#in).filter_map(|o| self.auto_out_time(o)).min()
     }
 
-    /// When the map takes this OSD out; `None` while noout holds it.
-    fn out_at(&self, osd: &Osd) -> Option<Time> {
+    /// Returns when this down OSD will be marked out, or `None` while noout prevents that.
+    fn auto_out_time(&self, osd: &SimOsd) -> Option<Time> {
         if self.flags.contains_key("noout") || self.host_noout.contains_key(&osd.host) {
             return None;
         }
         let from = self.noout_gone.get(&osd.host).copied().unwrap_or(osd.since).max(osd.since);
-        Some(after(from, std::time::Duration::from_secs(self.out_after)))
+        Some(time_after(from, std::time::Duration::from_secs(self.out_after)))
     }
 
-    pub fn host_of(&self, node: &NodeName) -> Option<&HostName> {
+    pub fn host_bucket_of(&self, node: &NodeName) -> Option<&HostName> {
         self.hosts.iter().find(|(_, n)| *n == node).map(|(host, _)| host)
     }
 
-    /// More than half of the monitors are on machines that work.
-    pub fn quorate(&self) -> bool {
+    /// Returns whether more than half of the monitors are running and reachable.
+    pub fn has_quorum(&self) -> bool {
         self.quorum_lost.is_none()
     }
 }
 
-impl World {
+impl SimCluster {
     pub(super) fn tick_ceph(&mut self) {
         let Some(mut ceph) = self.ceph.take() else { return };
         let before = (ceph.active_mgr.clone(), ceph.quorum_was.clone());
         let mut changed = self.tick_mons(&mut ceph);
-        if ceph.quorate() {
+        if ceph.has_quorum() {
             changed |= self.tick_osds(&mut ceph);
             self.tick_mgr(&mut ceph);
         }
@@ -157,24 +160,24 @@ impl World {
         if changed {
             ceph.changed = self.now;
         }
-        self.tick_shown(&mut ceph);
+        self.tick_reported_pgs(&mut ceph);
         self.ceph = Some(ceph);
         if changed {
-            self.stir();
+            self.mark_changed();
         }
     }
 
-    /// The daemons of this member can be reached by the others.
-    pub(super) fn ceph_alive(&self, node: &NodeName) -> bool {
-        self.nodes.get(node).is_some_and(|n| n.powered() && n.cut != Some(Cut::Network))
+    /// Returns whether the other members can reach this member's Ceph daemons.
+    pub(super) fn is_ceph_reachable_on(&self, node: &NodeName) -> bool {
+        self.nodes.get(node).is_some_and(|n| n.is_powered() && n.cut != Some(PartitionKind::Network))
     }
 
-    fn left_cleanly(&self, node: &NodeName) -> bool {
-        self.nodes.get(node).is_some_and(|n| n.state == (NodeState::Off { clean: true }))
+    fn was_shut_down_cleanly(&self, node: &NodeName) -> bool {
+        self.nodes.get(node).is_some_and(|n| n.state == (SimNodeState::Off { clean: true }))
     }
 
-    fn tick_mons(&self, ceph: &mut Ceph) -> bool {
-        let lives = |mon: &str, node: &NodeName| self.ceph_alive(node) && !ceph.stopped_mons.contains(mon);
+    fn tick_mons(&self, ceph: &mut SimCeph) -> bool {
+        let lives = |mon: &str, node: &NodeName| self.is_ceph_reachable_on(node) && !ceph.stopped_mons.contains(mon);
         let alive: Vec<String> =
             ceph.mons.iter().filter(|(mon, node)| lives(mon, node)).map(|(mon, _)| mon.clone()).collect();
         if alive == ceph.quorum_was {
@@ -182,40 +185,43 @@ impl World {
         }
         let lost: Vec<&String> = ceph.quorum_was.iter().filter(|mon| !alive.contains(mon)).collect();
         if let Some(mon) = lost.first() {
-            // A host that lives refuses connections at once, as one does that was shut down.
-            let clean = ceph.mons.get(*mon).is_some_and(|n| self.left_cleanly(n) || self.ceph_alive(n));
-            ceph.electing_until = self.later(if clean { ELECTION_SHUTDOWN } else { ELECTION_POWER_LOSS });
+            // The election is shorter if the loss is noticed at once: after a clean shutdown, or when a running host
+            // refuses connections.
+            let clean =
+                ceph.mons.get(*mon).is_some_and(|n| self.was_shut_down_cleanly(n) || self.is_ceph_reachable_on(n));
+            ceph.electing_until =
+                self.secs_from_now(if clean { ELECTION_SHUTDOWN_SECS } else { ELECTION_POWER_LOSS_SECS });
         }
         let majority = alive.len() * 2 > ceph.mons.len();
-        if !majority && ceph.quorate() {
-            // From now on the monitors that are left tell what was true a moment ago.
-            ceph.last = Some(self.compose(ceph));
+        if !majority && ceph.has_quorum() {
+            // Without quorum, the remaining monitors keep reporting the state from just before its loss.
+            ceph.view_before_quorum_loss = Some(self.build_ceph_view(ceph));
         }
         ceph.quorum_lost = if majority { None } else { ceph.quorum_lost.or(Some(self.now)) };
         (ceph.quorum_was, ceph.mons_since) = (alive, self.now);
         true
     }
 
-    fn tick_osds(&self, ceph: &mut Ceph) -> bool {
+    fn tick_osds(&self, ceph: &mut SimCeph) -> bool {
         let now = self.now;
         let mut changed = false;
         let mut moved = false;
         for osd in ceph.osds.values_mut() {
             let node = ceph.hosts.get(&osd.host);
-            let lives = !osd.failed && node.is_some_and(|n| self.ceph_alive(n));
+            let lives = !osd.failed && node.is_some_and(|n| self.is_ceph_reachable_on(n));
             if osd.up == lives {
                 osd.differs = None;
                 continue;
             }
             changed = true;
-            let waited = age(now, *osd.differs.get_or_insert(now)).as_secs();
-            let patience = match (osd.up, node) {
-                (false, _) => UP_AFTER,
-                (true, Some(n)) if self.ceph_alive(n) => DOWN_AFTER_DAEMON,
-                (true, Some(n)) if self.left_cleanly(n) => DOWN_AFTER_SHUTDOWN,
-                (true, _) => DOWN_AFTER_POWER_LOSS,
+            let waited = age_at(now, *osd.differs.get_or_insert(now)).as_secs();
+            let delay_secs = match (osd.up, node) {
+                (false, _) => UP_AFTER_SECS,
+                (true, Some(n)) if self.is_ceph_reachable_on(n) => DOWN_AFTER_CRASH_SECS,
+                (true, Some(n)) if self.was_shut_down_cleanly(n) => DOWN_AFTER_SHUTDOWN_SECS,
+                (true, _) => DOWN_AFTER_POWER_LOSS_SECS,
             };
-            if waited >= patience {
+            if waited >= delay_secs {
                 (osd.up, osd.since, osd.differs) = (lives, now, None);
                 if lives && osd.auto_out {
                     (osd.r#in, osd.auto_out) = (true, false);
@@ -226,7 +232,7 @@ impl World {
         let out: Vec<OsdId> = ceph
             .osds
             .iter()
-            .filter(|(_, o)| !o.up && o.r#in && ceph.out_at(o).is_some_and(|at| at <= now))
+            .filter(|(_, o)| !o.up && o.r#in && ceph.auto_out_time(o).is_some_and(|at| at <= now))
             .map(|(id, _)| *id)
             .collect();
         for id in &out {
@@ -235,25 +241,25 @@ impl World {
             }
         }
         if moved || !out.is_empty() {
-            ceph.remap(now);
+            ceph.remap_pgs(now);
         }
         changed || !out.is_empty()
     }
 
-    fn tick_mgr(&self, ceph: &mut Ceph) {
+    fn tick_mgr(&self, ceph: &mut SimCeph) {
         let node = ceph.active_mgr.as_ref().and_then(|mgr| ceph.mgrs.get(mgr));
-        if node.is_some_and(|n| self.ceph_alive(n)) {
+        if node.is_some_and(|n| self.is_ceph_reachable_on(n)) {
             ceph.mgr_lost = None;
             return;
         }
-        let waited = age(self.now, *ceph.mgr_lost.get_or_insert(self.now)).as_secs();
-        let announced = node.is_none_or(|n| self.left_cleanly(n));
-        if waited >= if announced { MGR_HANDOVER } else { MGR_FAILOVER } {
+        let waited = age_at(self.now, *ceph.mgr_lost.get_or_insert(self.now)).as_secs();
+        let announced = node.is_none_or(|n| self.was_shut_down_cleanly(n));
+        if waited >= if announced { MGR_HANDOVER_SECS } else { MGR_FAILOVER_SECS } {
             let active = ceph.active_mgr.clone();
             ceph.active_mgr = ceph
                 .mgrs
                 .iter()
-                .find(|(mgr, node)| Some(*mgr) != active.as_ref() && self.ceph_alive(node))
+                .find(|(mgr, node)| Some(*mgr) != active.as_ref() && self.is_ceph_reachable_on(node))
                 .map(|(mgr, _)| mgr.clone());
             if ceph.active_mgr.is_some() {
                 ceph.mgr_lost = None;
@@ -261,11 +267,12 @@ impl World {
         }
     }
 
-    /// Without a working manager the monitors go on showing its last word.
-    fn tick_shown(&self, ceph: &mut Ceph) {
-        let settled = !ceph.shown.is_empty() && age(self.now, ceph.changed).as_secs() > SETTLED_AFTER;
-        if !settled && ceph.quorate() && ceph.mgr_lost.is_none() && ceph.active_mgr.is_some() {
-            ceph.shown = ceph.pg_states(self.now);
+    /// Updates the reported PG states. Without a working manager, the monitors keep showing its last report.
+    fn tick_reported_pgs(&self, ceph: &mut SimCeph) {
+        let settled =
+            !ceph.reported_pg_states.is_empty() && age_at(self.now, ceph.changed).as_secs() > SETTLED_AFTER_SECS;
+        if !settled && ceph.has_quorum() && ceph.mgr_lost.is_none() && ceph.active_mgr.is_some() {
+            ceph.reported_pg_states = ceph.pg_states(self.now);
         }
     }
 }

@@ -1,54 +1,55 @@
-//! The master's round, every 10 s: nodes, then commands, then services.
+//! The loop of the HA master (CRM), which runs every 10 s: first nodes, then commands, then services.
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{HaNodeState, LrmMode};
-use pitlane_model::step::Switch;
-use pitlane_model::time::age;
+use pitlane_model::step::OnOff;
+use pitlane_model::time::age_at;
 
-use super::super::{NodeState, TaskState, World};
-use super::{Command, Service, ServiceState};
+use super::super::{SimCluster, SimNodeState, SimTaskState};
+use super::{CrmCommand, SimHaService, SimHaServiceState};
 
-/// A dead master's lock runs out after that, then another takes over.
+/// How long a dead master's lock takes to expire, after which another node takes over.
 const MASTER_LOCK_SECS: u64 = 120;
-/// From a node's death to `fence`, and to `recovery`; the rounds add up to 10 s.
+/// The time from a node's death to the state `fence`, and (below) to `recovery`. The CRM's loop adds up to 10 s.
 const FENCE_SECS: u64 = 60;
 const RECOVERY_SECS: u64 = 130;
 
-impl World {
-    pub(super) fn crm_round(&mut self) {
-        if !self.master_works() {
+impl SimCluster {
+    pub(super) fn run_crm_pass(&mut self) {
+        if !self.ensure_master() {
             return;
         }
         self.ha.crm_at = self.now;
         if !self.ha.armed {
             return;
         }
-        self.crm_nodes();
-        self.crm_commands();
-        // In the order of the words: `ct:9` before `vm:10`, and `vm:10` before `vm:9`.
+        self.update_ha_nodes();
+        self.process_crm_commands();
+        // HA sorts service ids as strings: `ct:9` before `vm:10`, and `vm:10` before `vm:9`.
         let mut services: Vec<GuestId> = self.ha.services.keys().copied().collect();
-        services.sort_by_cached_key(|guest| self.sid(*guest));
+        services.sort_by_cached_key(|guest| self.service_id(*guest));
         for guest in services {
-            self.crm_service(guest);
+            self.update_ha_service(guest);
         }
     }
 
-    fn master_works(&mut self) -> bool {
+    fn ensure_master(&mut self) -> bool {
         let able = |world: &Self, name: &NodeName| {
-            world.nodes.get(name).is_some_and(|n| n.joined()) && world.quorate(name)
+            world.nodes.get(name).is_some_and(|n| n.is_joined()) && world.has_quorum(name)
         };
         if self.ha.master.as_ref().is_some_and(|m| able(self, m)) {
             self.ha.master_lost = None;
             return true;
         }
         let lost = *self.ha.master_lost.get_or_insert(self.now);
-        // A node that shuts down in order gives its lock back; one that dies keeps it until it runs out.
-        let left_in_order =
-            self.ha.master.as_ref().is_none_or(|m| {
-                self.nodes.get(m).is_none_or(|n| n.state == (NodeState::Off { clean: true }))
-            });
-        if !left_in_order && age(self.now, lost).as_secs() < MASTER_LOCK_SECS {
-            self.stir();
+        // A master that shuts down cleanly releases its lock; one that dies holds it until it expires.
+        let left_in_order = self
+            .ha
+            .master
+            .as_ref()
+            .is_none_or(|m| self.nodes.get(m).is_none_or(|n| n.state == (SimNodeState::Off { clean: true })));
+        if !left_in_order && age_at(self.now, lost).as_secs() < MASTER_LOCK_SECS {
+            self.mark_changed();
             return false;
         }
         let next = self.nodes.keys().find(|name| able(self, name)).cloned();
@@ -59,18 +60,18 @@ impl World {
         self.ha.master_lost.is_none()
     }
 
-    fn crm_commands(&mut self) {
+    fn process_crm_commands(&mut self) {
         while let Some(command) = self.ha.commands.pop_front() {
-            self.stir();
+            self.mark_changed();
             let refusal = match &command {
-                Command::Maintenance { node, to: Switch::On } => self.begin_maintenance(node),
-                Command::Maintenance { node, to: Switch::Off } => {
+                CrmCommand::Maintenance { node, to: OnOff::On } => self.begin_maintenance(node),
+                CrmCommand::Maintenance { node, to: OnOff::Off } => {
                     if let Some(member) = self.ha.nodes.get_mut(node) {
                         member.requested = false;
                     }
                     None
                 }
-                Command::Move { guest, target } => self.accept_move(*guest, target),
+                CrmCommand::Move { guest, target } => self.accept_move(*guest, target),
             };
             if let Some(text) = refusal {
                 self.ha.log.push(text);
@@ -96,27 +97,28 @@ impl World {
         if !online {
             return Some(format!("crm command error - node not online: migrate {guest} {target}"));
         }
-        let enemy = self.ha.enemy_on(guest, target);
+        let conflicting = self.ha.conflicting_guest_on(guest, target);
         let service = self.ha.services.get_mut(&guest)?;
-        if service.state == ServiceState::Error || enemy.is_some() {
+        if service.state == SimHaServiceState::Error || conflicting.is_some() {
             return Some(format!("crm command error: migrate {guest} {target}"));
         }
         service.command = Some(target.clone());
         None
     }
 
-    fn crm_nodes(&mut self) {
+    fn update_ha_nodes(&mut self) {
         let Some(master) = self.ha.master.clone() else { return };
         let names: Vec<NodeName> = self.ha.nodes.keys().cloned().collect();
         for name in names {
-            let seen = self.seen_online(&master, &name);
-            let carries =
-                self.ha.services.iter().any(|(id, s)| {
-                    s.node == name && s.state != ServiceState::Stopped && self.ha.manages(*id)
-                });
+            let seen = self.is_seen_online(&master, &name);
+            let carries = self
+                .ha
+                .services
+                .iter()
+                .any(|(id, s)| s.node == name && s.state != SimHaServiceState::Stopped && self.ha.is_managed(*id));
             let died = self.nodes.get(&name).map_or(self.now, |n| n.since.max(n.cut_since));
-            // A node that went down in order left no lock behind that would have to run out.
-            let clean = self.nodes.get(&name).is_some_and(|n| n.state == (NodeState::Off { clean: true }));
+            // A node that shut down cleanly left no lock that has to expire first.
+            let clean = self.nodes.get(&name).is_some_and(|n| n.state == (SimNodeState::Off { clean: true }));
             let recovery = if clean { FENCE_SECS } else { RECOVERY_SECS };
             let Some(member) = self.ha.nodes.get_mut(&name) else { continue };
             let was = member.state;
@@ -128,9 +130,9 @@ impl World {
                     _ => HaNodeState::Online,
                 };
             } else {
-                // An empty node in maintenance that goes off stays `maintenance`; only its membership shows it. One that
-                // still carries guests is fenced for them like any other.
-                let lost = age(self.now, *member.lost.get_or_insert(died)).as_secs();
+                // An empty node in maintenance stays `maintenance` when it goes offline; only the cluster membership
+                // shows that it is gone. A node that still has HA guests is fenced like any other.
+                let lost = age_at(self.now, *member.lost.get_or_insert(died)).as_secs();
                 member.state = match was {
                     HaNodeState::Unknown | HaNodeState::Fence | HaNodeState::Maintenance
                         if carries && lost >= FENCE_SECS =>
@@ -142,139 +144,144 @@ impl World {
                 };
             }
             let fenced = (member.state == HaNodeState::Fence)
-                .then(|| age(self.now, member.lost.unwrap_or(self.now)).as_secs());
+                .then(|| age_at(self.now, member.lost.unwrap_or(self.now)).as_secs());
             if was != member.state || carries && !seen {
-                self.stir();
+                self.mark_changed();
             }
             if let Some(secs) = fenced {
-                self.fence(&name, secs >= recovery);
+                self.fence_services(&name, secs >= recovery);
             }
         }
     }
 
-    fn fence(&mut self, node: &NodeName, over: bool) {
+    fn fence_services(&mut self, node: &NodeName, is_fenced: bool) {
         let resources = &self.ha.resources;
         let managed = |id: &GuestId| resources.get(id).is_some_and(|r| r.requested != "ignored");
         for (_, service) in self.ha.services.iter_mut().filter(|(id, s)| &s.node == node && managed(id)) {
             service.state = match service.state {
-                ServiceState::Stopped => ServiceState::Stopped,
-                ServiceState::Recovery => ServiceState::Recovery,
-                _ if over => ServiceState::Recovery,
-                _ => ServiceState::Fence,
+                SimHaServiceState::Stopped => SimHaServiceState::Stopped,
+                SimHaServiceState::Recovery => SimHaServiceState::Recovery,
+                _ if is_fenced => SimHaServiceState::Recovery,
+                _ => SimHaServiceState::Fence,
             };
             service.target = None;
             service.worker = None;
         }
     }
 
-    fn crm_service(&mut self, guest: GuestId) {
-        if let Some((state, at)) = self.ha.resources.get(&guest).and_then(|r| r.asked.clone())
+    fn update_ha_service(&mut self, guest: GuestId) {
+        if let Some((state, at)) = self.ha.resources.get(&guest).and_then(|r| r.pending_state.clone())
             && at <= self.now
             && let Some(resource) = self.ha.resources.get_mut(&guest)
         {
             resource.requested = state;
-            resource.asked = None;
-            self.stir();
+            resource.pending_state = None;
+            self.mark_changed();
         }
-        if !self.ha.manages(guest) {
+        if !self.ha.is_managed(guest) {
             return;
         }
         let requested = self.ha.resources.get(&guest).map_or("ignored", |r| r.requested.as_str()).to_owned();
         let Some(service) = self.ha.services.get(&guest).cloned() else { return };
         let home_state = self.ha.nodes.get(&service.node).map_or(HaNodeState::Unknown, |m| m.state);
         let next = match service.state {
-            ServiceState::Started if requested == "started" && self.has_used_up_tries(guest) => {
+            SimHaServiceState::Started if requested == "started" && self.has_used_up_tries(guest) => {
                 Some(self.relocate_or_give_up(guest, service))
             }
-            ServiceState::Started if requested == "started" => self.crm_started(guest, &service, home_state),
-            ServiceState::Started => Some(Service { state: ServiceState::RequestStop, ..service }),
-            ServiceState::Stopped if requested == "started" => {
-                Some(Service { state: ServiceState::Started, ..service })
+            SimHaServiceState::Started if requested == "started" => self.next_for_started(guest, &service, home_state),
+            SimHaServiceState::Started => Some(SimHaService { state: SimHaServiceState::RequestStop, ..service }),
+            SimHaServiceState::Stopped if requested == "started" => {
+                Some(SimHaService { state: SimHaServiceState::Started, ..service })
             }
-            // It came back before the fencing was done.
-            ServiceState::Fence if home_state == HaNodeState::Online => {
-                Some(Service { state: ServiceState::Started, ..service })
+            // The node came back before fencing had finished.
+            SimHaServiceState::Fence if home_state == HaNodeState::Online => {
+                Some(SimHaService { state: SimHaServiceState::Started, ..service })
             }
-            ServiceState::Recovery => self.recover(guest, &service),
-            ServiceState::Migrate | ServiceState::Relocate => self.settle(guest, &service),
+            SimHaServiceState::Recovery => self.recover_service(guest, &service),
+            SimHaServiceState::Migrate | SimHaServiceState::Relocate => self.next_after_migration(guest, &service),
             _ => None,
         };
         if let Some(next) = next {
             self.ha.services.insert(guest, next);
-            self.stir();
+            self.mark_changed();
         }
     }
 
-    fn crm_started(&mut self, guest: GuestId, service: &Service, home: HaNodeState) -> Option<Service> {
-        let leave = |target: NodeName, maintenance_node: Option<NodeName>| Service {
-            state: ServiceState::Migrate,
+    fn next_for_started(&mut self, guest: GuestId, service: &SimHaService, home: HaNodeState) -> Option<SimHaService> {
+        let leave = |target: NodeName, maintenance_node: Option<NodeName>| SimHaService {
+            state: SimHaServiceState::Migrate,
             target: Some(target),
             command: None,
             maintenance_node,
             ..service.clone()
         };
         if let Some(target) = &service.command {
-            // What it remembers of an earlier maintenance stays: HA takes the guest back there later. Of this one it knows nothing.
+            // A `maintenance_node` from an earlier maintenance is kept, so HA later moves the guest back there. A
+            // commanded migration does not record the current maintenance.
             let earlier = service.maintenance_node.clone().filter(|_| home == HaNodeState::Online);
             return Some(leave(target.clone(), earlier));
         }
         match home {
             HaNodeState::Maintenance => {
-                // Whatever it remembered is overwritten: of two nodes in maintenance only the last one gets its guests back.
+                // `maintenance_node` is overwritten, so if a guest passes through two nodes in maintenance, only the
+                // last one gets it back.
                 let from = Some(service.node.clone());
-                let Some(target) = self.ha_chooses(guest) else {
+                let Some(target) = self.choose_ha_target(guest) else {
                     let remembers = service.maintenance_node == from;
-                    return (!remembers).then(|| Service { maintenance_node: from, ..service.clone() });
+                    return (!remembers).then(|| SimHaService { maintenance_node: from, ..service.clone() });
                 };
                 Some(leave(target, from))
             }
-            // Asked into maintenance and not there yet: the next round moves it, and remembers where it came from.
+            // Maintenance is requested but not yet in effect. A later pass moves the guest and records where it came
+            // from.
             HaNodeState::Online if self.ha.nodes.get(&service.node).is_some_and(|m| m.requested) => None,
-            HaNodeState::Online => self.crm_back_or_away(guest, service, leave),
+            HaNodeState::Online => self.fail_back_or_rebalance(guest, service, leave),
             _ => None,
         }
     }
 
-    /// Home from maintenance, or off a node that rules do not prefer. Without failback it stays, and what HA remembers stays too.
-    fn crm_back_or_away(
+    /// Moves a guest back after maintenance, or off a node that the rules do not prefer. Without failback the guest
+    /// stays and keeps its `maintenance_node`.
+    fn fail_back_or_rebalance(
         &mut self,
         guest: GuestId,
-        service: &Service,
-        leave: impl Fn(NodeName, Option<NodeName>) -> Service,
-    ) -> Option<Service> {
+        service: &SimHaService,
+        leave: impl Fn(NodeName, Option<NodeName>) -> SimHaService,
+    ) -> Option<SimHaService> {
         if service.maintenance_node.as_ref() == Some(&service.node) {
-            // Home again, and the memory of it lingers for a round or two.
-            let keep = self.chance.percent(50);
+            // The guest is back on its node. Its `maintenance_node` stays set for another pass or two.
+            let keep = self.rng.roll_percent(50);
             let maintenance_node = service.maintenance_node.clone().filter(|_| keep);
-            return Some(Service { maintenance_node, ..service.clone() });
+            return Some(SimHaService { maintenance_node, ..service.clone() });
         }
         let failback = self.ha.resources.get(&guest).is_some_and(|r| r.failback);
         if !failback && self.ha.may_stay(guest, &service.node) {
             return None;
         }
-        let candidates = self.ha.candidates(guest);
+        let candidates = self.ha.candidate_nodes(guest);
         if let Some(back) = service.maintenance_node.as_ref().filter(|back| candidates.contains(*back)) {
             return Some(leave(back.clone(), None));
         }
         if candidates.contains(&service.node) {
             return None;
         }
-        self.ha_chooses(guest).map(|target| leave(target, None))
+        self.choose_ha_target(guest).map(|target| leave(target, None))
     }
 
-    /// The worker is done: the guest is there, or it is `started` where it was, to be tried again a round later.
-    fn settle(&self, guest: GuestId, service: &Service) -> Option<Service> {
+    /// Returns the service's state once its migration task has ended: `started` on the target, or on the source, to be
+    /// retried in the next pass.
+    fn next_after_migration(&self, guest: GuestId, service: &SimHaService) -> Option<SimHaService> {
         let worker = service.worker.as_ref()?;
         let good = match &self.tasks.iter().find(|t| &t.upid == worker).map(|t| &t.state) {
-            Some(TaskState::Running) => return None,
-            Some(TaskState::Ended { status, .. }) => status == "OK",
+            Some(SimTaskState::Running) => return None,
+            Some(SimTaskState::Ended { status, .. }) => status == "OK",
             None => false,
         };
-        // What failed at its very end may be on either side; the configuration knows.
+        // After a late failure the guest may be on either node, so go by where its configuration is.
         let found = self.guests.get(&guest).map_or(&service.node, |g| &g.node);
         let node = if good { service.target.as_ref().unwrap_or(found) } else { found };
-        Some(Service {
-            state: ServiceState::Started,
+        Some(SimHaService {
+            state: SimHaServiceState::Started,
             node: node.clone(),
             target: None,
             worker: None,
@@ -282,15 +289,16 @@ impl World {
         })
     }
 
-    /// The guest starts elsewhere, whatever lock it had. HA does not look where its disks are.
-    fn recover(&mut self, guest: GuestId, service: &Service) -> Option<Service> {
-        let target = self.ha_chooses(guest)?;
-        let replicated = self.jobs_of(guest).iter().any(|job| job.target.as_ref() == Some(&target));
+    /// Recovers a fenced guest on another node and clears its lock. HA does not check whether its disks are available
+    /// there.
+    fn recover_service(&mut self, guest: GuestId, service: &SimHaService) -> Option<SimHaService> {
+        let target = self.choose_ha_target(guest)?;
+        let replicated = self.replication_jobs(guest).iter().any(|job| job.target.as_ref() == Some(&target));
         let has_disks = replicated || self.guests.get(&guest)?.local_disks.is_empty();
-        self.place(guest, &target);
+        self.move_guest_config(guest, &target);
         self.set_lock(guest, None);
-        Some(Service {
-            state: if has_disks { ServiceState::Started } else { ServiceState::Error },
+        Some(SimHaService {
+            state: if has_disks { SimHaServiceState::Started } else { SimHaServiceState::Error },
             node: target,
             target: None,
             command: None,

@@ -6,27 +6,27 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::{GuestId, NodeName};
 use serde::{Deserialize, Serialize};
 
-use super::super::{Actor, World};
-use super::{Service, ServiceState};
+use super::super::{SimActor, SimCluster};
+use super::{SimHaService, SimHaServiceState};
 
 const TRIES_PER_NODE: u32 = 2;
 const RELOCATIONS_MAX: usize = 1;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct FailedStarts {
-    /// On the node where the guest is.
+    /// The failed starts on the guest's current node.
     tries: u32,
-    /// Nodes that HA has given up.
+    /// The nodes on which HA has given up starting the guest.
     nodes: Vec<NodeName>,
 }
 
-impl World {
-    /// The local manager's part.
+impl SimCluster {
+    /// Tries to start the guest as the LRM does, and counts a failure.
     pub(super) fn start_by_ha(&mut self, guest: GuestId) {
         if self.has_used_up_tries(guest) {
             return;
         }
-        if self.try_start(Actor::Ha, guest) {
+        if self.try_start_guest(SimActor::Ha, guest) {
             self.ha.failed_starts.remove(&guest);
         } else {
             self.ha.failed_starts.entry(guest).or_default().tries += 1;
@@ -37,19 +37,19 @@ impl World {
         self.ha.failed_starts.get(&guest).is_some_and(|failed| failed.tries >= TRIES_PER_NODE)
     }
 
-    /// The master's part, once the local manager has used up its tries.
-    pub(super) fn relocate_or_give_up(&mut self, guest: GuestId, service: Service) -> Service {
+    /// Decides, as the master does, what happens to a guest after the LRM has used up its tries.
+    pub(super) fn relocate_or_give_up(&mut self, guest: GuestId, service: SimHaService) -> SimHaService {
         let mut nodes = self.ha.failed_starts.remove(&guest).unwrap_or_default().nodes;
         nodes.push(service.node.clone());
         if nodes.len() > RELOCATIONS_MAX {
-            return Service { state: ServiceState::Error, ..service };
+            return SimHaService { state: SimHaServiceState::Error, ..service };
         }
-        let mut untried: BTreeSet<NodeName> = self.ha.candidates(guest);
+        let mut untried: BTreeSet<NodeName> = self.ha.candidate_nodes(guest);
         untried.retain(|node| !nodes.contains(node));
         self.ha.failed_starts.insert(guest, FailedStarts { tries: 0, nodes });
-        match self.least_loaded(guest, untried) {
-            Some(target) => Service { state: ServiceState::Relocate, target: Some(target), ..service },
-            // No other node: it tries again where the guest is.
+        match self.least_loaded_node(guest, untried) {
+            Some(target) => SimHaService { state: SimHaServiceState::Relocate, target: Some(target), ..service },
+            // There is no other node, so HA tries again on the current one.
             None => service,
         }
     }

@@ -1,81 +1,83 @@
-//! Each node's own worker, every 5 s: takes up its mode, runs migrations, starts and stops guests.
+//! The loop of each node's local HA manager (LRM), which runs every 5 s: it updates its mode, runs migrations, and
+//! starts and stops guests.
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, LrmMode};
-use pitlane_model::time::age;
+use pitlane_model::time::age_at;
 
-use super::super::migrate::MigrateCall;
-use super::super::{Actor, Run, World};
-use super::ServiceState;
+use super::super::migrate::SimMigrateCall;
+use super::super::{SimActor, SimCluster, SimRunState};
+use super::SimHaServiceState;
 
-/// A node with HA guests and without quorum is reset by its watchdog.
+/// A node that has HA guests is reset by its watchdog after this long without quorum.
 const WATCHDOG_SECS: u64 = 60;
 
-impl World {
-    pub(super) fn lrm_round(&mut self) {
+impl SimCluster {
+    pub(super) fn run_lrm_pass(&mut self) {
         let names: Vec<NodeName> = self.nodes.keys().cloned().collect();
         for name in names {
             let Some(node) = self.nodes.get(&name) else { continue };
-            if !node.powered() {
+            if !node.is_powered() {
                 continue;
             }
-            if !self.quorate(&name) {
-                self.watchdog(&name);
+            if !self.has_quorum(&name) {
+                self.reset_if_watchdog_expired(&name);
                 continue;
             }
-            if !node.runs("pve-ha-lrm") {
+            if !node.is_service_running("pve-ha-lrm") {
                 continue;
             }
-            let (now, carries) = (self.now, self.carries_ha_guests(&name));
+            let (now, carries) = (self.now, self.has_running_ha_guests(&name));
             if let Some(member) = self.ha.nodes.get_mut(&name) {
                 member.lrm_at = now;
                 member.watchdog = carries && !member.requested;
                 let mode = if member.requested { LrmMode::Maintenance } else { LrmMode::Active };
                 if member.mode != mode {
                     member.mode = mode;
-                    self.stir();
+                    self.mark_changed();
                 }
             }
             if self.ha.armed {
-                self.lrm_services(&name);
+                self.run_lrm_services(&name);
             }
         }
     }
 
-    fn watchdog(&mut self, name: &NodeName) {
+    fn reset_if_watchdog_expired(&mut self, name: &NodeName) {
         let Some(node) = self.nodes.get(name) else { return };
-        let alone = node.cut.is_some() && age(self.now, node.cut_since).as_secs() >= WATCHDOG_SECS;
-        if alone && self.carries_ha_guests(name) {
-            self.power_cut(name, false);
+        let alone = node.cut.is_some() && age_at(self.now, node.cut_since).as_secs() >= WATCHDOG_SECS;
+        if alone && self.has_running_ha_guests(name) {
+            self.power_off_node(name, false);
             self.node_boots(name);
         }
     }
 
-    fn carries_ha_guests(&self, name: &NodeName) -> bool {
-        self.ha.services.iter().any(|(id, s)| {
-            &s.node == name && self.guests.get(id).is_some_and(|g| &g.node == name && g.aboard())
-        })
+    fn has_running_ha_guests(&self, name: &NodeName) -> bool {
+        self.ha
+            .services
+            .iter()
+            .any(|(id, s)| &s.node == name && self.guests.get(id).is_some_and(|g| &g.node == name && g.is_active()))
     }
 
-    fn lrm_services(&mut self, name: &NodeName) {
+    fn run_lrm_services(&mut self, name: &NodeName) {
         let mine: Vec<GuestId> = self
             .ha
             .services
             .iter()
-            .filter(|(id, s)| &s.node == name && self.ha.manages(**id))
+            .filter(|(id, s)| &s.node == name && self.ha.is_managed(**id))
             .map(|(id, _)| *id)
             .collect();
         for guest in mine {
             let Some(service) = self.ha.services.get(&guest) else { continue };
             match service.state {
-                ServiceState::Migrate | ServiceState::Relocate if service.worker.is_none() => {
-                    self.send(name, guest);
+                SimHaServiceState::Migrate | SimHaServiceState::Relocate if service.worker.is_none() => {
+                    self.start_ha_migration(name, guest);
                 }
-                ServiceState::Started => self.keep_running(guest, name),
-                ServiceState::RequestStop => {
-                    self.set_run(guest, Run::Stopped);
+                SimHaServiceState::Started => self.keep_running(guest, name),
+                SimHaServiceState::RequestStop => {
+                    self.set_run_state(guest, SimRunState::Stopped);
                     if let Some(service) = self.ha.services.get_mut(&guest) {
-                        service.state = ServiceState::Stopped;
+                        service.state = SimHaServiceState::Stopped;
                     }
                 }
                 _ => {}
@@ -83,16 +85,16 @@ impl World {
         }
     }
 
-    fn send(&mut self, from: &NodeName, guest: GuestId) {
+    fn start_ha_migration(&mut self, from: &NodeName, guest: GuestId) {
         let busy = self
             .tasks
             .iter()
-            .filter(|t| t.runs() && t.by == Actor::Ha && &t.node == from && t.guest.is_some())
+            .filter(|t| t.is_running() && t.by == SimActor::Ha && &t.node == from && t.guest.is_some())
             .count();
         let Some(g) = self.guests.get(&guest) else { return };
         let target = self.ha.services.get(&guest).and_then(|s| s.target.clone());
         let (Some(target), true) = (target, busy < self.ha.workers_max) else { return };
-        let call = MigrateCall {
+        let call = SimMigrateCall {
             guest,
             kind: g.kind,
             node: from.clone(),
@@ -102,7 +104,7 @@ impl World {
             restart: true,
         };
         let kind = if g.kind == GuestKind::Qemu { "qmigrate" } else { "vzmigrate" };
-        let upid = self.fork_move(Actor::Ha, kind, &call);
+        let upid = self.start_migration_task(SimActor::Ha, kind, &call);
         if let Some(service) = self.ha.services.get_mut(&guest) {
             service.worker = Some(upid);
         }
@@ -113,11 +115,11 @@ impl World {
         let wanted = self.ha.resources.get(&guest).is_some_and(|r| r.requested == "started");
         let at = g.node.clone();
         if &at != on {
-            // A person moved it by hand: HA takes note.
+            // A person moved the guest manually, so HA updates the service's node.
             if let Some(service) = self.ha.services.get_mut(&guest) {
                 service.node = at;
             }
-        } else if wanted && g.run == Run::Stopped && g.lock.is_none() {
+        } else if wanted && g.run == SimRunState::Stopped && g.lock.is_none() {
             self.start_by_ha(guest);
         }
     }

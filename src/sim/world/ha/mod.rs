@@ -1,7 +1,8 @@
-//! Proxmox's HA manager: a master that decides every 10 s, and a worker on each node that acts every 5 s.
+//! Proxmox's HA manager: a master (CRM) that decides every 10 s, and a local manager (LRM) on each node that acts every
+//! 5 s.
 //!
-//! Its silences are its traps: a guest without a candidate just stays, a refused command is a log line, and an
-//! `hamigrate` task that ends "OK" has moved nothing.
+//! It often fails silently: a guest without a candidate node stays where it is, a refused command is only logged, and
+//! an `hamigrate` task that ends "OK" has not moved anything yet.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,35 +15,35 @@ use std::collections::{BTreeMap, VecDeque};
 
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
-use pitlane_model::observed::{Affinity, GuestKind, HaNodeState, LrmMode, NodeAffinity, ResourceAffinity};
-use pitlane_model::step::Switch;
+use pitlane_model::observed::{AffinityKind, GuestKind, HaNodeState, LrmMode, NodeAffinity, ResourceAffinity};
+use pitlane_model::step::OnOff;
 use pitlane_model::time::Time;
 
-use super::migrate::MigrateCall;
-use super::task::{Errand, Then};
-use super::{Actor, Refusal, World};
+use super::migrate::SimMigrateCall;
+use super::task::{TaskEndAction, TimedTask};
+use super::{SimActor, SimCluster, SimRefusal};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Ha {
-    pub resources: BTreeMap<GuestId, Resource>,
+pub struct SimHaManager {
+    pub resources: BTreeMap<GuestId, SimHaResource>,
     pub node_rules: Vec<NodeAffinity>,
     pub guest_rules: Vec<ResourceAffinity>,
-    /// Rules with errors, and the errors' words: none of them is applied.
+    /// The error message of each broken rule. HA does not apply these rules.
     pub broken: BTreeMap<String, String>,
     pub auto_rebalance: bool,
-    pub services: BTreeMap<GuestId, Service>,
-    pub nodes: BTreeMap<NodeName, Member>,
+    pub services: BTreeMap<GuestId, SimHaService>,
+    pub nodes: BTreeMap<NodeName, SimHaNode>,
     pub armed: bool,
     pub master: Option<NodeName>,
     /// When the master last wrote its status.
     pub crm_at: Time,
-    /// Migrations at once from one node.
+    /// The most migrations that HA runs at once from one node.
     pub workers_max: usize,
-    /// The master's own log: what callers never get to see.
+    /// The master's log, which API callers never see.
     pub log: Vec<String>,
-    /// Who requested maintenance first. The cluster does not know this.
-    pub maintenance_by: BTreeMap<NodeName, (Actor, Time)>,
-    pub(crate) commands: VecDeque<Command>,
+    /// Who first requested maintenance for each node, and when. A real cluster does not record this.
+    pub maintenance_by: BTreeMap<NodeName, (SimActor, Time)>,
+    pub(crate) commands: VecDeque<CrmCommand>,
     pub(crate) next_crm: Time,
     pub(crate) next_lrm: Time,
     pub(crate) master_lost: Option<Time>,
@@ -51,27 +52,28 @@ pub struct Ha {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Resource {
-    /// `started`, `stopped`, `disabled`, `ignored`.
+pub struct SimHaResource {
+    /// The requested state: `started`, `stopped`, `disabled` or `ignored`.
     pub requested: String,
     pub failback: bool,
-    /// Asked through the guest's own start or stop: takes effect some seconds later.
-    pub(crate) asked: Option<(String, Time)>,
+    /// A state requested through the guest's own start or stop call, and when it takes effect.
+    #[serde(rename = "asked")]
+    pub(crate) pending_state: Option<(String, Time)>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Service {
-    pub state: ServiceState,
+pub struct SimHaService {
+    pub state: SimHaServiceState,
     pub node: NodeName,
     pub target: Option<NodeName>,
-    /// A queued migrate command's target.
+    /// The target of a queued migrate command.
     pub command: Option<NodeName>,
     pub maintenance_node: Option<NodeName>,
     pub(crate) worker: Option<Upid>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ServiceState {
+pub enum SimHaServiceState {
     Started,
     Stopped,
     RequestStop,
@@ -82,9 +84,9 @@ pub enum ServiceState {
     Error,
 }
 
-impl ServiceState {
-    /// The CRM's own word.
-    pub fn word(self) -> &'static str {
+impl SimHaServiceState {
+    /// Returns the CRM's name for this state.
+    pub fn crm_name(self) -> &'static str {
         match self {
             Self::Started => "started",
             Self::Stopped => "stopped",
@@ -98,47 +100,47 @@ impl ServiceState {
     }
 }
 
-/// A node, as HA knows it.
+/// A node's state in the HA manager.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Member {
+pub struct SimHaNode {
     pub state: HaNodeState,
-    /// `node_request`: survives reboots.
+    /// Maintenance is requested for the node (`node_request`). The request survives reboots.
     pub requested: bool,
     pub mode: LrmMode,
     pub lrm_at: Time,
-    /// Its local manager last called itself active: it had a running HA guest.
+    /// The node's LRM last reported itself as active, because it had a running HA guest.
     #[serde(default)]
     pub watchdog: bool,
-    /// Since when it is not seen.
+    /// Since when the master has not seen the node.
     pub(crate) lost: Option<Time>,
 }
 
-impl Member {
-    pub(super) fn online(now: Time) -> Self {
+impl SimHaNode {
+    pub(super) fn new_online(now: Time) -> Self {
         let (state, mode) = (HaNodeState::Online, LrmMode::Active);
         Self { state, requested: false, mode, lrm_at: now, watchdog: false, lost: None }
     }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Command {
-    Maintenance { node: NodeName, to: Switch },
+pub(crate) enum CrmCommand {
+    Maintenance { node: NodeName, to: OnOff },
     Move { guest: GuestId, target: NodeName },
 }
 
 pub(crate) const CRM_LOOP: SignedDuration = SignedDuration::from_secs(10);
 pub(crate) const LRM_LOOP: SignedDuration = SignedDuration::from_secs(5);
 
-impl Ha {
-    /// Does HA move and start it? `ignored` ones are like guests without HA.
-    pub fn manages(&self, guest: GuestId) -> bool {
+impl SimHaManager {
+    /// Returns whether HA moves and starts the guest. `ignored` resources behave like guests without HA.
+    pub fn is_managed(&self, guest: GuestId) -> bool {
         self.resources.get(&guest).is_some_and(|r| r.requested != "ignored")
     }
 
-    /// Maintenance is asked for: in effect, accepted, or still in the queue.
-    pub fn maintenance_asked(&self, node: &NodeName) -> bool {
+    /// Returns whether maintenance of the node is in effect, accepted, or still queued.
+    pub fn is_maintenance_requested(&self, node: &NodeName) -> bool {
         let queued = self.commands.iter().rev().find_map(|c| match c {
-            Command::Maintenance { node: n, to } if n == node => Some(*to == Switch::On),
+            CrmCommand::Maintenance { node: n, to } if n == node => Some(*to == OnOff::On),
             _ => None,
         });
         let seen = self
@@ -148,98 +150,98 @@ impl Ha {
         queued.unwrap_or(seen)
     }
 
-    /// A guest on `node` that this one must not meet.
-    pub fn enemy_on(&self, guest: GuestId, node: &NodeName) -> Option<GuestId> {
+    /// Returns a guest on `node` that a negative affinity rule keeps apart from `guest`.
+    pub fn conflicting_guest_on(&self, guest: GuestId, node: &NodeName) -> Option<GuestId> {
         self.guest_rules
             .iter()
             .filter(|r| {
-                r.kind == Affinity::Apart && r.guests.contains(&guest) && !self.broken.contains_key(&r.rule)
+                r.kind == AffinityKind::Apart && r.guests.contains(&guest) && !self.broken.contains_key(&r.rule)
             })
             .flat_map(|r| &r.guests)
             .copied()
             .find(|other| *other != guest && self.services.get(other).is_some_and(|s| &s.node == node))
     }
 
-    pub(super) fn ask_state(&mut self, guest: GuestId, state: &'static str, now: Time) {
+    pub(super) fn request_state(&mut self, guest: GuestId, state: &'static str, now: Time) {
         // The configured state changes about 7 s after the POST.
         if let Some(resource) = self.resources.get_mut(&guest) {
-            resource.asked = Some((state.to_owned(), now + SignedDuration::from_secs(7)));
+            resource.pending_state = Some((state.to_owned(), now + SignedDuration::from_secs(7)));
         }
     }
 }
 
-impl World {
-    /// `ha-manager crm-command node-maintenance enable|disable NODE`, as root on member `via`.
+impl SimCluster {
+    /// Simulates `ha-manager crm-command node-maintenance enable|disable NODE`, run as root on `via`.
     ///
     /// # Errors
-    /// The member is not there, or has no quorum. Anything else that is wrong is a line in the master's log.
+    /// The member is down or has no quorum. Any other problem only appears in the master's log.
     pub fn set_maintenance(
         &mut self,
-        by: Actor,
+        by: SimActor,
         via: &NodeName,
         node: &NodeName,
-        to: Switch,
-    ) -> Result<(), Refusal> {
-        if !self.nodes.get(via).is_some_and(|n| n.powered()) {
-            return Err(Refusal::no_route());
+        to: OnOff,
+    ) -> Result<(), SimRefusal> {
+        if !self.nodes.get(via).is_some_and(|n| n.is_powered()) {
+            return Err(SimRefusal::no_route());
         }
-        if !self.quorate(via) {
-            return Err(Refusal::no_quorum());
+        if !self.has_quorum(via) {
+            return Err(SimRefusal::no_quorum());
         }
-        self.forbid_maintenance(by, node, to);
+        self.check_maintenance_safety(by, node, to);
         match to {
-            Switch::On => {
+            OnOff::On => {
                 let now = self.now;
                 self.ha.maintenance_by.entry(node.clone()).or_insert((by, now));
-                self.note_effect(by, "maintenance_on", node);
+                self.record_effect(by, "maintenance_on", node);
             }
-            Switch::Off => {
+            OnOff::Off => {
                 self.ha.maintenance_by.remove(node);
-                self.note_effect(by, "maintenance_off", node);
+                self.record_effect(by, "maintenance_off", node);
             }
         }
-        self.ha.commands.push_back(Command::Maintenance { node: node.clone(), to });
+        self.ha.commands.push_back(CrmCommand::Maintenance { node: node.clone(), to });
         Ok(())
     }
 
     /// An operator sets or clears maintenance on a shell.
-    pub fn human_maintenance(&mut self, node: &NodeName, to: Switch) {
-        if let Some(via) = self.quorate_member() {
-            // The shell is on a member with quorum, so that nothing is left to fail.
-            let _ = self.set_maintenance(Actor::Human, &via, node, to);
+    pub fn human_sets_maintenance(&mut self, node: &NodeName, to: OnOff) {
+        if let Some(via) = self.find_quorate_member() {
+            // This cannot fail, because the command runs on a member with quorum.
+            let _ = self.set_maintenance(SimActor::Human, &via, node, to);
         }
     }
 
-    /// `disarm-ha` and `arm-ha`.
-    pub fn human_arms_ha(&mut self, to: Switch) {
-        self.ha.armed = to == Switch::On;
-        self.stir();
+    /// An operator runs `arm-ha` or `disarm-ha`.
+    pub fn human_arms_ha(&mut self, to: OnOff) {
+        self.ha.armed = to == OnOff::On;
+        self.mark_changed();
     }
 
-    pub(super) fn quorate_member(&self) -> Option<NodeName> {
-        self.nodes.iter().find(|(name, n)| n.joined() && self.quorate(name)).map(|(name, _)| name.clone())
+    pub(super) fn find_quorate_member(&self) -> Option<NodeName> {
+        self.nodes.iter().find(|(name, n)| n.is_joined() && self.has_quorum(name)).map(|(name, _)| name.clone())
     }
 
-    /// A task that ends "OK" within seconds and only queues a command.
-    pub(super) fn ha_migrate(&mut self, by: Actor, call: &MigrateCall) -> Upid {
+    /// Starts an `hamigrate` task, which only queues a command and ends "OK" within seconds.
+    pub(super) fn queue_ha_migration(&mut self, by: SimActor, call: &SimMigrateCall) -> Upid {
         let id = call.guest;
-        if let Some(enemy) = self.ha.enemy_on(id, &call.target) {
+        if let Some(conflicting) = self.ha.conflicting_guest_on(id, &call.target) {
             let text = format!(
                 "cannot migrate resource '{}' to node '{}': resource '{}' is on target in negative affinity",
-                self.sid(id),
+                self.service_id(id),
                 call.target,
-                self.sid(enemy)
+                self.service_id(conflicting)
             );
-            let errand = Errand { kind: "hamigrate", secs: 1, status: &text, then: Then::Nothing };
-            return self.run(by, &call.node, Some(id), errand);
+            let short_task = TimedTask { kind: "hamigrate", secs: 1, status: &text, then: TaskEndAction::Nothing };
+            return self.start_timed_task(by, &call.node, Some(id), short_task);
         }
-        self.ha.commands.push_back(Command::Move { guest: id, target: call.target.clone() });
-        let errand = Errand { kind: "hamigrate", secs: 2, status: "OK", then: Then::Nothing };
-        self.run(by, &call.node, Some(id), errand)
+        self.ha.commands.push_back(CrmCommand::Move { guest: id, target: call.target.clone() });
+        let short_task = TimedTask { kind: "hamigrate", secs: 2, status: "OK", then: TaskEndAction::Nothing };
+        self.start_timed_task(by, &call.node, Some(id), short_task)
     }
 
-    /// `vm:101`, `ct:200`.
-    pub fn sid(&self, guest: GuestId) -> String {
+    /// Returns the guest's HA service id, such as `vm:101` or `ct:200`.
+    pub fn service_id(&self, guest: GuestId) -> String {
         match self.guests.get(&guest).map(|g| g.kind) {
             Some(GuestKind::Lxc) => format!("ct:{guest}"),
             _ => format!("vm:{guest}"),
@@ -249,11 +251,11 @@ impl World {
     pub(super) fn tick_ha(&mut self) {
         if self.ha.next_lrm <= self.now {
             self.ha.next_lrm = (self.ha.next_lrm + LRM_LOOP).max(self.now + SignedDuration::from_secs(1));
-            self.lrm_round();
+            self.run_lrm_pass();
         }
         if self.ha.next_crm <= self.now {
             self.ha.next_crm = (self.ha.next_crm + CRM_LOOP).max(self.now + SignedDuration::from_secs(1));
-            self.crm_round();
+            self.run_crm_pass();
         }
     }
 }

@@ -1,30 +1,30 @@
-//! The world against the facts: each test is one thing that was measured on a real cluster.
+//! Checks the simulation against real behaviour. Each test covers one thing that was measured on a real cluster.
 
 mod ceph;
 mod ha;
-mod leaps;
 mod migrating;
 mod nodes;
-mod unsafe_acts;
+mod safety_violations;
+mod time_skipping;
 
 use pitlane_model::ids::HostName;
 use pitlane_model::observed::GuestKind;
-use pitlane_model::step::Switch;
+use pitlane_model::step::OnOff;
 
 use super::*;
 
-fn node(name: &str) -> NodeName {
+fn node_name(name: &str) -> NodeName {
     name.into()
 }
 
-fn host(name: &str) -> HostName {
+fn host_name(name: &str) -> HostName {
     name.into()
 }
 
-/// A call to move a guest as pitlane would ask for it: live, or with a restart.
-fn call(world: &World, id: u32, to: &str) -> MigrateCall {
+/// Returns the migration request that pitlane would make: live for a VM, and with a restart for a container.
+fn migrate_call(world: &SimCluster, id: u32, to: &str) -> SimMigrateCall {
     let guest = &world.guests[&GuestId(id)];
-    MigrateCall {
+    SimMigrateCall {
         guest: GuestId(id),
         kind: guest.kind,
         node: guest.node.clone(),
@@ -35,25 +35,25 @@ fn call(world: &World, id: u32, to: &str) -> MigrateCall {
     }
 }
 
-/// As pitlane, through pve3.
-fn migrate(world: &mut World, id: u32, to: &str) -> Result<pitlane_model::ids::Upid, Refusal> {
-    let call = call(world, id, to);
-    world.migrate(Actor::Pitlane, &node("pve3"), &call)
+/// Requests a migration as pitlane, through pve3.
+fn migrate_as_pitlane(world: &mut SimCluster, id: u32, to: &str) -> Result<pitlane_model::ids::Upid, SimRefusal> {
+    let call = migrate_call(world, id, to);
+    world.request_migration(SimActor::Pitlane, &node_name("pve3"), &call)
 }
 
-fn at(world: &World, id: u32) -> &str {
+fn node_of_guest(world: &SimCluster, id: u32) -> &str {
     world.guests[&GuestId(id)].node.as_str()
 }
 
-fn status(world: &World, upid: &pitlane_model::ids::Upid) -> String {
+fn task_status(world: &SimCluster, upid: &pitlane_model::ids::Upid) -> String {
     match &world.tasks.iter().find(|t| &t.upid == upid).expect("a task").state {
-        TaskState::Running => "running".into(),
-        TaskState::Ended { status, .. } => status.clone(),
+        SimTaskState::Running => "running".into(),
+        SimTaskState::Ended { status, .. } => status.clone(),
     }
 }
 
-/// Seconds until `holds`, at most `limit`.
-fn wait(world: &mut World, limit: u64, holds: impl Fn(&World) -> bool) -> u64 {
+/// Advances time until `holds` is true and returns the seconds that took. Panics after `limit` seconds.
+fn wait_until(world: &mut SimCluster, limit: u64, holds: impl Fn(&SimCluster) -> bool) -> u64 {
     for second in 0..=limit {
         if holds(world) {
             return second;

@@ -1,18 +1,18 @@
 //! The Atom feed, the calendar and the badge.
 
 use maud::{Markup, html};
-use pitlane_model::icalendar::{self, Event};
-use pitlane_model::maintenance::{Maintenance, Stage};
-use pitlane_model::news::Level;
-use pitlane_model::plain::deceives;
-use pitlane_model::time::{Time, to_the_second};
+use pitlane_model::icalendar::{self, CalendarEvent};
+use pitlane_model::maintenance::{MaintenanceStage, PublicMaintenance};
+use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::status_page::Level;
+use pitlane_model::time::{Time, format_timestamp};
 
-use super::{View, incident_path, statuspage, work_path};
+use super::{SiteRenderer, incident_path, maintenance_path, statuspage};
 
 const ENTRIES_MAX: usize = 100;
 
-/// Each update is an entry of its own, so that readers show it as new.
-struct Entry {
+/// One update. Each has its own entry, so that feed readers show it as new.
+struct FeedEntry {
     id: String,
     at: Time,
     title: String,
@@ -21,56 +21,55 @@ struct Entry {
     text: String,
 }
 
-pub fn atom(view: &View) -> String {
+pub fn render_atom_feed(view: &SiteRenderer) -> String {
     let provider = &view.site.settings.provider;
-    // A tag has only the host before its date; port and path go behind it.
+    // A `tag:` URI allows only the host before its date, so port and path go after the date.
     let (host, rest) =
-        provider.site().split_at(provider.site().find([':', '/']).unwrap_or(provider.site().len()));
-    let id =
-        |name: &str| format!("tag:{host},2026:{}", format!("{rest}/{name}").trim_start_matches([':', '/']));
-    let entries = entries(view);
-    xml(html! { feed xmlns="http://www.w3.org/2005/Atom" "xml:lang"=(view.words.language.code) {
+        provider.site_id().split_at(provider.site_id().find([':', '/']).unwrap_or(provider.site_id().len()));
+    let id = |name: &str| format!("tag:{host},2026:{}", format!("{rest}/{name}").trim_start_matches([':', '/']));
+    let entries = collect_feed_entries(view);
+    to_xml_document(html! { feed xmlns="http://www.w3.org/2005/Atom" "xml:lang"=(view.words.language.code) {
         id { (id(&format!("feed/{}", view.words.language.code))) }
-        title { (provider.name) " · " (view.text("status.status")) }
-        updated { (to_the_second(entries.first().map_or(view.now, |entry| entry.at))) }
+        title { (provider.name) " · " (view.translate_key("status.status")) }
+        updated { (format_timestamp(entries.first().map_or(view.now, |entry| entry.at))) }
         author { name { (provider.name) } }
-        link rel="self" href=(view.link("feed.atom")) {}
-        link href=(view.link("index.html")) {}
+        link rel="self" href=(view.absolute_url("feed.atom")) {}
+        link href=(view.absolute_url("index.html")) {}
         @for one in entries.iter().take(ENTRIES_MAX) { entry {
             id { (id(&one.id)) }
             title { (one.title) }
-            updated { (to_the_second(one.at)) }
+            updated { (format_timestamp(one.at)) }
             category term=(one.category) {}
-            link href=(view.link(&one.path)) {}
+            link href=(view.absolute_url(&one.path)) {}
             content type="text" { (one.text) }
         } }
     } })
 }
 
-/// Newest first.
-fn entries(view: &View) -> Vec<Entry> {
+/// Returns the entries newest first.
+fn collect_feed_entries(view: &SiteRenderer) -> Vec<FeedEntry> {
     let (words, mut all) = (view.words, Vec::new());
     for work in &view.site.maintenances {
-        all.extend(work.updates().enumerate().map(|(n, update)| Entry {
+        all.extend(work.updates().enumerate().map(|(n, update)| FeedEntry {
             id: format!("maintenance/{}/{n}", work.case),
             at: update.at,
-            title: format!("{} · {}", words.work_title(work), words.change(update)),
+            title: format!("{} · {}", words.maintenance_title(work), words.describe_change(update)),
             category: match update.stage {
-                Stage::Cancelled => "cancelled".to_owned(),
-                stage => statuspage::status(stage).replace('_', "-"),
+                MaintenanceStage::Cancelled => "cancelled".to_owned(),
+                stage => statuspage::maintenance_status(stage).replace('_', "-"),
             },
-            path: work_path(work),
-            text: words.whole_update(update),
+            path: maintenance_path(work),
+            text: words.full_update_text(update),
         }));
     }
     for incident in view.incidents {
-        all.extend(incident.posts.iter().map(|post| Entry {
+        all.extend(incident.posts.iter().map(|post| FeedEntry {
             id: format!("incident/{}/{}", post.incident, post.id),
             at: post.order,
-            title: format!("{} · {}", words.title(post), words.progress(post.progress)),
+            title: format!("{} · {}", words.post_title(post), words.progress_label(post.progress)),
             category: post.progress.name().to_owned(),
             path: incident_path(incident),
-            text: words.whole_post(post),
+            text: words.full_post_text(post),
         }));
     }
     all.sort_by_key(|entry| entry.at);
@@ -78,23 +77,23 @@ fn entries(view: &View) -> Vec<Entry> {
     all
 }
 
-pub fn calendar(view: &View, works: &[Maintenance]) -> String {
+pub fn render_maintenance_calendar(view: &SiteRenderer, works: &[PublicMaintenance]) -> String {
     let settings = &view.site.settings;
-    let event = |work: &Maintenance| Event {
+    let event = |work: &PublicMaintenance| CalendarEvent {
         case: work.case,
         sequence: work.earlier.len(),
         update: work.latest,
         account: "public".to_owned(),
         objects: settings.services.iter().take(1).cloned().collect(),
-        summary: format!("{} · {}", settings.provider.name, view.words.work_title(work)),
-        description: view.words.whole_update(&work.latest),
-        link: view.link(&work_path(work)),
+        summary: format!("{} · {}", settings.provider.name, view.words.maintenance_title(work)),
+        description: view.words.full_update_text(&work.latest),
+        link: view.absolute_url(&maintenance_path(work)),
     };
-    icalendar::calendar(&settings.provider, &works.iter().map(event).collect::<Vec<_>>())
+    icalendar::render_icalendar(&settings.provider, &works.iter().map(event).collect::<Vec<_>>())
 }
 
-pub fn badge(view: &View) -> String {
-    let level = view.site.level(None);
+pub fn render_status_badge(view: &SiteRenderer) -> String {
+    let level = view.site.service_level(None);
     let colour = match level {
         Level::Works => "#0d6b45",
         Level::Watching | Level::Maintenance => "#1f55c0",
@@ -103,7 +102,7 @@ pub fn badge(view: &View) -> String {
     };
     let words = view.words.headline(level);
     let width = 7 * words.chars().count() + 16;
-    xml(
+    to_xml_document(
         html! { svg xmlns="http://www.w3.org/2000/svg" width=(width) height="20" role="img" aria-label=(words) {
             rect width="100%" height="20" rx="4" fill=(colour) {}
             text x="50%" y="14" text-anchor="middle" fill="#fff" font-family="Verdana,sans-serif" font-size="11" { (words) }
@@ -111,8 +110,8 @@ pub fn badge(view: &View) -> String {
     )
 }
 
-/// Without the characters that XML forbids: one of them makes readers refuse the whole feed.
-fn xml(root: Markup) -> String {
-    let forbidden = |c| c != '\n' && deceives(c) || matches!(c, '\u{fffe}' | '\u{ffff}');
+/// Serializes a document, replacing the characters that XML forbids: a single one makes readers reject the whole feed.
+fn to_xml_document(root: Markup) -> String {
+    let forbidden = |c| c != '\n' && is_deceptive_char(c) || matches!(c, '\u{fffe}' | '\u{ffff}');
     format!("<?xml version=\"1.0\" encoding=\"utf-8\"?>\n{}\n", root.into_string().replace(forbidden, " "))
 }

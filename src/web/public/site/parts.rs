@@ -1,102 +1,108 @@
-//! Parts that several public pages have.
+//! Components shared by several public pages.
 
 use maud::{Markup, html};
-use pitlane_model::maintenance::{Eta, Maintenance, Stage};
-use pitlane_model::news::{Incident, Level, Post, Promise};
+use pitlane_model::maintenance::{EtaStatus, MaintenanceStage, PublicMaintenance};
+use pitlane_model::status_page::{Level, PromisedUpdate, StatusIncident, StatusPost};
 use pitlane_model::time::Time;
 
-use super::View;
-use crate::console::Mark;
+use super::SiteRenderer;
+use crate::console::StatusMark;
 
-const STEPS: [Stage; 5] = [Stage::Announced, Stage::Moving, Stage::Working, Stage::Checking, Stage::Done];
+const STEPS: [MaintenanceStage; 5] = [
+    MaintenanceStage::Announced,
+    MaintenanceStage::Moving,
+    MaintenanceStage::Working,
+    MaintenanceStage::Checking,
+    MaintenanceStage::Done,
+];
 
-pub fn mark(level: Level) -> Mark {
+pub fn level_mark(level: Level) -> StatusMark {
     match level {
-        Level::Works => Mark::Good,
-        Level::Watching | Level::Maintenance => Mark::Work,
-        Level::Slow | Level::Partial => Mark::Know,
-        Level::Down => Mark::Stop,
+        Level::Works => StatusMark::Good,
+        Level::Watching | Level::Maintenance => StatusMark::Working,
+        Level::Slow | Level::Partial => StatusMark::Warning,
+        Level::Down => StatusMark::Stop,
     }
 }
 
-impl View<'_> {
-    /// When the page was made, and when the next one comes. With both, a reader can see that a copy is stale.
-    pub fn freshness(&self, promise: Option<Promise>) -> Markup {
+impl SiteRenderer<'_> {
+    /// Shows when the page was rendered and when the next update is due, so that a reader can recognize a stale copy.
+    pub fn render_freshness(&self, promise: Option<PromisedUpdate>) -> Markup {
         let language = self.words.language;
-        let updated =
-            language.say("status.updated", &[("time", &language.moment(self.now, self.words.zone()))]);
+        let updated = language
+            .render_text("status.updated", &[("time", &language.format_date_time(self.now, self.words.time_zone()))]);
         html! {
             @match promise {
-                Some(late) if late.late => { p { b { (self.words.promise(late, self.now)) } } p.dim { (updated) } }
-                Some(next) => { p { (self.words.promise(next, self.now)) } p.dim { (updated) } }
-                None => { p.dim { (updated) " " (self.text("status.hourly")) } }
+                Some(late) if late.late => { p { b { (self.words.describe_promise(late, self.now)) } } p.dim { (updated) } }
+                Some(next) => { p { (self.words.describe_promise(next, self.now)) } p.dim { (updated) } }
+                None => { p.dim { (updated) " " (self.translate_key("status.hourly")) } }
             }
         }
     }
 
-    /// A step that was skipped gets no tick: urgent work was never announced.
-    pub fn steps(&self, work: &Maintenance) -> Markup {
+    /// A skipped step gets no tick; urgent work, for example, is never announced.
+    pub fn render_progress_steps(&self, work: &PublicMaintenance) -> Markup {
         let stage = work.latest.stage;
         let reached = |step| work.updates().any(|update| update.stage == step);
         let here = STEPS.iter().position(|step| *step == stage);
         html! { @if let Some(here) = here { ol.five { @for (n, step) in STEPS.into_iter().enumerate() {
-            @if reached(step) && (n < here || stage == Stage::Done) { li.past { (self.words.step(step)) } }
-            @else if n == here { li.here aria-current="step" { (self.words.step(step)) } }
-            @else { li { (self.words.step(step)) } }
+            @if reached(step) && (n < here || stage == MaintenanceStage::Done) { li.past { (self.words.step_label(step)) } }
+            @else if n == here { li.here aria-current="step" { (self.words.step_label(step)) } }
+            @else { li { (self.words.step_label(step)) } }
         } } } }
     }
 
-    /// The expected end, unless it is unknown or has passed without news.
-    pub fn work_ends(&self, work: &Maintenance) -> Option<Time> {
-        let late = Promise::of(work, self.now).is_some_and(|promise| promise.late);
-        let unknown = work.latest.stage.under_way() && work.latest.eta == Eta::Unknown;
+    /// The expected end, unless it is unknown or the promised update is overdue.
+    pub fn expected_end(&self, work: &PublicMaintenance) -> Option<Time> {
+        let late = PromisedUpdate::for_maintenance(work, self.now).is_some_and(|promise| promise.late);
+        let unknown = work.latest.stage.is_under_way() && work.latest.eta == EtaStatus::Unknown;
         (!late && !unknown).then_some(work.latest.ends)
     }
 
-    pub fn work_tag(&self, work: &Maintenance) -> Markup {
+    pub fn render_maintenance_tag(&self, work: &PublicMaintenance) -> Markup {
         match work.latest.stage {
-            stage if stage.under_way() => {
-                self.eta(self.work_ends(work).map_or(Eta::Unknown, |_| work.latest.eta))
+            stage if stage.is_under_way() => {
+                self.render_eta_tag(self.expected_end(work).map_or(EtaStatus::Unknown, |_| work.latest.eta))
             }
-            Stage::Done => Mark::Good.tag(&self.words.step(Stage::Done)),
-            stage => Mark::Quiet.tag(&self.words.step(stage)),
+            MaintenanceStage::Done => StatusMark::Good.render_tag(&self.words.step_label(MaintenanceStage::Done)),
+            stage => StatusMark::Idle.render_tag(&self.words.step_label(stage)),
         }
     }
 
-    pub fn incident_tag(&self, incident: &Incident) -> Markup {
-        match incident.latest.level() {
+    pub fn render_incident_tag(&self, incident: &StatusIncident) -> Markup {
+        match incident.latest.service_level() {
             level @ (Level::Works | Level::Watching) => {
-                mark(level).tag(&self.words.progress(incident.latest.progress))
+                level_mark(level).render_tag(&self.words.progress_label(incident.latest.progress))
             }
-            _ => self.eta(incident.eta(self.now)),
+            _ => self.render_eta_tag(incident.eta_status(self.now)),
         }
     }
 
-    fn eta(&self, eta: Eta) -> Markup {
+    fn render_eta_tag(&self, eta: EtaStatus) -> Markup {
         match eta {
-            Eta::OnTime => Mark::Work.tag(self.text("status.eta.on_time")),
-            Eta::Late => Mark::Know.tag(self.text("status.eta.late")),
-            Eta::Unknown => Mark::Blind.tag(self.text("status.eta.unknown")),
+            EtaStatus::OnTime => StatusMark::Working.render_tag(self.translate_key("status.eta.on_time")),
+            EtaStatus::Late => StatusMark::Warning.render_tag(self.translate_key("status.eta.late")),
+            EtaStatus::Unknown => StatusMark::Unknown.render_tag(self.translate_key("status.eta.unknown")),
         }
     }
 
-    /// The end of an open incident, and who is in charge.
-    pub fn outlook(&self, incident: &Incident) -> Markup {
+    /// Shows the expected end of an open incident, and who leads the shift.
+    pub fn render_incident_outlook(&self, incident: &StatusIncident) -> Markup {
         html! { p.whole {
-            @if incident.latest.level() > Level::Watching { b { (self.words.ends(incident.ends(self.now), self.now)) } " " }
-            @if let Some(lead) = self.site.lead(self.now) { (self.words.lead(lead)) }
+            @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_end(incident.expected_end(self.now), self.now)) } " " }
+            @if let Some(lead) = self.site.shift_lead(self.now) { (self.words.describe_lead(lead)) }
         } }
     }
 
-    /// Newest first, so many at most.
-    pub fn posts(&self, posts: &[&Post], max: usize) -> Markup {
+    /// Renders at most `max` posts, newest first.
+    pub fn render_posts(&self, posts: &[&StatusPost], max: usize) -> Markup {
         html! { ol.list.whole { @for post in posts.iter().rev().take(max) { li {
             small {
-                (self.frame().moment(post.at)) " · " (self.words.progress(post.progress))
+                (self.page_layout().render_moment(post.at)) " · " (self.words.progress_label(post.progress))
                 @if let Some(lead) = &post.lead { " · " (lead) }
-                @if post.corrects.is_some() { " · " (self.text("status.incident.corrected")) }
+                @if post.corrects.is_some() { " · " (self.translate_key("status.incident.corrected")) }
             }
-            @for paragraph in self.words.paragraphs(post) { p { (paragraph) } }
+            @for paragraph in self.words.post_paragraphs(post) { p { (paragraph) } }
         } } } }
     }
 }

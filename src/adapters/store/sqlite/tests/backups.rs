@@ -1,4 +1,4 @@
-//! Backups: made beside a running service, believed only when inspected, put back only when nobody is home.
+//! Tests of backups: they are made while the service runs, verified before use, and restored only while it is stopped.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,176 +7,176 @@ use std::path::PathBuf;
 
 use super::*;
 
-async fn with_a_case() -> Bench {
-    let bench = Bench::new();
-    let decision = Decision {
-        cases: vec![case(1, confirming())],
-        notes: vec![note(1, remark("first"))],
+async fn store_with_one_case() -> StoreFixture {
+    let bench = StoreFixture::new();
+    let decision = TurnDecision {
+        cases: vec![fan_case(1, confirming_phase())],
+        notes: vec![journal_entry(1, remark_event("first"))],
         steps: vec![comment_step(1, "comment/1")],
-        ..Decision::default()
+        ..TurnDecision::default()
     };
     bench.commit(decision).await.expect("commits");
     bench
 }
 
 #[tokio::test]
-async fn a_backup_beside_a_running_service_is_whole_private_and_alone() {
-    let bench = with_a_case().await;
-    let beside = tempfile::tempdir().expect("a directory");
-    let file = beside.path().join("monday.db");
-    let found = backup(bench.dir.path(), &file).expect("copies");
+async fn a_backup_of_a_running_service_is_one_intact_private_file() {
+    let bench = store_with_one_case().await;
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let file = backup_dir.path().join("monday.db");
+    let found = create_backup(bench.dir.path(), &file).expect("copies");
     assert_eq!((found.cases, found.steps, found.journal.seq), (1, 1, 1));
-    assert_eq!(inspect(&file).expect("whole"), found);
+    assert_eq!(inspect_file(&file).expect("whole"), found);
     let mode = fs::metadata(&file).expect("there").permissions().mode() & 0o777;
     assert_eq!(mode, 0o600);
-    let names: Vec<_> =
-        fs::read_dir(beside.path()).expect("reads").map(|e| e.expect("one").file_name()).collect();
+    let names: Vec<_> = fs::read_dir(backup_dir.path()).expect("reads").map(|e| e.expect("one").file_name()).collect();
     assert_eq!(names, ["monday.db"], "nothing else is left");
 
     let before = fs::read(&file).expect("reads");
-    let why = backup(bench.dir.path(), &file).expect_err("never overwrites").chain();
+    let why = create_backup(bench.dir.path(), &file).expect_err("never overwrites").full_message();
     assert!(why.contains("there already"), "{why}");
     assert_eq!(fs::read(&file).expect("reads"), before);
-    // The service goes on.
-    bench.store().ingest(vec![episode(1, 0, None)]).await.expect("writes");
+    // The service can still write afterwards.
+    bench.store().ingest_alerts(vec![alert_episode(1, 0, None)]).await.expect("writes");
 }
 
 #[tokio::test]
-async fn backups_while_the_service_writes_are_one_moment_each() {
-    let bench = with_a_case().await;
-    let beside = tempfile::tempdir().expect("a directory");
-    let (dir, to) = (bench.dir.path().to_owned(), beside.path().to_owned());
+async fn backups_during_writes_are_consistent_snapshots() {
+    let bench = store_with_one_case().await;
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let (dir, to) = (bench.dir.path().to_owned(), backup_dir.path().to_owned());
     let copies = tokio::task::spawn_blocking(move || {
         (0..10)
-            .map(|n| backup(&dir, &to.join(format!("{n}.db"))).map(|found| found.episodes))
+            .map(|n| create_backup(&dir, &to.join(format!("{n}.db"))).map(|found| found.episodes))
             .collect::<Vec<_>>()
     });
     let mut written = 0;
     while !copies.is_finished() {
-        bench.store().ingest(vec![episode(written, written, None)]).await.expect("writes");
+        bench.store().ingest_alerts(vec![alert_episode(written, written, None)]).await.expect("writes");
         written += 1;
     }
-    let copies: Vec<usize> =
-        copies.await.expect("ends").into_iter().map(|found| found.expect("whole")).collect();
+    let copies: Vec<usize> = copies.await.expect("ends").into_iter().map(|found| found.expect("whole")).collect();
     assert!(copies.is_sorted() && copies[9] <= usize::try_from(written).expect("few"), "{copies:?}");
 }
 
 #[tokio::test]
 async fn a_restored_store_is_paused_uses_new_numbers_and_keeps_what_was_there() {
-    let mut bench = with_a_case().await;
-    let beside = tempfile::tempdir().expect("a directory");
-    let file = beside.path().join("monday.db");
-    backup(bench.dir.path(), &file).expect("copies");
-    let error = restore(bench.dir.path(), &file, at(50)).expect_err("a pitlane runs").chain();
+    let mut bench = store_with_one_case().await;
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let file = backup_dir.path().join("monday.db");
+    create_backup(bench.dir.path(), &file).expect("copies");
+    let error = restore_backup(bench.dir.path(), &file, time_at(50)).expect_err("a pitlane runs").full_message();
     assert!(error.contains("holds"), "{error}");
 
-    // Days later, and then the disk.
+    // Another case is opened after the backup, and then the file is destroyed.
     bench
-        .commit(Decision { cases: vec![case(2, confirming())], ..Decision::default() })
+        .commit(TurnDecision { cases: vec![fan_case(2, confirming_phase())], ..TurnDecision::default() })
         .await
         .expect("commits");
     bench.store = None;
-    fs::write(bench.dir.path().join(open::DATABASE), [7; 9000]).expect("writes");
-    let (found, old_store) = restore(bench.dir.path(), &file, at(50)).expect("restores");
+    fs::write(bench.dir.path().join(open::DATABASE_FILE), [7; 9000]).expect("writes");
+    let (found, old_store) = restore_backup(bench.dir.path(), &file, time_at(50)).expect("restores");
     assert_eq!((found.cases, found.journal.seq), (1, 2));
     assert_eq!(fs::read(old_store.expect("kept")).expect("reads"), [7; 9000]);
 
-    bench.reopen();
-    let state = bench.store().load().await.expect("loads");
+    bench.reopen_store();
+    let state = bench.store().load_state().await.expect("loads");
     assert_eq!(state.cases.len(), 1);
     assert_eq!(state.next_case, 1002, "case 2 is somebody's key already");
     let pause = state.paused.expect("it begins paused");
     assert!(pause.reason.contains("restored"), "{}", pause.reason);
-    assert_eq!(bench.store().verify().await.expect("whole").seq, 2);
-    // And it is an ordinary store again.
-    bench.reopen();
+    assert_eq!(bench.store().verify_journal().await.expect("whole").seq, 2);
+    // The restored store can be reopened like any other.
+    bench.reopen_store();
 }
 
 #[tokio::test]
-async fn what_is_not_whole_is_not_restored_and_nothing_is_changed() {
-    let mut bench = with_a_case().await;
-    let beside = tempfile::tempdir().expect("a directory");
-    let file = beside.path().join("monday.db");
-    backup(bench.dir.path(), &file).expect("copies");
+async fn a_corrupt_backup_is_not_restored_and_nothing_is_changed() {
+    let mut bench = store_with_one_case().await;
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let file = backup_dir.path().join("monday.db");
+    create_backup(bench.dir.path(), &file).expect("copies");
     bench.store = None;
-    let now = fs::read(bench.dir.path().join(open::DATABASE)).expect("reads");
+    let now = fs::read(bench.dir.path().join(open::DATABASE_FILE)).expect("reads");
     let good = fs::read(&file).expect("reads");
-    let spoil = |name: &str, statement: &str| {
-        let spoilt = beside.path().join(name);
-        fs::write(&spoilt, &good).expect("writes");
-        let conn = Connection::open(&spoilt).expect("opens");
+    let corrupt_copy = |name: &str, statement: &str| {
+        let corrupt_file = backup_dir.path().join(name);
+        fs::write(&corrupt_file, &good).expect("writes");
+        let conn = Connection::open(&corrupt_file).expect("opens");
         conn.execute_batch(statement).expect(statement);
-        spoilt
+        corrupt_file
     };
-    let torn = beside.path().join("torn.db");
+    let torn = backup_dir.path().join("torn.db");
     fs::write(&torn, &good[..good.len() / 2]).expect("writes");
-    let empty = beside.path().join("empty.db");
+    let empty = backup_dir.path().join("empty.db");
     fs::write(&empty, "").expect("writes");
     let trigger = "DROP TRIGGER journal_is_not_changed; DROP TRIGGER journal_is_not_cut;";
-    for (spoilt, expected) in [
+    for (corrupt_file, expected) in [
         (torn, "damaged"),
         (empty, "empty"),
-        (beside.path().join("missing.db"), "No such file"),
-        (spoil("a.db", "UPDATE cases SET node = 'pve2'"), "seal is broken"),
-        (spoil("b.db", "UPDATE steps SET tries = 7"), "seal is broken"),
-        (spoil("c.db", "DELETE FROM meta WHERE key = 'next_case'"), "seal is broken"),
+        (backup_dir.path().join("missing.db"), "No such file"),
+        (corrupt_copy("a.db", "UPDATE cases SET node = 'pve2'"), "seal is broken"),
+        (corrupt_copy("b.db", "UPDATE steps SET tries = 7"), "seal is broken"),
+        (corrupt_copy("c.db", "DELETE FROM meta WHERE key = 'next_case'"), "seal is broken"),
         (
-            spoil("d.db", &format!("{trigger} UPDATE journal SET doc = replace(doc, 'first', 'other')")),
+            corrupt_copy("d.db", &format!("{trigger} UPDATE journal SET doc = replace(doc, 'first', 'other')")),
             "journal",
         ),
-        (spoil("e.db", &format!("{trigger} DELETE FROM journal")), "journal"),
-        (
-            spoil("f.db", "PRAGMA foreign_keys = OFF; DELETE FROM cases"),
-            "names another one that is not there",
-        ),
-        (spoil("g.db", "PRAGMA user_version = 99"), "newer pitlane"),
-        (spoil("h.db", "PRAGMA application_id = 1"), "another program"),
+        (corrupt_copy("e.db", &format!("{trigger} DELETE FROM journal")), "journal"),
+        (corrupt_copy("f.db", "PRAGMA foreign_keys = OFF; DELETE FROM cases"), "names another one that is not there"),
+        (corrupt_copy("g.db", "PRAGMA user_version = 99"), "newer pitlane"),
+        (corrupt_copy("h.db", "PRAGMA application_id = 1"), "another program"),
     ] {
-        let why = inspect(&spoilt).expect_err("not whole").chain();
-        assert!(why.contains(expected), "{}: {why}", spoilt.display());
-        restore(bench.dir.path(), &spoilt, at(50)).expect_err("is not taken");
-        assert_eq!(fs::read(bench.dir.path().join(open::DATABASE)).expect("reads"), now, "{expected}");
+        let why = inspect_file(&corrupt_file).expect_err("not whole").full_message();
+        assert!(why.contains(expected), "{}: {why}", corrupt_file.display());
+        restore_backup(bench.dir.path(), &corrupt_file, time_at(50)).expect_err("is not taken");
+        assert_eq!(fs::read(bench.dir.path().join(open::DATABASE_FILE)).expect("reads"), now, "{expected}");
     }
-    bench.reopen();
+    bench.reopen_store();
 }
 
-/// Wherever it is killed or the power goes: the files of each moment are opened as a start would.
+/// Imitates a crash after each step of a restore, by copying the directory then and opening the copy.
 #[tokio::test]
 async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_that_is_refused() {
-    let bench = with_a_case().await;
-    let beside = tempfile::tempdir().expect("a directory");
-    let file = beside.path().join("monday.db");
-    backup(bench.dir.path(), &file).expect("copies");
-    bench.meddle("PRAGMA wal_checkpoint(TRUNCATE)");
+    let bench = store_with_one_case().await;
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let file = backup_dir.path().join("monday.db");
+    create_backup(bench.dir.path(), &file).expect("copies");
+    bench.execute_raw_sql("PRAGMA wal_checkpoint(TRUNCATE)");
     for id in 2..=9 {
-        let cases = vec![case(id, confirming())];
-        bench.commit(Decision { cases, ..Decision::default() }).await.expect("commits");
+        let cases = vec![fan_case(id, confirming_phase())];
+        bench.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
     }
-    // As after kill -9: most of it is only in the log.
+    // As after kill -9, most of the data is only in the write-ahead log.
     let killed = tempfile::tempdir().expect("a directory");
-    copy_all(bench.dir.path(), killed.path());
+    copy_all_files(bench.dir.path(), killed.path());
     let mut moments: Vec<tempfile::TempDir> = Vec::new();
     let mut keep = || {
         let moment = tempfile::tempdir().expect("a directory");
-        copy_all(killed.path(), moment.path());
+        copy_all_files(killed.path(), moment.path());
         moments.push(moment);
     };
-    let (_, old_store) = backup::restored(killed.path(), &file, at(50), &mut keep).expect("restores");
+    let (_, old_store) =
+        backup::restore_backup_with_hook(killed.path(), &file, time_at(50), &mut keep).expect("restores");
     let mut seen = Vec::new();
     for moment in &moments {
-        let store = super::open(moment.path(), bench.clock.clone());
+        let store = super::open_store(moment.path(), bench.clock.clone());
         seen.push(match store {
-            Err(why @ StoreError::Behind { .. }) => {
-                let why = why.chain();
+            Err(why @ StoreError::CommitsLost { .. }) => {
+                let why = why.full_message();
                 assert!(why.contains("`pitlane store restore` was broken off: then run it again"), "{why}");
-                // Which is what its reader does, and it ends it.
-                restore(moment.path(), &file, at(60)).expect("restores");
-                super::open(moment.path(), bench.clock.clone()).expect("opens").load().await.expect("loads");
+                // Follow the message's advice: restoring again fixes the store.
+                restore_backup(moment.path(), &file, time_at(60)).expect("restores");
+                super::open_store(moment.path(), bench.clock.clone())
+                    .expect("opens")
+                    .load_state()
+                    .await
+                    .expect("loads");
                 "behind"
             }
-            Err(why) => panic!("{}", why.chain()),
+            Err(why) => panic!("{}", why.full_message()),
             Ok(store) => {
-                let state = store.load().await.expect("loads");
+                let state = store.load_state().await.expect("loads");
                 match (state.cases.len(), state.paused.is_some(), state.next_case) {
                     (9, false, 10) => "old",
                     (1, true, 1010) => "new",
@@ -185,21 +185,21 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
             }
         });
     }
-    // Linked; the log; its index; the new file; the note.
+    // The steps are: link the old database, move its log, move the log's index, rename the new file, move the mark.
     assert_eq!(seen, ["old", "behind", "behind", "behind", "new"]);
 
-    // What was put aside is a store, with its log.
+    // The files that were moved aside form a complete store, including its log.
     let again = tempfile::tempdir().expect("a directory");
     let old_store = old_store.expect("kept");
     for end in ["", "-wal"] {
         let from = PathBuf::from(format!("{}{end}", old_store.display()));
-        fs::copy(from, again.path().join(format!("{}{end}", open::DATABASE))).expect("copies");
+        fs::copy(from, again.path().join(format!("{}{end}", open::DATABASE_FILE))).expect("copies");
     }
-    let old = super::open(again.path(), bench.clock.clone()).expect("opens").load().await.expect("loads");
+    let old = super::open_store(again.path(), bench.clock.clone()).expect("opens").load_state().await.expect("loads");
     assert_eq!(old.cases.len(), 9);
 }
 
-fn copy_all(from: &Path, to: &Path) {
+fn copy_all_files(from: &Path, to: &Path) {
     for entry in fs::read_dir(from).expect("reads") {
         let entry = entry.expect("one");
         fs::copy(entry.path(), to.join(entry.file_name())).expect("copies");
@@ -208,16 +208,16 @@ fn copy_all(from: &Path, to: &Path) {
 
 #[tokio::test]
 async fn a_backup_that_is_restored_twice_begins_with_other_numbers() {
-    let mut bench = with_a_case().await;
-    let beside = tempfile::tempdir().expect("a directory");
-    let file = beside.path().join("monday.db");
-    backup(bench.dir.path(), &file).expect("copies");
+    let mut bench = store_with_one_case().await;
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let file = backup_dir.path().join("monday.db");
+    create_backup(bench.dir.path(), &file).expect("copies");
     bench.store = None;
     let mut begun = BTreeSet::new();
     for turn in 0..3 {
-        restore(bench.dir.path(), &file, at(50 + turn)).expect("restores");
-        bench.reopen();
-        begun.insert(bench.store().load().await.expect("loads").next_case);
+        restore_backup(bench.dir.path(), &file, time_at(50 + turn)).expect("restores");
+        bench.reopen_store();
+        begun.insert(bench.store().load_state().await.expect("loads").next_case);
         bench.store = None;
     }
     assert_eq!(begun, BTreeSet::from([1002, 2002, 3002]));
@@ -225,35 +225,35 @@ async fn a_backup_that_is_restored_twice_begins_with_other_numbers() {
 
 #[test]
 fn a_backup_of_an_older_version_is_upgraded_when_it_is_restored() {
-    let beside = tempfile::tempdir().expect("a directory");
-    let (file, nothing) = (beside.path().join("old.db"), beside.path().join("nothing.db"));
+    let backup_dir = tempfile::tempdir().expect("a directory");
+    let (file, nothing) = (backup_dir.path().join("old.db"), backup_dir.path().join("nothing.db"));
     let mut conn = Connection::open(&file).expect("opens");
-    open::migrate(&mut conn, &file, &open::MIGRATIONS[..3]).expect("schema 3");
+    open::apply_migrations(&mut conn, &file, &open::MIGRATIONS[..3]).expect("schema 3");
     drop(conn);
     let before = fs::read(&file).expect("reads");
-    let why = inspect(&file).expect_err("is older").chain();
+    let why = inspect_file(&file).expect_err("is older").full_message();
     assert!(why.contains("upgraded when it is restored"), "{why}");
     let state = tempfile::tempdir().expect("a directory");
-    let (found, old_store) = restore(state.path(), &file, at(50)).expect("restores");
+    let (found, old_store) = restore_backup(state.path(), &file, time_at(50)).expect("restores");
     assert_eq!((found.cases, found.commits, old_store), (0, Some(1), None));
     assert_eq!(fs::read(&file).expect("reads"), before, "the backup is only read");
-    super::open(state.path(), Arc::new(Hands(Mutex::new(at(60))))).expect("opens");
+    super::open_store(state.path(), Arc::new(ManualClock(Mutex::new(time_at(60))))).expect("opens");
 
     Connection::open(&nothing).and_then(|conn| conn.execute_batch("VACUUM")).expect("a database of nothing");
-    restore(state.path(), &nothing, at(51)).expect_err("is no store");
+    restore_backup(state.path(), &nothing, time_at(51)).expect_err("is no store");
 }
 
 #[tokio::test]
 async fn what_root_restores_belongs_to_the_owner_of_the_directory() {
-    let bench = with_a_case().await;
+    let bench = store_with_one_case().await;
     let file = bench.dir.path().join("monday.db");
-    backup(bench.dir.path(), &file).expect("copies");
+    create_backup(bench.dir.path(), &file).expect("copies");
     let state = tempfile::tempdir().expect("a directory");
-    // Only root can; for anybody else it is their own directory.
+    // Only root can chown; for other users the test runs on a directory of their own.
     let _ = chown(state.path(), Some(12345), Some(12346));
-    restore(state.path(), &file, at(50)).expect("restores");
+    restore_backup(state.path(), &file, time_at(50)).expect("restores");
     let owner = |path: &Path| fs::metadata(path).map(|about| about.uid()).expect("there");
-    for name in [open::DATABASE, open::LOCK] {
+    for name in [open::DATABASE_FILE, open::LOCK_FILE] {
         assert_eq!(owner(&state.path().join(name)), owner(state.path()), "{name}");
     }
 }

@@ -1,4 +1,4 @@
-//! A disk that changes bytes: what is decided from is what was written, or nothing is decided at all.
+//! Tests of disk corruption: decisions see exactly what was written, or the store is refused.
 
 use std::fs;
 use std::path::PathBuf;
@@ -8,100 +8,101 @@ use rand::{RngExt, SeedableRng};
 
 use super::*;
 
-/// A store with something of everything that a decision is made from.
-async fn lived_in() -> Bench {
-    let bench = Bench::new();
-    let debt = Debt { since: at(1), reason: "fan".into(), alarm_at: at(9), seen: true, unsure: false };
+/// A store with some of every kind of data that decisions read.
+async fn populated_store() -> StoreFixture {
+    let bench = StoreFixture::new();
+    let debt = Debt { since: time_at(1), reason: "fan".into(), alarm_at: time_at(9), seen: true, unsure: false };
     for id in 1..=40 {
-        let mut one = case(id, confirming());
+        let mut one = fan_case(id, confirming_phase());
         if id % 3 == 0 {
             one.owed.maintenance = Some(debt.clone());
             one.owed.noout = Some(("host-a".into(), debt.clone()));
         }
-        let notes = (0..3).map(|n| note(id, remark(&format!("line {n} of case {id}")))).collect();
+        let entries = (0..3).map(|n| journal_entry(id, remark_event(&format!("line {n} of case {id}")))).collect();
         let steps = vec![comment_step(id, "comment/1"), comment_step(id, "comment/2")];
         bench
-            .commit(Decision { cases: vec![one], notes, steps, ..Decision::default() })
+            .commit(TurnDecision { cases: vec![one], notes: entries, steps, ..TurnDecision::default() })
             .await
             .expect("commits");
     }
     for id in 1..=20 {
-        let cases = vec![Case { revision: 1, ..case(id, closed(at(100))) }];
-        bench.commit(Decision { cases, ..Decision::default() }).await.expect("commits");
+        let cases = vec![Case { revision: 1, ..fan_case(id, closed_phase(time_at(100))) }];
+        bench.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
     }
-    let episodes = (0..60).map(|n| episode(n, n, (n % 2 == 0).then_some(n + 30))).collect();
-    bench.store().ingest(episodes).await.expect("stored");
+    let episodes = (0..60).map(|n| alert_episode(n, n, (n % 2 == 0).then_some(n + 30))).collect();
+    bench.store().ingest_alerts(episodes).await.expect("stored");
     for n in 0..8 {
-        bench.store().request(&request(&format!("r{n}"), Ask::Resume)).await.expect("stored");
+        bench.store().submit_request(&operator_request(&format!("r{n}"), RequestKind::Resume)).await.expect("stored");
     }
-    let pause = Pause { by: Person::from("anna"), at: at(5), reason: "storm".into() };
-    bench.commit(Decision { pause: Some(Some(pause)), ..Decision::default() }).await.expect("commits");
+    let pause = OperatorPause { by: Person::from("anna"), at: time_at(5), reason: "storm".into() };
+    bench.commit(TurnDecision { pause: Some(Some(pause)), ..TurnDecision::default() }).await.expect("commits");
     bench
 }
 
-fn closed(when: Time) -> Phase {
+fn closed_phase(when: Time) -> Phase {
     Phase::Closed {
         at: when,
-        ending: Ending::FalseAlarm,
-        paid: Settled::of(&Owed::default()).expect("nothing is owed"),
+        ending: CaseEnding::FalseAlarm,
+        paid: SettledProof::from_owed(&Owed::default()).expect("nothing is owed"),
     }
 }
 
-/// Everything that decisions are made from. Measurements are for forecasts, and not sealed.
-async fn remembered(store: &SqliteStore) -> Result<(State, Episodes), Trouble> {
-    let state = store.load().await?;
-    Ok((State { rates: Rates::default(), ..state }, store.episodes(Time::UNIX_EPOCH).await?))
+/// Loads everything that decisions read. Migration rates are left out: they serve only forecasts and have no checksum.
+async fn load_decision_inputs(store: &SqliteStore) -> Result<(StoredState, AlertEpisodes), PortError> {
+    let state = store.load_state().await?;
+    Ok((StoredState { rates: MigrationRates::default(), ..state }, store.load_episodes(Time::UNIX_EPOCH).await?))
 }
 
-/// The files of a state directory, as they are at this moment.
-fn copied(from: &Path) -> Vec<(PathBuf, Vec<u8>)> {
-    let names = [open::DATABASE, "pitlane.db-wal", mark::MARK];
+/// The names and current contents of a state directory's files.
+fn read_store_files(from: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    let names = [open::DATABASE_FILE, "pitlane.db-wal", commit_mark::MARK_FILE];
     names.iter().filter_map(|name| Some((PathBuf::from(name), fs::read(from.join(name)).ok()?))).collect()
 }
 
-/// Opens a directory of these files. `Ok(None)`: refused.
-async fn opened(files: &[(PathBuf, Vec<u8>)]) -> Option<(State, Episodes)> {
+/// Loads a store made of these files, or returns `None` if it is refused.
+async fn load_from_files(files: &[(PathBuf, Vec<u8>)]) -> Option<(StoredState, AlertEpisodes)> {
     let dir = tempfile::tempdir().expect("a directory");
     for (name, bytes) in files {
         fs::write(dir.path().join(name), bytes).expect("writes");
     }
-    let store = super::open(dir.path(), Arc::new(Hands(Mutex::new(at(0))))).ok()?;
-    remembered(&store).await.ok()
+    let store = super::open_store(dir.path(), Arc::new(ManualClock(Mutex::new(time_at(0))))).ok()?;
+    load_decision_inputs(&store).await.ok()
 }
 
-/// Changes one byte, or a whole sector, of one file, and says how often it was refused and how often it was harmless.
-async fn attack(files: &[(PathBuf, Vec<u8>)], which: &str, times: usize, seed: u64) -> (usize, usize) {
-    let expected = opened(files).await.expect("unspoilt, it opens");
+/// Corrupts a random bit, byte or sector of the file `which`, `times` times. Returns how often the store was refused
+/// and how often the change was harmless.
+async fn corrupt_randomly(files: &[(PathBuf, Vec<u8>)], which: &str, times: usize, seed: u64) -> (usize, usize) {
+    let expected = load_from_files(files).await.expect("unspoilt, it opens");
     let number = files.iter().position(|(name, _)| name.as_os_str() == which).expect("the file is there");
-    let mut chance = StdRng::seed_from_u64(seed);
+    let mut rng = StdRng::seed_from_u64(seed);
     let (mut refused, mut harmless) = (0, 0);
     for turn in 0..times {
-        let mut spoilt = files.to_vec();
-        let bytes = &mut spoilt[number].1;
-        let place = chance.random_range(0..bytes.len());
+        let mut corrupt = files.to_vec();
+        let bytes = &mut corrupt[number].1;
+        let offset = rng.random_range(0..bytes.len());
         let how = match turn % 4 {
-            // One bit, as memory and cables do; one byte; a sector of zeros or of somebody else's data, as disks do.
+            // Memory and cables flip single bits; disks change a byte, or fill a sector with zeros or foreign data.
             0 | 1 => {
-                bytes[place] ^= 1 << chance.random_range(0..8);
+                bytes[offset] ^= 1 << rng.random_range(0..8);
                 "a bit"
             }
             2 => {
-                bytes[place] = bytes[place].wrapping_add(chance.random_range(1..=255));
+                bytes[offset] = bytes[offset].wrapping_add(rng.random_range(1..=255));
                 "a byte"
             }
             _ => {
-                let sector = place / 512 * 512;
+                let sector = offset / 512 * 512;
                 let end = (sector + 512).min(bytes.len());
-                let with = if chance.random() { 0 } else { 0x5a };
+                let with = if rng.random() { 0 } else { 0x5a };
                 bytes[sector..end].fill(with);
                 "a sector"
             }
         };
-        match opened(&spoilt).await {
+        match load_from_files(&corrupt).await {
             None => refused += 1,
             Some(found) if found == expected => harmless += 1,
             Some(found) => {
-                panic!("{how} at {place} of {which} is believed: {found:?}\ninstead of\n{expected:?}")
+                panic!("{how} at {offset} of {which} is believed: {found:?}\ninstead of\n{expected:?}")
             }
         }
     }
@@ -110,72 +111,73 @@ async fn attack(files: &[(PathBuf, Vec<u8>)], which: &str, times: usize, seed: u
 
 #[tokio::test]
 async fn a_changed_byte_in_the_database_is_refused_or_harmless() {
-    let mut bench = lived_in().await;
+    let mut bench = populated_store().await;
     bench.store = None;
-    let files = copied(bench.dir.path());
-    let (refused, harmless) = attack(&files, open::DATABASE, 600, 11).await;
+    let files = read_store_files(bench.dir.path());
+    let (refused, harmless) = corrupt_randomly(&files, open::DATABASE_FILE, 600, 11).await;
     println!("database: {refused} refused, {harmless} harmless");
-    // The rest hit free space and the journal, which no decision is made from and whose chain is walked elsewhere.
+    // The other changes hit free space or the journal, which decisions do not read and whose hash chain is tested
+    // elsewhere.
     assert!(refused > 120, "only {refused} of 600 noticed");
 }
 
 #[tokio::test]
 async fn a_changed_byte_in_the_log_of_a_process_that_was_killed_is_refused_or_harmless() {
-    let bench = lived_in().await;
-    // As after kill -9: the log was not yet written back.
-    let files = copied(bench.dir.path());
+    let bench = populated_store().await;
+    // Copy the files while the store is open: as after kill -9, the log is not yet checkpointed.
+    let files = read_store_files(bench.dir.path());
     assert!(files[1].1.len() > 100_000, "most of it is still in the log");
-    let (refused, harmless) = attack(&files, "pitlane.db-wal", 300, 12).await;
+    let (refused, harmless) = corrupt_randomly(&files, "pitlane.db-wal", 300, 12).await;
     println!("log: {refused} refused, {harmless} harmless");
     assert!(refused > 100, "only {refused} of 300 noticed");
 }
 
 #[tokio::test]
-async fn a_changed_note_of_commits_costs_nothing() {
-    let mut bench = lived_in().await;
+async fn a_corrupt_commit_mark_is_harmless() {
+    let mut bench = populated_store().await;
     bench.store = None;
-    let files = copied(bench.dir.path());
-    let (refused, harmless) = attack(&files, mark::MARK, 60, 13).await;
+    let files = read_store_files(bench.dir.path());
+    let (refused, harmless) = corrupt_randomly(&files, commit_mark::MARK_FILE, 60, 13).await;
     assert_eq!((refused, harmless), (0, 60));
 }
 
 #[tokio::test]
 async fn an_older_copy_in_place_of_the_store_is_refused_with_a_remedy() {
-    let mut bench = lived_in().await;
-    let older = copied(bench.dir.path());
+    let mut bench = populated_store().await;
+    let older = read_store_files(bench.dir.path());
     bench
-        .commit(Decision { notes: vec![note(40, remark("later"))], ..Decision::default() })
+        .commit(TurnDecision { notes: vec![journal_entry(40, remark_event("later"))], ..TurnDecision::default() })
         .await
         .expect("yes");
     bench.store = None;
-    for (name, bytes) in older.iter().filter(|(name, _)| name.as_os_str() != mark::MARK) {
+    for (name, bytes) in older.iter().filter(|(name, _)| name.as_os_str() != commit_mark::MARK_FILE) {
         fs::write(bench.dir.path().join(name), bytes).expect("writes");
     }
-    let why = super::open(bench.dir.path(), bench.clock.clone()).err().expect("must be refused").chain();
+    let why = super::open_store(bench.dir.path(), bench.clock.clone()).err().expect("must be refused").full_message();
     assert!(why.contains("has lost what was written") && why.contains("store restore"), "{why}");
 }
 
-/// While the service runs: pages that are read again are looked at again.
+/// Corruption that occurs while the service runs is detected when the page is next read from disk.
 #[tokio::test]
 async fn damage_to_an_open_store_is_reported() {
-    let bench = lived_in().await;
-    // Everything into the file, so that it is read from there.
-    bench.meddle("PRAGMA wal_checkpoint(TRUNCATE)");
-    let file = bench.dir.path().join(open::DATABASE);
+    let bench = populated_store().await;
+    // Checkpoint, so that all data is read from the database file.
+    bench.execute_raw_sql("PRAGMA wal_checkpoint(TRUNCATE)");
+    let file = bench.dir.path().join(open::DATABASE_FILE);
     let whole = fs::read(&file).expect("reads");
-    let mut spoilt = whole.clone();
-    spoilt[4096..].fill(0x5a);
-    fs::write(&file, &spoilt).expect("writes");
+    let mut corrupt = whole.clone();
+    corrupt[4096..].fill(0x5a);
+    fs::write(&file, &corrupt).expect("writes");
     // A commit by one connection makes the others drop their cached pages.
     let dir = bench.dir.path().to_owned();
-    let found = bench.store().database().run(Access::Read, "looking", |tx| {
-        tx.rows(query!("PRAGMA cache_size = 0"))?;
-        tx.rows(query!("PRAGMA shrink_memory"))?;
-        state::load(tx, at(0)).map(drop)
+    let found = bench.store().database().run_transaction(TransactionMode::Read, "looking", |tx| {
+        tx.query_rows(query!("PRAGMA cache_size = 0"))?;
+        tx.query_rows(query!("PRAGMA shrink_memory"))?;
+        state::load_state(tx, time_at(0)).map(drop)
     });
     let why = found.await.err().unwrap_or_else(|| panic!("{} was read", dir.display()));
-    assert!(matches!(why, StoreError::Rotten { .. }), "{why:?}");
-    let words = why.chain();
+    assert!(matches!(why, StoreError::Corrupt { .. }), "{why:?}");
+    let words = why.full_message();
     assert!(words.contains("damaged") && words.contains("store restore"), "{words}");
-    assert!(matches!(Trouble::from(why), Trouble::Nonsense(_)));
+    assert!(matches!(PortError::from(why), PortError::BadResponse(_)));
 }

@@ -1,8 +1,8 @@
-//! The store through its own functions, and through SQLite where another program's change is played.
+//! Tests the store through its own functions. Changes by other programs are imitated with direct SQL.
 
+mod automatic_backups;
 mod backups;
 mod board;
-mod copies;
 mod corruption;
 mod deciding;
 mod ingest;
@@ -15,8 +15,8 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use pitlane_model::alert::{Episode, Episodes};
-use pitlane_model::case::{Case, Ending, Origin, Phase};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
+use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, Fingerprint, NodeName, Person, RequestId, TicketRef};
 use pitlane_model::labels::Labels;
@@ -24,89 +24,89 @@ use pitlane_model::note::{Note, Noted};
 use pitlane_model::notice::{ChannelName, NoticeId};
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::{Debt, Owed};
-use pitlane_model::proof::{Drained, EmptyRead, Settled};
-use pitlane_model::rates::Rates;
-use pitlane_model::request::{Ask, Reply, Request};
-use pitlane_model::seen::{Seen, Trouble};
-use pitlane_model::state::{Decision, Pause, State};
-use pitlane_model::step::{Action, Attempt, Outcome, Step, StepId, WorkOrder};
-use pitlane_model::time::{Time, after};
-use pitlane_ports::{Archive, Ingested, Outbox, Store, Tickets, Uncommitted};
+use pitlane_model::proof::{DrainedProof, EmptyObservation, SettledProof};
+use pitlane_model::rates::MigrationRates;
+use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::{OperatorPause, StoredState, TurnDecision};
+use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome, WorkOrder};
+use pitlane_model::time::{Time, time_after};
+use pitlane_ports::{ArchivePort, CommitError, IngestCounts, NoticeOutbox, StorePort, TicketPort};
 use proptest::prelude::*;
 use rusqlite::Connection;
 use tempfile::TempDir;
 
-use super::super::chain::Head;
-use super::super::forget::Keep;
-use super::super::sql::{Access, query};
+use super::super::hash_chain::JournalHead;
+use super::super::pruning::RetentionPeriods;
+use super::super::sql::{TransactionMode, query};
 use super::super::{episodes, state};
-use super::transaction::OnFile;
+use super::transaction::SqliteTransaction;
 use super::*;
 
-struct Hands(Mutex<Time>);
+struct ManualClock(Mutex<Time>);
 
-impl Clock for Hands {
+impl Clock for ManualClock {
     fn now(&self) -> Time {
         *self.0.lock().expect("no test panics with the clock in hand")
     }
 }
 
-fn at(secs: u64) -> Time {
-    after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
+fn time_at(secs: u64) -> Time {
+    time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
 const DAY: u64 = 24 * 3600;
 
-struct Bench {
+struct StoreFixture {
     dir: TempDir,
-    clock: Arc<Hands>,
+    clock: Arc<ManualClock>,
     store: Option<SqliteStore>,
 }
 
-impl Bench {
+impl StoreFixture {
     fn new() -> Self {
         let mut bench = Self {
             dir: tempfile::tempdir().expect("a directory"),
-            clock: Arc::new(Hands(Mutex::new(at(0)))),
+            clock: Arc::new(ManualClock(Mutex::new(time_at(0)))),
             store: None,
         };
-        bench.reopen();
+        bench.reopen_store();
         bench
     }
 
-    fn reopen(&mut self) {
+    fn reopen_store(&mut self) {
         self.store = None;
-        self.store = Some(open(self.dir.path(), self.clock.clone()).expect("opens"));
+        self.store = Some(open_store(self.dir.path(), self.clock.clone()).expect("opens"));
     }
 
     fn store(&self) -> &SqliteStore {
         self.store.as_ref().expect("open")
     }
 
-    fn set(&self, now: Time) {
+    fn set_clock(&self, now: Time) {
         *self.clock.0.lock().expect("whole") = now;
     }
 
-    async fn commit(&self, decision: Decision) -> Result<(), Uncommitted> {
+    async fn commit(&self, decision: TurnDecision) -> Result<(), CommitError> {
         self.store().commit(&decision, self.clock.now()).await
     }
 
-    /// What somebody with a shell could do to the file.
-    fn meddle(&self, statement: &str) {
-        let conn = Connection::open(self.dir.path().join(open::DATABASE)).expect("opens");
+    /// Runs SQL directly on the file, as somebody with shell access could.
+    fn execute_raw_sql(&self, statement: &str) {
+        let conn = Connection::open(self.dir.path().join(open::DATABASE_FILE)).expect("opens");
         conn.busy_timeout(Duration::from_secs(5)).expect("waits");
         conn.execute_batch(statement).expect(statement);
     }
 }
 
-fn case(id: u64, phase: Phase) -> Case {
+fn fan_case(id: u64, phase: Phase) -> Case {
     let fault = FaultKey { node: "pve1".into(), class: "fan".into(), component: "FAN3".into() };
     Case {
         id: CaseId(id),
         node: "pve1".into(),
         policy: "fan".into(),
-        origin: Origin::Alarm { fault: fault.clone() },
-        opened_at: at(0),
+        origin: CaseOrigin::Alarm { fault: fault.clone() },
+        opened_at: time_at(0),
         faults: BTreeSet::from([fault]),
         phase,
         owed: Owed::default(),
@@ -123,15 +123,15 @@ fn case(id: u64, phase: Phase) -> Case {
     }
 }
 
-fn confirming() -> Phase {
-    Phase::Confirming { since: at(0) }
+fn confirming_phase() -> Phase {
+    Phase::Confirming { since: time_at(0) }
 }
 
-fn note(case: u64, what: Noted) -> Note {
-    Note { at: at(1), case: Some(CaseId(case)), what }
+fn journal_entry(case: u64, what: Noted) -> Note {
+    Note { at: time_at(1), case: Some(CaseId(case)), what }
 }
 
-fn remark(text: &str) -> Noted {
+fn remark_event(text: &str) -> Noted {
     Noted::Remark { by: Person::from("anna"), text: text.into() }
 }
 
@@ -140,21 +140,21 @@ fn comment_step(case: u64, subject: &str) -> Step {
         id: StepId::new(CaseId(case), subject),
         case: CaseId(case),
         node: "pve1".into(),
-        action: Action::Comment { text: "words".into() },
-        not_after: at(60),
+        action: StepAction::Comment { text: "words".into() },
+        not_after: time_at(60),
     }
 }
 
-fn request(id: &str, ask: Ask) -> Request {
-    Request { id: RequestId::from(id), by: Person::from("anna"), at: at(2), ask }
+fn operator_request(id: &str, kind: RequestKind) -> OperatorRequest {
+    OperatorRequest { id: RequestId::from(id), by: Person::from("anna"), at: time_at(2), ask: kind }
 }
 
-fn episode(alert: u64, start: u64, end: Option<u64>) -> Episode {
-    Episode {
+fn alert_episode(alert: u64, start: u64, end: Option<u64>) -> AlertEpisode {
+    AlertEpisode {
         fingerprint: Fingerprint(alert.to_string()),
         labels: Labels::from([("node", format!("pve{alert}"))]),
-        starts_at: at(start),
-        received_at: at(start + 1),
-        ends_at: end.map(at),
+        starts_at: time_at(start),
+        received_at: time_at(start + 1),
+        ends_at: end.map(time_at),
     }
 }

@@ -1,0 +1,214 @@
+//! The actions on guests: migrate, cancel a migration, start and shut down.
+//!
+//! A request without a response may have been accepted, so its task is looked up and the request is never repeated; the
+//! next turn observes again. Success here only means "accepted": Proxmox answers 200 even to a start of a locked guest
+//! or a migration to a dead node.
+
+use std::sync::PoisonError;
+
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::seen::PortError;
+use pitlane_ports::MigrationRequest;
+
+use super::{
+    calls::{self, GuestOnNode, LxcMigrationOptions, QemuMigrationOptions, TaskFilter},
+    client::MemberRoute,
+    detail,
+    error::PveError,
+    proxmox::ProxmoxAdapter,
+    request::PveCall,
+    upid,
+    views::is_flag_set,
+    wire::{PerlString, PreconditionsResponse},
+};
+
+/// How far a node's clock may have drifted since we last read it.
+const CLOCK_SLACK_SECS: i64 = 5;
+
+/// The seconds that a guest gets to shut down by itself, which is Proxmox's default.
+const SHUTDOWN_SECS_MAX: u32 = 180;
+
+impl ProxmoxAdapter {
+    pub(super) async fn request_migration(&self, order: &MigrationRequest) -> Result<Upid, PortError> {
+        let route = MemberRoute::avoiding([order.avoid.as_str()]);
+        let at = GuestOnNode { node: order.from.as_str(), kind: order.kind, vmid: order.guest.0 };
+        let preconditions = self.recheck_preconditions(at, order, &route).await?;
+        let conntrack = self.conntrack_option(order, preconditions.as_ref(), &route).await;
+        let call = migration_call(order, conntrack)?;
+        let since_secs = self.node_time_secs(&order.from) - CLOCK_SLACK_SECS;
+        match self.client.send_call(&call, &route).await {
+            Ok(answer) => Ok(Upid(answer.value.0)),
+            Err(e) if e.is_outcome_unknown() => match self.find_migration_task(order, since_secs, &route).await {
+                Some(task) => Ok(task),
+                None => Err(e.into()),
+            },
+            Err(e) => Err(e.into()),
+        }
+    }
+
+    /// Checks the preconditions again just before the migration, because the plan may be minutes old. Proxmox 8.x has
+    /// no such check for containers.
+    async fn recheck_preconditions(
+        &self,
+        at: GuestOnNode<'_>,
+        order: &MigrationRequest,
+        route: &MemberRoute,
+    ) -> Result<Option<PreconditionsResponse>, PortError> {
+        let preconditions = match self.client.send_call(&calls::preconditions(at), route).await {
+            Ok(answer) => answer.value,
+            Err(PveError::NotImplemented { .. }) => return Ok(None),
+            // Nothing has been requested yet, so the error must not suggest that the migration may have begun.
+            Err(e) => return Err(error_before_request(e)),
+        };
+        match preconditions.not_allowed_nodes.get(order.to.as_str()) {
+            Some(obstacles) if !obstacles.is_empty() => {
+                let why = format!(
+                    "guest {} cannot go to {}: {}",
+                    order.guest,
+                    order.to,
+                    detail::describe_obstacles(obstacles)
+                );
+                Err(PortError::Refused(why))
+            }
+            _ => Ok(Some(preconditions)),
+        }
+    }
+
+    /// Whether to ask for the firewall's connection tracking state to be migrated: only for a live migration, if the
+    /// source supports it and the target runs 9.x too. An older node refuses the whole request because of the unknown
+    /// parameter.
+    async fn conntrack_option(
+        &self,
+        order: &MigrationRequest,
+        preconditions: Option<&PreconditionsResponse>,
+        route: &MemberRoute,
+    ) -> Option<bool> {
+        if order.how == MoveMethod::Offline || !is_flag_set(preconditions?.has_dbus_vmstate) {
+            return None;
+        }
+        let target = self.client.send_call(&calls::node_version(order.to.as_str()), route).await.ok()?;
+        (target.value.major_minor()?.0 >= 9).then_some(true)
+    }
+
+    /// Finds the task that an unanswered request may have started: by our token, for this guest, and not older than the
+    /// request.
+    async fn find_migration_task(
+        &self,
+        order: &MigrationRequest,
+        since_secs: i64,
+        route: &MemberRoute,
+    ) -> Option<Upid> {
+        let filter = TaskFilter {
+            vmid: Some(order.guest.0),
+            since_secs: Some(since_secs),
+            limit: Some(20),
+            ..TaskFilter::default()
+        };
+        let rows = self.client.send_call(&calls::tasks(order.from.as_str(), &filter), route).await.ok()?.value;
+        let names = rows.into_iter().filter_map(|row| Some((row.upid.parse::<upid::ParsedUpid>().ok()?, row.upid)));
+        let own_tasks = names.filter(|(name, _)| {
+            matches!(name.kind.as_str(), "qmigrate" | "vzmigrate" | "hamigrate")
+                && name.user == self.token_id
+                && name.start_secs >= since_secs
+        });
+        own_tasks.max_by_key(|(name, _)| name.start_secs).map(|(_, text)| Upid(text.0))
+    }
+
+    /// Returns the current Unix time by the node's clock, as far as its offset is known.
+    fn node_time_secs(&self, node: &NodeName) -> i64 {
+        let ahead = self.clock_offsets.lock().unwrap_or_else(PoisonError::into_inner);
+        self.clock.now().as_second() + ahead.get(node).copied().unwrap_or(0)
+    }
+
+    pub(super) async fn request_cancel(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+        let name: upid::ParsedUpid =
+            task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
+        if name.node != on.as_str() {
+            return Err(PortError::BadResponse(format!("task {task} does not run on {on}")));
+        }
+        match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::avoiding([avoid.as_str()])).await {
+            // A task whose log is gone ended long ago.
+            Ok(_) | Err(PveError::NoSuchTask { .. }) => Ok(()),
+            Err(e) => Err(e.into()),
+        }
+    }
+
+    pub(super) async fn request_start(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        on: &NodeName,
+        avoid: &NodeName,
+    ) -> Result<(), PortError> {
+        let route = MemberRoute::avoiding([avoid.as_str()]);
+        let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
+        let current =
+            self.client.send_call(&calls::guest_current(at), &route).await.map_err(error_before_request)?.value;
+        let live = detail::live_state(kind, &current);
+        match (live.power, live.qemu.as_deref()) {
+            (PowerState::Running, Some("paused" | "postmigrate" | "suspended" | "prelaunch")) => {
+                self.submit_task(calls::resume(at), &route).await
+            }
+            // The guest is already running, so there is nothing to do.
+            (PowerState::Running, _) => Ok(()),
+            _ => self.submit_task(calls::start(at), &route).await,
+        }
+    }
+
+    pub(super) async fn request_shutdown(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        on: &NodeName,
+        avoid: &NodeName,
+    ) -> Result<(), PortError> {
+        let route = MemberRoute::avoiding([avoid.as_str()]);
+        let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
+        let current =
+            self.client.send_call(&calls::guest_current(at), &route).await.map_err(error_before_request)?.value;
+        match detail::live_state(kind, &current).power {
+            PowerState::Stopped => Ok(()),
+            _ => self.submit_task(calls::shutdown(at, SHUTDOWN_SECS_MAX), &route).await,
+        }
+    }
+
+    async fn submit_task(&self, call: PveCall<PerlString>, route: &MemberRoute) -> Result<(), PortError> {
+        self.client.send_call(&call, route).await?;
+        Ok(())
+    }
+}
+
+/// Converts an error that occurred before the request was sent. `TooSlow` becomes `Unreachable`, because it would imply
+/// that the action may have begun.
+fn error_before_request(error: PveError) -> PortError {
+    match PortError::from(error) {
+        PortError::TooSlow(text) => PortError::Unreachable(text),
+        other => other,
+    }
+}
+
+fn migration_call(order: &MigrationRequest, conntrack: Option<bool>) -> Result<PveCall<PerlString>, PortError> {
+    let (node, target) = (order.from.as_str(), order.to.as_str());
+    let qemu = |online, with_local_disks| {
+        let how = QemuMigrationOptions { target, online, with_local_disks, conntrack };
+        Ok(calls::migrate_qemu(node, order.guest.0, &how))
+    };
+    let lxc = |restart| {
+        let how = LxcMigrationOptions { target, restart, shutdown_secs_max: SHUTDOWN_SECS_MAX };
+        Ok(calls::migrate_lxc(node, order.guest.0, &how))
+    };
+    match (order.kind, order.how) {
+        (GuestKind::Qemu, MoveMethod::Live) => qemu(true, false),
+        // A replicated disk is also a local disk.
+        (GuestKind::Qemu, MoveMethod::LiveWithDisks | MoveMethod::ToReplica) => qemu(true, true),
+        (GuestKind::Qemu, MoveMethod::Offline) => qemu(false, false),
+        (GuestKind::Lxc, MoveMethod::Restart | MoveMethod::RestartWithDisks) => lxc(true),
+        (GuestKind::Lxc, MoveMethod::Offline) => lxc(false),
+        (GuestKind::Qemu, MoveMethod::Restart | MoveMethod::RestartWithDisks)
+        | (GuestKind::Lxc, MoveMethod::Live | MoveMethod::LiveWithDisks | MoveMethod::ToReplica) => {
+            Err(PortError::Refused(format!("guest {} cannot move {} in Proxmox", order.guest, order.how)))
+        }
+    }
+}

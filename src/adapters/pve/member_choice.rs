@@ -1,0 +1,119 @@
+//! Chooses the member that answers for the cluster in an observation.
+//!
+//! The members are asked in order. One that hangs or returns an error must not hide the others, so after a short wait
+//! the next one is asked in parallel.
+
+use futures::{StreamExt, stream::FuturesUnordered};
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::PortError;
+use pitlane_model::time::Time;
+use pitlane_model::words::format_list;
+use tokio::time::timeout;
+
+use super::{
+    calls,
+    client::{MemberRoute, PveResponse},
+    endpoint::PveEndpoint,
+    error::PveError,
+    observe::ObservationReader,
+    views,
+    wire::ClusterStatusResponse,
+};
+
+/// The next member is asked after the observation's deadline divided by this number. Healthy members answer within a
+/// tenth of a second.
+const HEAD_START_DIVISOR: u32 = 5;
+
+/// A member and its cluster status, with which an observation starts.
+pub(super) struct ChosenMember {
+    pub member: NodeName,
+    pub status: ClusterStatusResponse,
+    pub at: Time,
+}
+
+impl ObservationReader<'_> {
+    /// Returns the first member whose status is `good` or, if there is none, the first that answered.
+    pub(super) async fn choose_member(
+        &self,
+        route: &MemberRoute,
+        good: impl Fn(&ClusterStatusResponse) -> bool,
+    ) -> Result<ChosenMember, PortError> {
+        let endpoints = self.pve.client.ordered_endpoints(route);
+        let mut left = endpoints.iter();
+        let mut asked = FuturesUnordered::new();
+        let mut other = None;
+        let mut failures = Vec::new();
+        loop {
+            if let Some(endpoint) = left.next() {
+                asked.push(async move { (endpoint, self.read_member_status(endpoint, route).await) });
+            }
+            let wait = if left.len() == 0 {
+                self.pve.observation_timeout
+            } else {
+                self.pve.observation_timeout / HEAD_START_DIVISOR
+            };
+            let Ok(answer) = timeout(wait, asked.next()).await else { continue };
+            match answer {
+                Some((_, Ok(start))) if good(&start.status) => return Ok(start),
+                Some((_, Ok(start))) => other = other.or(Some(start)),
+                Some((endpoint, Err(why))) => {
+                    self.pve.client.demote_endpoint(endpoint);
+                    failures.push((endpoint.node.as_str(), why));
+                }
+                None if failures.is_empty() && other.is_none() => {
+                    return Err(self.pve.client.no_endpoint_error(calls::cluster_status().to_string()).into());
+                }
+                None => return other.ok_or_else(|| combine_member_errors(&failures)),
+            }
+        }
+    }
+
+    /// Reads the cluster status from this member, and checks that the member is the configured one.
+    async fn read_member_status(&self, endpoint: &PveEndpoint, route: &MemberRoute) -> Result<ChosenMember, PortError> {
+        let at = self.pve.clock.now();
+        let answer = self.call_before_deadline(calls::cluster_status(), &route.only_through(&endpoint.node)).await;
+        let PveResponse { value: status, via, .. } = answer.map_err(error_without_member)?;
+        self.pve.discover_members(&status);
+        // A wrong name or a load balancer could route us through the very node that is under maintenance.
+        let local = status.member_rows().find(|row| views::is_flag_set(row.local)).and_then(|row| row.name.as_deref());
+        if let Some(name) = local.filter(|name| *name != via) {
+            let why = format!("the address configured for {via} is answered by {name}");
+            return Err(PortError::NotConfigured(format!("{why}; give each member its own address")));
+        }
+        Ok(ChosenMember { member: NodeName(via), status, at })
+    }
+}
+
+/// Converts the error without naming the member, so that equal reasons of several members can be merged.
+fn error_without_member(error: PveError) -> PortError {
+    match error {
+        PveError::Unreachable { attempts, .. } => {
+            PortError::Unreachable(format_list(attempts.iter().map(|attempt| &attempt.failure)))
+        }
+        PveError::Connection { source, .. } => PortError::Unreachable(source.failure.to_string()),
+        PveError::TooSlow { deadline, .. } => {
+            PortError::TooSlow(format!("no answer within {} s", deadline.as_secs_f32()))
+        }
+        other => other.into(),
+    }
+}
+
+/// Combines the members' errors, listing each reason once. The first error decides the kind.
+fn combine_member_errors(failures: &[(&str, PortError)]) -> PortError {
+    let mut reasons: Vec<(&str, Vec<&str>)> = Vec::new();
+    for (member, why) in failures {
+        match reasons.iter_mut().find(|(text, _)| *text == why.message()) {
+            Some((_, members)) => members.push(member),
+            None => reasons.push((why.message(), vec![member])),
+        }
+    }
+    let each: Vec<String> = reasons.iter().map(|(why, members)| format!("{}: {why}", format_list(members))).collect();
+    let each = each.join("; ");
+    match failures.first().map(|(_, why)| why) {
+        Some(PortError::TooSlow(_)) => PortError::TooSlow(format!("no member answers ({each})")),
+        Some(PortError::Refused(_)) => PortError::Refused(each),
+        Some(PortError::BadResponse(_)) => PortError::BadResponse(each),
+        Some(PortError::NotConfigured(_)) => PortError::NotConfigured(each),
+        _ => PortError::Unreachable(format!("no member answers ({each})")),
+    }
+}

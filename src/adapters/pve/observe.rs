@@ -1,0 +1,210 @@
+//! Makes one observation of the cluster.
+//!
+//! It finds a member with quorum and reads all cluster-wide facts from it, plus a second snapshot from another member.
+//! It then reads the details of the requested nodes, and then of the requested guests. One deadline covers everything:
+//! what has not arrived by then is unknown, and the rest stays known. An idle observation takes four calls. Readings
+//! are dated just before their request, so that their age is never understated.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{ClusterSnapshot, CorosyncVotes, HaRules, HaScheduler, HaView, PveView, TokenPrivileges};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::Time;
+use serde::de::DeserializeOwned;
+use tokio::time::{Instant, timeout, timeout_at};
+
+use super::{
+    calls,
+    client::{MemberRoute, PveResponse},
+    error::{PveError, PveRefusal},
+    manager,
+    member_choice::ChosenMember,
+    proxmox::ProxmoxAdapter,
+    request::PveCall,
+    snapshot, views,
+    wire::HaGroupRow,
+};
+
+/// The deadline for reading the HA master's release, which only refines a forecast.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A reading, and the time at which it was requested.
+pub(super) type TimedReading<T> = Result<(T, Time), PortError>;
+
+pub(super) async fn observe_cluster(
+    pve: &ProxmoxAdapter,
+    nodes: &BTreeSet<NodeName>,
+    guests: &BTreeSet<GuestId>,
+    avoid: &BTreeSet<NodeName>,
+) -> PveView {
+    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
+    let mut view = reader.read_cluster_facts(!nodes.is_empty()).await;
+    if !nodes.is_empty() || !guests.is_empty() {
+        reader.read_details(&mut view, nodes, guests).await;
+    }
+    view
+}
+
+/// Reads only HA's rules, for the recovery cards; an idle observation does not include them.
+pub(super) async fn read_ha_rules(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError> {
+    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
+    let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
+    if !rules.resources.is_empty() {
+        let release = reader.call_before_deadline(calls::version(), &reader.route).await?.value;
+        rules.datacenter.counts_managed_only = views::counts_managed_only(&release.version);
+    }
+    Ok(rules)
+}
+
+pub(super) struct ObservationReader<'a> {
+    pub(super) pve: &'a ProxmoxAdapter,
+    pub(super) route: MemberRoute,
+    until: Instant,
+}
+
+impl ObservationReader<'_> {
+    pub(super) async fn call_before_deadline<T: DeserializeOwned>(
+        &self,
+        call: PveCall<T>,
+        route: &MemberRoute,
+    ) -> Result<PveResponse<T>, PveError> {
+        let late = || PveError::TooSlow { call: call.to_string(), deadline: self.pve.observation_timeout };
+        timeout_at(self.until, self.pve.client.send_call(&call, route)).await.unwrap_or_else(|_| Err(late()))
+    }
+
+    async fn read_cluster_facts(&self, detailed: bool) -> PveView {
+        let start = match self.choose_member(&self.route, |status| status.reported_quorum() != Some(false)).await {
+            Ok(start) => start,
+            Err(why) => return unknown_view(&why, detailed),
+        };
+        let through = self.route.only_through(start.member.as_str());
+        let quorate = start.status.reported_quorum() != Some(false);
+        let (first, second, ha, ha_rules, votes, privileges) = tokio::join!(
+            self.read_snapshot(&start),
+            self.read_if_wanted(detailed, self.read_second_snapshot(&start.member)),
+            self.read_ha_status(&through, quorate, &start.member),
+            self.read_if_wanted(detailed, self.read_rules_and_groups(&through)),
+            self.read_if_wanted(detailed, self.read_votes(&through)),
+            self.read_privileges(&through),
+        );
+        let (first, ha) = (into_seen(first), into_seen(ha));
+        let ha_rules = self.with_scheduler_counting(ha_rules, &ha, &first, &through).await;
+        PveView { first, second, ha, ha_rules, votes, privileges: into_seen(privileges), ..PveView::default() }
+    }
+
+    async fn read_if_wanted<T>(&self, wanted: bool, reading: impl Future<Output = TimedReading<T>>) -> Seen<T> {
+        if wanted { into_seen(reading.await) } else { Seen::NotAsked }
+    }
+
+    async fn read_snapshot(&self, start: &ChosenMember) -> TimedReading<ClusterSnapshot> {
+        let through = self.route.only_through(start.member.as_str());
+        let resources = self.call_before_deadline(calls::cluster_resources(), &through).await?.value;
+        Ok((snapshot::build_snapshot(&start.member, &start.status, &resources)?, start.at))
+    }
+
+    /// Reads another member's snapshot, whether or not that member has quorum.
+    async fn read_second_snapshot(&self, first: &NodeName) -> TimedReading<ClusterSnapshot> {
+        let mut route = self.route.clone();
+        route.avoid.insert(first.0.clone());
+        let allowed = self.pve.client.endpoints().iter().any(|endpoint| route.allows_endpoint(endpoint));
+        if !allowed {
+            let why = format!("beside {first} no other member may be asked; name one more in the configuration");
+            return Err(PortError::NotConfigured(why));
+        }
+        self.read_snapshot(&self.choose_member(&route, |_| true).await?).await
+    }
+
+    async fn read_ha_status(&self, through: &MemberRoute, quorate: bool, member: &NodeName) -> TimedReading<HaView> {
+        if !quorate {
+            return Err(PortError::Refused(format!("{member} has no quorum, so it shows HA's old state")));
+        }
+        let at = self.pve.clock.now();
+        let status = self.call_before_deadline(calls::ha_manager_status(), through).await?.value;
+        Ok((manager::ha_view_from_status(status)?, at))
+    }
+
+    async fn read_rules_and_groups(&self, through: &MemberRoute) -> TimedReading<HaRules> {
+        let at = self.pve.clock.now();
+        let resources = self.call_before_deadline(calls::ha_resources(), through).await?.value;
+        // 8.x has only groups and 9.x ends up with only rules; during the upgrade a cluster may have both.
+        let (rules, has_rules) = match self.call_before_deadline(calls::ha_rules(), through).await {
+            Ok(answer) => (answer.value, true),
+            Err(PveError::NotImplemented { .. }) => (Vec::new(), false),
+            Err(e) => return Err(e.into()),
+        };
+        let grouped = resources.iter().any(|resource| resource.group.is_some());
+        let groups = if !has_rules || grouped { self.read_ha_groups(through).await? } else { Vec::new() };
+        let options = self.call_before_deadline(calls::cluster_options(), through).await?.value;
+        Ok((views::build_ha_rules(&resources, &rules, &groups, &options), at))
+    }
+
+    /// Which guests HA's basic scheduler counts depends on the release of the HA master. If that cannot be read
+    /// quickly, the behaviour of releases since March 2026 is assumed.
+    async fn with_scheduler_counting(
+        &self,
+        mut rules: Seen<HaRules>,
+        ha: &Seen<HaView>,
+        cluster: &Seen<ClusterSnapshot>,
+        through: &MemberRoute,
+    ) -> Seen<HaRules> {
+        let master = ha.last_value().filter(|ha| ha.is_in_use()).and_then(|ha| ha.master.as_ref());
+        let online = |node: &&NodeName| cluster.last_value().is_some_and(|cluster| cluster.is_online(node));
+        let Some(master) = master.filter(online) else { return rules };
+        if let Seen::Known { value, .. } = &mut rules
+            && value.datacenter.scheduler == HaScheduler::Basic
+            && let version_call = self.call_before_deadline(calls::node_version(master.as_str()), through)
+            && let Ok(Ok(release)) = timeout(RELEASE_TIMEOUT, version_call).await
+        {
+            value.datacenter.counts_managed_only = views::counts_managed_only(&release.value.version);
+        }
+        rules
+    }
+
+    async fn read_ha_groups(&self, through: &MemberRoute) -> Result<Vec<HaGroupRow>, PveError> {
+        match self.call_before_deadline(calls::ha_groups(), through).await {
+            Ok(answer) => Ok(answer.value),
+            Err(e) if e.refusal_reason() == Some(PveRefusal::GroupsAreRules) => Ok(Vec::new()),
+            Err(e) => Err(e),
+        }
+    }
+
+    async fn read_votes(&self, through: &MemberRoute) -> TimedReading<CorosyncVotes> {
+        let at = self.pve.clock.now();
+        let members = self.call_before_deadline(calls::cluster_members(), through).await?;
+        let qdevice = self.call_before_deadline(calls::qdevice(), through).await?;
+        Ok((views::build_votes(&members.value, &qdevice.value), at))
+    }
+
+    async fn read_privileges(&self, through: &MemberRoute) -> TimedReading<TokenPrivileges> {
+        let at = self.pve.clock.now();
+        let permissions = self.call_before_deadline(calls::permissions(), through).await?;
+        Ok((views::build_privileges(&permissions.value), at))
+    }
+}
+
+pub(super) fn into_seen<T>(found: TimedReading<T>) -> Seen<T> {
+    match found {
+        Ok((value, at)) => Seen::known(value, at),
+        Err(why) => Seen::Unknown { why },
+    }
+}
+
+/// Returns the view for a cluster in which no member answered: everything requested is unknown, for the same reason.
+fn unknown_view(why: &PortError, detailed: bool) -> PveView {
+    let mut view = PveView {
+        first: why.clone().into(),
+        ha: why.clone().into(),
+        privileges: why.clone().into(),
+        ..PveView::default()
+    };
+    if detailed {
+        view.second = why.clone().into();
+        view.ha_rules = why.clone().into();
+        view.votes = why.clone().into();
+    }
+    view
+}

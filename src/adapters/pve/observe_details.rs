@@ -1,0 +1,218 @@
+//! The second half of an observation: the details of the requested nodes and guests.
+//!
+//! Each node is asked about itself, through another member, because the cluster's resource list lags and keeps the
+//! entries of dead nodes. The state of the guests on such a node comes from the node's own list, which saves a call per
+//! guest.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::PoisonError,
+};
+
+use futures::{StreamExt, future::join_all, stream};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
+    ClusterSnapshot, Guest, GuestDetail, GuestLiveState, NodeDetail, PveView, ReplicationJob,
+};
+use pitlane_model::seen::{PortError, Seen};
+use tokio::sync::OnceCell;
+
+use super::{
+    calls::{self, GuestKind, GuestOnNode, TaskFilter},
+    classify::is_guest_elsewhere,
+    detail::{self, NodeResponses},
+    error::{PveError, PveRefusal},
+    observe::{ObservationReader, TimedReading, into_seen},
+    survey,
+    wire::PreconditionsResponse,
+};
+
+/// How many guests are read concurrently. The two call slots per node are the real limit.
+const GUESTS_AT_ONCE: usize = 16;
+
+/// The number of rows read from a node's task list, which covers several hours on a busy node.
+const TASKS_MAX: u32 = 100;
+
+/// For each node that was asked about itself, the state of its guests.
+pub(super) type LiveStatesByNode = BTreeMap<NodeName, Result<BTreeMap<GuestId, GuestLiveState>, PortError>>;
+
+/// Each node's replication jobs. They are read at most once per observation, and only if a guest there has local disks.
+type ReplicationJobCache = BTreeMap<NodeName, OnceCell<Result<Vec<ReplicationJob>, PortError>>>;
+
+/// The facts that are already known when guests are read.
+struct GuestReadContext<'a> {
+    snapshot: Option<&'a ClusterSnapshot>,
+    live_states: &'a LiveStatesByNode,
+    jobs: ReplicationJobCache,
+}
+
+impl ObservationReader<'_> {
+    pub(super) async fn read_details(
+        &self,
+        view: &mut PveView,
+        nodes: &BTreeSet<NodeName>,
+        guests: &BTreeSet<GuestId>,
+    ) {
+        let snapshot = view.first.last_value();
+        let reads: Vec<_> = nodes.iter().map(|name| self.read_node_detail(name, snapshot)).collect();
+        let mut live_states = LiveStatesByNode::new();
+        let mut details = BTreeMap::<NodeName, Seen<NodeDetail>>::new();
+        for (name, found) in nodes.iter().zip(join_all(reads).await) {
+            let (detail, live) = match found {
+                Ok(((detail, live), at)) => (Seen::known(detail, at), Ok(live)),
+                Err(why) => (Seen::Unknown { why: why.clone() }, Err(why)),
+            };
+            live_states.insert(name.clone(), live);
+            details.insert(name.clone(), detail);
+        }
+        let members = snapshot.into_iter().flat_map(|snapshot| snapshot.nodes.keys());
+        let jobs = members.map(|name| (name.clone(), OnceCell::new())).collect();
+        let mut found =
+            self.read_guests(&GuestReadContext { snapshot, live_states: &live_states, jobs }, nodes, guests).await;
+        let unlisted: Vec<GuestId> = guests.iter().filter(|id| !found.contains_key(id)).copied().collect();
+        for (id, why) in self.explain_unlisted_guests(view, &unlisted, &live_states).await {
+            found.insert(id, Seen::Unknown { why });
+        }
+        view.nodes = details;
+        view.guests = found;
+    }
+
+    /// Reads the requested guests and all guests on the requested nodes, if the cluster's list says where they are.
+    async fn read_guests(
+        &self,
+        context: &GuestReadContext<'_>,
+        nodes: &BTreeSet<NodeName>,
+        guests: &BTreeSet<GuestId>,
+    ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
+        // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
+        let mut reads = Vec::new();
+        for (id, guest) in context.snapshot.map(|snapshot| &snapshot.guests).into_iter().flatten() {
+            if nodes.contains(&guest.node) || guests.contains(id) {
+                reads.push(self.read_listed_guest(*id, guest, context));
+            }
+        }
+        stream::iter(reads).buffer_unordered(GUESTS_AT_ONCE).collect().await
+    }
+
+    async fn read_listed_guest(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        context: &GuestReadContext<'_>,
+    ) -> (GuestId, Seen<GuestDetail>) {
+        let found = match context.live_states.get(&guest.node) {
+            // If the node did not answer about itself, do not wait for it again for each guest.
+            Some(Err(why)) => Err(why.clone()),
+            Some(Ok(live)) => self.read_guest_detail(id, guest, live.get(&id).cloned(), context).await,
+            None => self.read_guest_detail(id, guest, None, context).await,
+        };
+        // A migration can finish between reading the cluster's list and this request.
+        let found = found.map_err(|why| match is_guest_elsewhere(why.message()) {
+            true => PortError::NotYet(format!("guest {id} has just left {}", guest.node)),
+            false => why,
+        });
+        (id, into_seen(found))
+    }
+
+    async fn read_node_detail(
+        &self,
+        name: &NodeName,
+        snapshot: Option<&ClusterSnapshot>,
+    ) -> TimedReading<(NodeDetail, BTreeMap<GuestId, GuestLiveState>)> {
+        ensure_not_offline(name, snapshot)?;
+        let node = name.as_str();
+        let at = self.pve.clock.now();
+        let tasks = TaskFilter { limit: Some(TASKS_MAX), ..TaskFilter::default() };
+        // Read the clock first, because the later calls may have to wait for a call slot.
+        let time = self.call_before_deadline(calls::node_time(node), &self.route).await?.value;
+        let clock_read = self.pve.clock.now();
+        let (qemu, lxc, tasks, services, version) = tokio::try_join!(
+            self.call_before_deadline(calls::guests(node, GuestKind::Qemu), &self.route),
+            self.call_before_deadline(calls::guests(node, GuestKind::Lxc), &self.route),
+            self.call_before_deadline(calls::tasks(node, &tasks), &self.route),
+            self.call_before_deadline(calls::node_services(node), &self.route),
+            self.call_before_deadline(calls::node_version(node), &self.route),
+        )?;
+        let answers = NodeResponses {
+            qemu: qemu.value,
+            lxc: lxc.value,
+            tasks: tasks.value,
+            services: services.value,
+            time,
+            version: version.value,
+        };
+        let detail = detail::node_detail(name, &answers, clock_read);
+        let mut ahead = self.pve.clock_offsets.lock().unwrap_or_else(PoisonError::into_inner);
+        ahead.insert(name.clone(), detail.clock_ahead);
+        Ok(((detail, answers.live_states()), at))
+    }
+
+    async fn read_guest_detail(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        live: Option<GuestLiveState>,
+        context: &GuestReadContext<'_>,
+    ) -> TimedReading<GuestDetail> {
+        ensure_not_offline(&guest.node, context.snapshot)?;
+        let at_node = GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
+        let at = self.pve.clock.now();
+        // A live migration keeps the hardware that the guest was started with, whatever was configured since.
+        let migrates_live =
+            guest.kind == GuestKind::Qemu && guest.power != pitlane_model::observed::PowerState::Stopped;
+        let config = if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
+        let config = self.call_before_deadline(config, &self.route).await?.value;
+        let preconditions = self.read_preconditions(at_node).await?;
+        let live = match live {
+            // For a locked VM, the node's list does not say whether it runs or is paused after an aborted migration.
+            Some(live) if live.lock.is_none() || live.qemu.is_some() || guest.kind == GuestKind::Lxc => live,
+            _ => detail::live_state(
+                guest.kind,
+                &self.call_before_deadline(calls::guest_current(at_node), &self.route).await?.value,
+            ),
+        };
+        let none = BTreeMap::new();
+        let storages = context.snapshot.and_then(|o| o.nodes.get(&guest.node)).map_or(&none, |node| &node.storages);
+        let mut detail = detail::guest_detail(guest.kind, Some(live), &config, preconditions.as_ref(), storages);
+        if !detail.local_disks.is_empty()
+            && let Some(jobs) = context.jobs.get(&guest.node)
+        {
+            let jobs = jobs
+                .get_or_init(|| self.read_replication_jobs(&guest.node))
+                .await
+                .as_ref()
+                .map_err(PortError::clone)?;
+            detail.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
+        }
+        Ok((detail, at))
+    }
+
+    async fn read_replication_jobs(&self, node: &NodeName) -> Result<Vec<ReplicationJob>, PortError> {
+        match self.call_before_deadline(calls::replication_jobs(node.as_str()), &self.route).await {
+            Ok(answer) => Ok(answer.value.iter().filter_map(survey::replica_from_row).collect()),
+            Err(PveError::NotImplemented { .. }) => Ok(Vec::new()),
+            Err(e) => Err(e.into()),
+        }
+    }
+
+    async fn read_preconditions(&self, at: GuestOnNode<'_>) -> Result<Option<PreconditionsResponse>, PortError> {
+        match self.call_before_deadline(calls::preconditions(at), &self.route).await {
+            Ok(answer) => Ok(Some(answer.value)),
+            // 8.x has no preconditions for containers. A locked guest has none at all, and its lock is reported
+            // elsewhere.
+            Err(PveError::NotImplemented { .. }) => Ok(None),
+            Err(e) if matches!(e.refusal_reason(), Some(PveRefusal::Locked)) => Ok(None),
+            Err(e) => Err(e.into()),
+        }
+    }
+}
+
+/// Fails at once for an offline node, because a call to it would wait up to half a minute.
+fn ensure_not_offline(node: &NodeName, snapshot: Option<&ClusterSnapshot>) -> Result<(), PortError> {
+    match snapshot {
+        Some(snapshot) if snapshot.quorate && !snapshot.is_online(node) => {
+            Err(PortError::Unreachable(format!("{node} is offline, says {}", snapshot.member)))
+        }
+        _ => Ok(()),
+    }
+}

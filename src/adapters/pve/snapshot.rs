@@ -1,0 +1,127 @@
+//! Builds a `ClusterSnapshot` from one member's cluster status and resource list, without any I/O.
+//!
+//! If a response lacks something that decisions depend on, such as the quorum or a guest's node, the whole snapshot
+//! fails; nothing is guessed.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::address;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, NodeCapacity, NodeStatus, StorageStatus};
+use pitlane_model::seen::PortError;
+
+use super::views::{guest_id, int_as_secs, is_flag_set, parse_power, stat_as_cores, stat_as_u64};
+use super::wire::{self, ResourceRow};
+
+fn bad_response(what: String) -> PortError {
+    PortError::BadResponse(what)
+}
+
+/// `resources` is the response of `member` to `/cluster/resources`.
+///
+/// # Errors
+/// A required field is missing.
+pub fn build_snapshot(
+    member: &NodeName,
+    status: &wire::ClusterStatusResponse,
+    resources: &[ResourceRow],
+) -> Result<ClusterSnapshot, PortError> {
+    let (quorate, mut nodes) = (parse_quorum(member, status)?, parse_members(member, status)?);
+    let mut guests = Vec::with_capacity(resources.len());
+    for row in resources {
+        match &*row.kind {
+            "qemu" | "lxc" => {
+                let lost = || bad_response(format!("{member} lists {} without a place", &*row.id));
+                guests.push(guest_from_row(row).ok_or_else(lost)?);
+            }
+            "node" => {
+                if let Some(node) = row.node.as_deref().and_then(|name| nodes.get_mut(name)) {
+                    node.capacity = capacity_from_row(row);
+                }
+            }
+            "storage" => {
+                let node = row.node.as_deref().and_then(|name| nodes.get_mut(name));
+                if let (Some(node), Some(name)) = (node, &row.storage) {
+                    node.storages.insert(name.0.clone(), storage_from_row(row));
+                }
+            }
+            _ => {}
+        }
+    }
+    let nodes = nodes.into_iter().map(|(name, row)| (NodeName::from(name), row)).collect();
+    let cluster = status.cluster_row().and_then(|row| row.name.as_ref()).map(|name| name.0.clone());
+    Ok(ClusterSnapshot { member: member.clone(), cluster, quorate, nodes, guests: guests.into_iter().collect() })
+}
+
+fn parse_quorum(member: &NodeName, status: &wire::ClusterStatusResponse) -> Result<bool, PortError> {
+    match status.cluster_row() {
+        Some(_) => {
+            status.reported_quorum().ok_or_else(|| bad_response(format!("{member} does not say if it is quorate")))
+        }
+        // A standalone node has no cluster row, and cannot lose quorum.
+        None => Ok(true),
+    }
+}
+
+fn parse_members<'a>(
+    member: &NodeName,
+    status: &'a wire::ClusterStatusResponse,
+) -> Result<BTreeMap<&'a str, NodeStatus>, PortError> {
+    let mut nodes = BTreeMap::new();
+    for row in status.member_rows() {
+        let name = row.name.as_ref().ok_or_else(|| bad_response(format!("{member} lists a node without a name")))?;
+        let online = row.online.is_some_and(|flag| flag.0);
+        let address = row.ip.as_ref().map(|ip| address::canonical_address(&ip.0).into_owned());
+        let row = NodeStatus { online, address, capacity: None, storages: BTreeMap::new() };
+        nodes.insert(&**name, row);
+    }
+    Ok(nodes)
+}
+
+fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
+    // Without `vmid`, take it from the ID, such as `qemu/100`, which every version has.
+    let id = match row.vmid {
+        Some(vmid) => guest_id(vmid)?,
+        None => GuestId(row.id.split_once('/')?.1.parse().ok()?),
+    };
+    let memory = stat_as_u64(row.maxmem);
+    let guest = Guest {
+        name: row.name.as_ref().unwrap_or(&row.id).0.clone(),
+        kind: if &*row.kind == "lxc" { GuestKind::Lxc } else { GuestKind::Qemu },
+        node: NodeName::from(row.node.as_deref()?),
+        power: parse_power(row.status.as_deref()),
+        template: is_flag_set(row.template),
+        memory,
+        memory_used: stat_as_u64(row.mem).max(stat_as_u64(row.memhost)).min(memory),
+        cpus: stat_as_cores(row.maxcpu),
+        lock: row.lock.as_ref().map(|lock| lock.0.clone()),
+        // A guest that HA ignores counts as unmanaged, so pitlane moves and starts it.
+        ha: row.hastate.as_ref().is_some_and(|state| state.0 != "ignored"),
+        pool: row.pool.as_ref().map(|pool| pool.0.clone()),
+        uptime: int_as_secs(row.uptime),
+    };
+    Some((id, guest))
+}
+
+fn capacity_from_row(row: &ResourceRow) -> Option<NodeCapacity> {
+    // The figures are missing for an offline node, and without the privilege. Zero would look like a full node.
+    row.maxmem?.0?;
+    Some(NodeCapacity {
+        cores: stat_as_cores(row.maxcpu),
+        memory: stat_as_u64(row.maxmem),
+        memory_used: stat_as_u64(row.mem),
+        uptime: int_as_secs(row.uptime),
+    })
+}
+
+fn storage_from_row(row: &ResourceRow) -> StorageStatus {
+    let figures = row.maxdisk.and_then(|max| max.0).zip(row.disk.and_then(|used| used.0));
+    StorageStatus {
+        inactive: row.status.as_deref() == Some("unknown"),
+        shared: is_flag_set(row.shared),
+        free: figures.map(|(max, used)| (max - used).max(0.0) as u64),
+    }
+}
+
+#[cfg(test)]
+mod tests;

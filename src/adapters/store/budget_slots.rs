@@ -1,0 +1,54 @@
+//! Slots in the budgets that clusters share, for every database. In these statements `?1` is the cluster that holds the
+//! slot.
+
+use pitlane_model::ids::{BudgetName, CaseId, ClusterName, NodeName};
+use pitlane_model::shared_budget::BudgetSlot;
+use pitlane_ports::SlotClaimResult;
+
+use super::documents::{format_timestamp, parse_timestamp};
+use super::error::StoreError;
+use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
+
+pub fn select_all() -> SqlQuery {
+    query!("SELECT budget, cluster, node, case_id, since FROM places ORDER BY budget, cluster, node")
+}
+
+pub fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError> {
+    let one = |row: &SqlRow| {
+        Ok(BudgetSlot {
+            budget: BudgetName(row.get_text(0)?.to_owned()),
+            cluster: ClusterName(row.get_text(1)?.to_owned()),
+            node: NodeName(row.get_text(2)?.to_owned()),
+            case: row.get_optional_u64(3)?.map(CaseId),
+            since: parse_timestamp("a place in a shared budget", row.get_text(4)?)?,
+        })
+    };
+    rows.iter().map(one).collect()
+}
+
+/// Takes a slot unless others already hold `max`. The caller's transaction must lock out other claims on this budget.
+pub fn claim_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot, max: u32) -> Result<SlotClaimResult, StoreError> {
+    let (budget, node) = (&slot.budget.0, &slot.node.0);
+    let others = tx.query_first_row(query!(
+        "SELECT count(*) FROM places WHERE budget = ?2 AND NOT (cluster = ?1 AND node = ?3)",
+        budget,
+        node,
+    ))?;
+    if others.map_or(Ok(0), |row| row.get_u64(0))? >= u64::from(max) {
+        return Ok(SlotClaimResult::Full);
+    }
+    tx.execute(query!(
+        "INSERT INTO places (cluster, budget, node, case_id, since) VALUES (?1, ?2, ?3, ?4, ?5)
+         ON CONFLICT (budget, cluster, node) DO UPDATE SET case_id = excluded.case_id",
+        budget,
+        node,
+        slot.case.map(|case| case.0),
+        format_timestamp(slot.since),
+    ))?;
+    Ok(SlotClaimResult::Granted)
+}
+
+pub fn release_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot) -> Result<(), StoreError> {
+    let give = "DELETE FROM places WHERE cluster = ?1 AND budget = ?2 AND node = ?3";
+    tx.execute(query!(give, &slot.budget.0, &slot.node.0))
+}

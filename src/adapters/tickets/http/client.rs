@@ -1,0 +1,224 @@
+//! Sends one templated request: logs in and runs a lookup if the template has them, sends the request, and always logs
+//! out again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use minijinja::Value as Given;
+use pitlane_model::ticket_template::{LookupTemplate, MethodName, RequestTemplate, TicketTemplate};
+use pitlane_net::http::HttpCallError;
+use reqwest::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use reqwest::{Method, Url};
+use serde_json::Value;
+
+use super::HttpTicketConfig;
+use crate::template::{TemplateContext, first_non_empty_text, scalar_to_string, value_at};
+use crate::tickets::call::TicketHttpClient;
+use crate::tickets::error::{TicketError, sanitize_message};
+
+/// How often a logout is retried after a connection error or an unavailable server.
+const LOGOUT_TRIES: u32 = 5;
+/// The pause between logout attempts, unless the server sent `Retry-After`.
+const LOGOUT_PAUSE: Duration = Duration::from_secs(5);
+
+pub struct TemplatedClient {
+    pub http: TicketHttpClient,
+    url: String,
+    template: TicketTemplate,
+    values: Given,
+    secrets: Given,
+}
+
+impl TemplatedClient {
+    pub fn new(config: HttpTicketConfig) -> Result<Self, TicketError> {
+        let system = config.template.system.clone();
+        if !matches!(config.url.scheme(), "http" | "https") {
+            return Err(TicketError::Setup(format!("{} is no address of {system}", config.url)));
+        }
+        Ok(Self {
+            http: TicketHttpClient::new(&system, config.trust, config.certificate)?,
+            url: config.url.as_str().trim_end_matches('/').to_owned(),
+            template: config.template,
+            values: Given::from(config.values),
+            secrets: Given::from(config.secrets),
+        })
+    }
+
+    /// The template variables without the secrets, for text that people see.
+    pub fn public_variables(&self) -> BTreeMap<&'static str, Given> {
+        BTreeMap::from([("values", self.values.clone())])
+    }
+
+    /// Sends the request, within a login session if the template has one, and returns the response body.
+    pub async fn send_in_session(
+        self: &Arc<Self>,
+        doing: &'static str,
+        request: &RequestTemplate,
+        given: BTreeMap<&'static str, Given>,
+    ) -> Result<Value, TicketError> {
+        let mut all = self.public_variables();
+        all.insert("secrets", self.secrets.clone());
+        all.extend(given);
+        let fill = TemplateContext::from_variables(all);
+        let Some(session) = &self.template.session else { return self.send_with_lookup(doing, request, fill).await };
+        let opened = self.render_and_send("logging in", &session.open, &fill, &BTreeMap::new()).await?;
+        let token = value_at(&opened, &session.token)
+            .and_then(scalar_to_string)
+            .ok_or_else(|| self.http.bad_response("a login without a session"))?;
+        let fill = fill.with_variable("session", Given::from(token));
+        let login = SessionGuard { client: Arc::clone(self), fill: fill.clone(), open: true };
+        let answer = self.send_with_lookup(doing, request, fill).await;
+        login.close_session().await;
+        answer
+    }
+
+    async fn log_out(&self, fill: &TemplateContext) -> Result<(), TicketError> {
+        let Some(session) = &self.template.session else { return Ok(()) };
+        self.render_and_send("logging out", &session.close, fill, &self.template.headers).await.map(drop)
+    }
+
+    async fn send_with_lookup(
+        &self,
+        doing: &'static str,
+        request: &RequestTemplate,
+        fill: TemplateContext,
+    ) -> Result<Value, TicketError> {
+        let fill = match &request.first {
+            None => fill,
+            Some(first) => {
+                let found = self.run_lookup(doing, first, &fill).await?;
+                fill.with_variable("found", Given::from(found))
+            }
+        };
+        self.render_and_send(doing, request, &fill, &self.template.headers).await
+    }
+
+    async fn run_lookup(
+        &self,
+        doing: &'static str,
+        first: &LookupTemplate,
+        fill: &TemplateContext,
+    ) -> Result<String, TicketError> {
+        let wanted = fill.render_text(&first.is)?;
+        let request = RequestTemplate {
+            method: MethodName::GET,
+            path: first.path.clone(),
+            headers: BTreeMap::new(),
+            body: None,
+            ok: Vec::new(),
+            first: None,
+        };
+        let body = self.render_and_send(doing, &request, fill, &self.template.headers).await?;
+        let list = value_at(&body, &first.list)
+            .and_then(Value::as_array)
+            .ok_or_else(|| self.http.bad_response(format!("no list at {:?} while {doing}", first.list.0)))?;
+        let named = |entry: &Value| value_at(entry, &first.by).and_then(scalar_to_string);
+        let found = list.iter().find(|entry| named(entry).is_some_and(|n| n.eq_ignore_ascii_case(&wanted)));
+        found.and_then(|entry| value_at(entry, &first.take)).and_then(scalar_to_string).ok_or_else(|| {
+            let have: Vec<String> = list.iter().filter_map(named).collect();
+            TicketError::NotApplied {
+                system: self.http.system.clone(),
+                doing,
+                why: format!("there is no {wanted:?} from here, only {}", sanitize_message(&have.join(", "))),
+            }
+        })
+    }
+
+    async fn render_and_send(
+        &self,
+        doing: &'static str,
+        request: &RequestTemplate,
+        fill: &TemplateContext,
+        common: &BTreeMap<String, String>,
+    ) -> Result<Value, TicketError> {
+        let path = fill.render_url(&request.path)?;
+        let url: Url = format!("{}{path}", self.url)
+            .parse()
+            .map_err(|_| TicketError::Setup("a path of the ticket template makes no address".into()))?;
+        let mut headers = HeaderMap::new();
+        headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
+        for (name, text) in common.iter().chain(&request.headers) {
+            let name: HeaderName =
+                name.parse().map_err(|_| TicketError::Setup(format!("{name:?} is no name of a header")))?;
+            let mut value: HeaderValue = fill
+                .render_text(text)?
+                .parse()
+                .map_err(|_| TicketError::Setup(format!("what {name} holds is not fit for a header")))?;
+            // Any header of a template may contain a secret, so mark all as sensitive.
+            value.set_sensitive(true);
+            headers.insert(name, value);
+        }
+        let body = request.body.as_deref().map(|body| fill.render_json(body)).transpose()?;
+        if body.is_some() {
+            headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static("application/json"));
+        }
+        let method = match request.method {
+            MethodName::GET => Method::GET,
+            MethodName::POST => Method::POST,
+            MethodName::PUT => Method::PUT,
+            MethodName::PATCH => Method::PATCH,
+            MethodName::DELETE => Method::DELETE,
+        };
+        let answer = self.http.send_request(doing, method, url, headers, body).await?;
+        let (system, status) = (self.http.system.clone(), answer.status);
+        let succeeded = match request.ok.as_slice() {
+            [] => status.is_success(),
+            some => some.contains(&status.as_u16()),
+        };
+        let body = answer.json.as_ref();
+        let refusal = body.and_then(|body| first_non_empty_text(body, &self.template.refusals));
+        if !succeeded || refusal.is_some() {
+            let why = refusal.or_else(|| body.and_then(|body| first_non_empty_text(body, &self.template.why)));
+            let why = sanitize_message(&why.unwrap_or_default());
+            return Err(TicketError::Refused { system, doing, status, why });
+        }
+        answer.json.ok_or_else(|| self.http.bad_response(format!("the answer to {doing} is no JSON")))
+    }
+}
+
+/// An open session. Dropping it logs out in the background, even if the call was cancelled, because leftover sessions
+/// fill the ticket system's disk.
+struct SessionGuard {
+    client: Arc<TemplatedClient>,
+    fill: TemplateContext,
+    open: bool,
+}
+
+impl SessionGuard {
+    async fn close_session(mut self) {
+        let result = self.client.log_out(&self.fill).await;
+        self.open = result.is_err_and(|error| is_transient(&error));
+    }
+}
+
+impl Drop for SessionGuard {
+    fn drop(&mut self) {
+        let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
+        if !self.open {
+            return;
+        }
+        let (talk, fill) = (Arc::clone(&self.client), self.fill.clone());
+        runtime.spawn(async move {
+            for _ in 0..LOGOUT_TRIES {
+                let Err(error) = talk.log_out(&fill).await else { return };
+                tracing::debug!("{error}");
+                if !is_transient(&error) {
+                    return;
+                }
+                tokio::time::sleep(retry_after(&error).unwrap_or(LOGOUT_PAUSE)).await;
+            }
+        });
+    }
+}
+
+fn is_transient(error: &TicketError) -> bool {
+    matches!(error, TicketError::Call { .. } | TicketError::Unavailable { .. })
+}
+
+fn retry_after(error: &TicketError) -> Option<Duration> {
+    match error {
+        TicketError::Call { failure: HttpCallError::RetryAfter(wait), .. } => Some(*wait),
+        _ => None,
+    }
+}

@@ -1,0 +1,58 @@
+//! Mirrors work orders to the built-in board and the team's ticket system. The board is written first, so it has the
+//! work order even while the team's system is down. A step succeeds only when both have accepted it, so the loop keeps
+//! retrying.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::observed::WorkOrderView;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_ports::TicketPort;
+
+/// A ticket port that writes to both the built-in board and the team's ticket system.
+pub struct MirroredTickets {
+    pub board: Arc<dyn TicketPort>,
+    pub team: Arc<dyn TicketPort>,
+}
+
+#[async_trait]
+impl TicketPort for MirroredTickets {
+    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
+        self.board.open_work_order(key, case, order).await?;
+        // Return the team's ticket reference, which is the one that the journal records.
+        self.team.open_work_order(key, case, order).await
+    }
+
+    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.board.reopen_work_order(key, case, text).await?;
+        self.team.reopen_work_order(key, case, text).await
+    }
+
+    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.board.add_comment(key, case, text).await?;
+        self.team.add_comment(key, case, text).await
+    }
+
+    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.board.close_work_order(key, case, text).await?;
+        self.team.close_work_order(key, case, text).await
+    }
+
+    async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
+        // A ticket opened before the team's system was configured exists only on the board. Query the board only for
+        // references in its own format.
+        let of_the_board = ticket.0.starts_with("WO-")
+            && matches!(self.board.observe_work_order(case).await, Seen::Known { value, .. } if value.ticket == *ticket);
+        if !of_the_board {
+            self.team.register_known_ticket(case, ticket).await;
+        }
+    }
+
+    /// Reads only the team's system. Reports on the board arrive as requests, so nothing is lost; and since the board
+    /// does not see the team's "done", its ticket would look reopened.
+    async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
+        self.team.observe_work_order(case).await
+    }
+}

@@ -1,0 +1,72 @@
+//! A case named on the command line, either by its number or by its node.
+
+use std::str::FromStr;
+
+use pitlane_model::case::PhaseName;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::views::CaseListEntry;
+
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CaseRef {
+    Case(CaseId),
+    Node(NodeName),
+}
+
+impl FromStr for CaseRef {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        // Accept a leading `#`, because people write `case #3`.
+        match text.trim_start_matches('#').parse() {
+            Ok(number) => Ok(Self::Case(CaseId(number))),
+            Err(_) => super::parse_node_name(text).map(Self::Node).map_err(|_| {
+                "write the case's number, or its node as Proxmox shows it; `pitlane cases` lists them".to_owned()
+            }),
+        }
+    }
+}
+
+impl CaseRef {
+    /// Resolves a node to its open case.
+    ///
+    /// # Errors
+    /// The node has no open case.
+    pub async fn resolve_open_case(&self, client: &ServiceClient) -> Result<CaseId, CliError> {
+        let no_case = |node: &NodeName| {
+            CliError::new(CliExit::Refused, format!("{node} has no open case; `pitlane cases` lists all"))
+        };
+        self.resolve_matching_case(client, |case| case.phase != PhaseName::Closed, no_case).await
+    }
+
+    /// Resolves a node to its open case, or else to its latest one.
+    ///
+    /// # Errors
+    /// The node never had a case.
+    pub async fn resolve_latest_case(&self, client: &ServiceClient) -> Result<CaseId, CliError> {
+        self.resolve_matching_case(
+            client,
+            |_| true,
+            |node| CliError::new(CliExit::Failed, format!("{node} never had a case")),
+        )
+        .await
+    }
+
+    async fn resolve_matching_case(
+        &self,
+        client: &ServiceClient,
+        fits: impl Fn(&CaseListEntry) -> bool,
+        not_found: impl FnOnce(&NodeName) -> CliError,
+    ) -> Result<CaseId, CliError> {
+        let node = match self {
+            Self::Case(id) => return Ok(*id),
+            Self::Node(node) => node,
+        };
+        let cases: Vec<CaseListEntry> = client.get_json(&format!("/api/v1/cases?limit={}", super::CASES_MAX)).await?;
+        let of_node = cases.iter().filter(|case| case.node == *node && fits(case));
+        let newest = of_node.max_by_key(|case| (case.phase != PhaseName::Closed, case.id));
+        newest.map(|case| case.id).ok_or_else(|| not_found(node))
+    }
+}

@@ -1,0 +1,166 @@
+//! `config check --send`: checks that the systems named in the configuration are reachable and grant the permissions
+//! that pitlane needs. Each notification channel gets a test notice; all other systems are only queried.
+
+use pitlane_model::coverage::SensorCoverage;
+use pitlane_model::ids::NodeName;
+use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::HelperVersion;
+use pitlane_model::rights::{CephRights, TokenRights};
+use pitlane_model::seen::PortError;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{CliError, CliExit, CliResult, GlobalArgs, LocalBackend, Printer, TicketCheckResult, local};
+use crate::ConfigCommand;
+
+type ChannelTestResult = (ChannelName, Result<(), PortError>);
+type HelperTestResult = (NodeName, Result<HelperVersion, PortError>);
+
+/// Checks the configuration, then tests every channel and outside system that it names.
+pub async fn check_connections(global: &GlobalArgs, here: &dyn LocalBackend, printer: Printer) -> CliResult {
+    let Ok(service) = pitlane_config::load_service_config(&global.config) else {
+        return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
+    };
+    let cluster_config =
+        service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
+    let (told, tickets, rights, ceph, helpers, sensors, alertmanager) = tokio::join!(
+        here.test_channels(cluster_config),
+        here.test_tickets(cluster_config),
+        here.test_token_rights(cluster_config),
+        here.test_ceph_rights(cluster_config),
+        here.test_helpers(cluster_config),
+        here.test_sensors(cluster_config),
+        here.test_alertmanager(cluster_config)
+    );
+    let all: Vec<_> = told
+        .iter()
+        .map(|(name, sent)| json!({"channel": name, "error": sent.as_ref().err().map(ToString::to_string)}))
+        .collect();
+    let failed = told.iter().any(|(_, sent)| sent.is_err())
+        || tickets.as_ref().is_some_and(|tickets| !tickets.lacks.is_empty())
+        || matches!(&rights, Some(Ok(found)) if !found.lacks.is_empty())
+        || matches!(&alertmanager, Some(Err(PortError::Refused(_))))
+        || match &ceph {
+            Some(Ok(found)) => !found.lacks.is_empty(),
+            // A refusal means that Ceph does not know the key.
+            Some(Err(why)) => matches!(why, PortError::Refused(_)),
+            None => false,
+        };
+    let answer = json!({
+        "mistakes": [],
+        "channels": all,
+        "tickets": tickets,
+        "token": result_to_json(rights.as_ref()),
+        "ceph": result_to_json(ceph.as_ref()),
+        "helpers": helpers.iter().map(helper_result_to_json).collect::<Vec<_>>(),
+        "sensors": result_to_json(sensors.as_ref()),
+        "alertmanager": alertmanager.as_ref().map(|answer| json!({"error": answer.as_ref().err().map(ToString::to_string)})),
+    });
+    printer.print_result(&answer, || {
+        format_channel_results(&told)
+            + &format_ticket_result(tickets.as_ref())
+            + &format_token_result(rights.as_ref())
+            + &format_ceph_result(ceph.as_ref())
+            + &format_helper_results(&helpers)
+            + &format_sensor_result(sensors.as_ref())
+            + &format_alertmanager_result(alertmanager.as_ref())
+    });
+    Ok(if failed { CliExit::Failed } else { CliExit::Done })
+}
+
+fn result_to_json<T: Serialize>(asked: Option<&Result<T, PortError>>) -> Option<Value> {
+    asked.map(|asked| match asked {
+        Ok(found) => json!(found),
+        Err(why) => json!({"error": why.to_string()}),
+    })
+}
+
+fn helper_result_to_json((node, asked): &HelperTestResult) -> Value {
+    let (version, error) = (asked.as_ref().ok(), asked.as_ref().err().map(ToString::to_string));
+    json!({
+        "node": node,
+        "version": version.map(|version| version.installed),
+        "old": version.map(|version| version.is_outdated()),
+        "error": error,
+    })
+}
+
+fn format_channel_results(told: &[ChannelTestResult]) -> String {
+    let line = |(name, sent): &ChannelTestResult| match sent {
+        Ok(()) => format!("{name}: a test notice was taken.\n"),
+        Err(why) => format!("{name}: {why}.\n"),
+    };
+    match told.is_empty() {
+        true => "There is no channel; add notify.channels to be told of anything.\n".to_owned(),
+        false => told.iter().map(line).collect(),
+    }
+}
+
+fn format_token_result(asked: Option<&Result<TokenRights, PortError>>) -> String {
+    match asked {
+        None => String::new(),
+        Some(Err(why)) => format!("token: what it may do at Proxmox cannot be seen: {why}.\n"),
+        Some(Ok(found)) => {
+            let cluster_config = "token: it may do at Proxmox what pitlane needs, and could destroy nothing.\n";
+            let bad = found.describe_problems().into_iter().map(|line| format!("token: NOT GOOD: {line}.\n"));
+            let hints = found.also_lacks.iter().map(|right| format!("token: it lacks {right}.\n"));
+            found.is_acceptable().then(|| cluster_config.to_owned()).into_iter().chain(bad).chain(hints).collect()
+        }
+    }
+}
+
+fn format_alertmanager_result(asked: Option<&Result<(), PortError>>) -> String {
+    match asked {
+        None => String::new(),
+        Some(Ok(())) => "alertmanager: it answers.\n".to_owned(),
+        Some(Err(why)) => format!("alertmanager: {why}.\n"),
+    }
+}
+
+fn format_ceph_result(asked: Option<&Result<CephRights, PortError>>) -> String {
+    match asked {
+        None => String::new(),
+        Some(Err(why)) => format!("ceph: what the key may do cannot be seen: {why}.\n"),
+        Some(Ok(found)) if found.is_acceptable() => {
+            format!("ceph: the key {} may do what pitlane needs.\n", found.key)
+        }
+        Some(Ok(found)) => {
+            let lines = found.describe_problems().into_iter().map(|line| format!("ceph: NOT GOOD: {line}.\n"));
+            let remedy = found.grant_command().map(|command| format!("ceph: to mend it, on a member: {command}\n"));
+            lines.chain(remedy).collect()
+        }
+    }
+}
+
+/// A failing helper does not fail the check: one working helper is enough to drain another node.
+fn format_helper_results(asked: &[HelperTestResult]) -> String {
+    let line = |(node, asked): &HelperTestResult| match asked {
+        Err(why) => format!("helper: {}; to mend it, see docs/ACCESS.md#helper\n", why.message()),
+        Ok(version) if version.is_outdated() => format!(
+            "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/ACCESS.md#helper\n",
+            version.installed, version.brought
+        ),
+        Ok(version) => format!("helper: {node}: version {} answers.\n", version.installed),
+    };
+    asked.iter().map(line).collect()
+}
+
+/// Missing sensors do not fail the check: few nodes have parts of every class.
+fn format_sensor_result(asked: Option<&Result<SensorCoverage, PortError>>) -> String {
+    match asked {
+        None => String::new(),
+        Some(Err(why)) => format!("prometheus: the sensors cannot be read: {why}.\n"),
+        Some(Ok(found)) if found.gaps.is_empty() => {
+            "prometheus: each policy that asks it has a sample of each node.\n".to_owned()
+        }
+        Some(Ok(found)) => found.describe_gaps().iter().map(|line| format!("prometheus: {line}.\n")).collect(),
+    }
+}
+
+fn format_ticket_result(told: Option<&TicketCheckResult>) -> String {
+    let Some(TicketCheckResult { saw, lacks }) = told else {
+        return "tickets: the built-in board alone, which needs nobody.\n".to_owned();
+    };
+    let lines = saw.iter().map(|line| format!("tickets: {line}.\n"));
+    lines.chain(lacks.iter().map(|line| format!("tickets: NOT GOOD: {line}.\n"))).collect()
+}

@@ -1,0 +1,143 @@
+//! The files that are bundled with the program, each with its path, description and contents.
+
+use std::borrow::Cow;
+
+use pitlane_config::calendar_test::CalendarTests;
+use pitlane_config::policy_test::PolicyTestFile;
+use pitlane_config::shipped::{
+    CALENDAR_TESTS, CALENDARS, POLICIES, POLICY_TESTS, SHIPPED_NOTICE_TEMPLATES, SHIPPED_TICKET_TEMPLATES,
+};
+use pitlane_config::{ConfigFile, TokensFile, schema_of, texts};
+use pitlane_model::calendar::Calendar;
+use pitlane_model::round::RoundFile;
+use pitlane_model::rules::Policy;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+#[derive(Clone, Debug, Serialize)]
+pub struct BundledFile {
+    pub path: String,
+    pub about: String,
+    #[serde(skip)]
+    pub text: Cow<'static, str>,
+    /// Whether the file is an executable script.
+    #[serde(skip)]
+    pub program: bool,
+}
+
+/// Embeds these files from `docs`, as pairs of path and contents.
+macro_rules! docs {
+    ($($path:literal),+ $(,)?) => { [$(($path, include_str!(concat!("../../../docs/", $path)))),+] };
+}
+
+const PROMETHEUS: [(&str, &str); 7] = docs!(
+    "prometheus/alertmanager.yaml",
+    "prometheus/hardware.rules.yaml",
+    "prometheus/hardware.test.yaml",
+    "prometheus/maintenance.rules.yaml",
+    "prometheus/maintenance.test.yaml",
+    "prometheus/pitlane.rules.yaml",
+    "prometheus/pitlane.test.yaml",
+);
+
+const DASHBOARD: &str = include_str!("../../../docs/grafana/pitlane.json");
+const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
+const SYSTEMD_UNIT: &str = include_str!("../../../docs/pitlane.service");
+const ROUND_EXAMPLE: &str = include_str!("../../../docs/round.example.yaml");
+const WORK_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-work");
+pub const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
+
+/// All bundled files, in the order in which they are listed.
+pub fn bundled_files() -> Vec<BundledFile> {
+    let file = |path: &str, about: &str, text: &'static str| BundledFile {
+        path: path.to_owned(),
+        about: about.to_owned(),
+        text: text.into(),
+        program: false,
+    };
+    let explained = |(path, text): (&str, &'static str)| file(path, &first_comment_sentence(text), text);
+    let tests =
+        |(path, text): (&str, &'static str)| file(path, &format!("Tests of {}", path.replace(".test.", ".")), text);
+    let template = |directory: &'static str| {
+        move |(name, text): (&str, &'static str)| explained((&format!("{directory}/{name}.yaml"), text))
+    };
+
+    let mut all = vec![
+        file("pitlane.example.yaml", "A configuration with every key, its default and what it means", EXAMPLE),
+        file("pitlane.service", "The systemd unit", SYSTEMD_UNIT),
+        BundledFile {
+            program: true,
+            ..file("pitlane-hand", "The helper for the members of the cluster", HELPER_SCRIPT)
+        },
+        BundledFile {
+            program: true,
+            ..file("pitlane-work", "The helper that updates and reboots a member in a round", WORK_SCRIPT)
+        },
+        explained(("round.example.yaml", ROUND_EXAMPLE)),
+    ];
+    all.extend(POLICIES.into_iter().map(explained));
+    all.extend(POLICY_TESTS.into_iter().map(tests));
+    all.extend(CALENDARS.into_iter().map(explained));
+    all.extend(CALENDAR_TESTS.into_iter().map(tests));
+    all.extend(PROMETHEUS.into_iter().map(explained));
+    all.push(file("grafana/pitlane.json", "A dashboard for Grafana", DASHBOARD));
+    all.extend(SHIPPED_NOTICE_TEMPLATES.into_iter().map(template("notices")));
+    all.extend(SHIPPED_TICKET_TEMPLATES.into_iter().map(template("tickets")));
+    all.extend(texts::FILES.iter().copied().map(template("texts")));
+    all.extend([
+        json_schema_file::<ConfigFile>("pitlane", "the configuration"),
+        json_schema_file::<TokensFile>("tokens", "the tokens' file"),
+        json_schema_file::<Policy>("policy", "a policy"),
+        json_schema_file::<PolicyTestFile>("policy.test", "a policy's tests"),
+        json_schema_file::<RoundFile>("round", "a round"),
+        json_schema_file::<Calendar>("calendar", "a calendar"),
+        json_schema_file::<CalendarTests>("calendar.test", "a calendar's tests"),
+    ]);
+    all
+}
+
+fn json_schema_file<T: JsonSchema>(name: &str, of: &str) -> BundledFile {
+    BundledFile {
+        path: format!("schemas/{name}.json"),
+        about: format!("The JSON Schema of {of}"),
+        text: format!("{:#}\n", schema_of::<T>()).into(),
+        program: false,
+    }
+}
+
+/// The first sentence of the comment at the top of a file.
+fn first_comment_sentence(text: &str) -> String {
+    let comment: Vec<&str> = text.lines().map_while(|line| line.strip_prefix('#')).map(str::trim).collect();
+    let comment = comment.join(" ");
+    let end = comment.find(". ").into_iter().chain(comment.find(": ")).min().unwrap_or(comment.len());
+    comment[..end].trim_end_matches(['.', ':']).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn every_file_that_the_documentation_offers_is_bundled() {
+        let carried: BTreeSet<String> = bundled_files().into_iter().map(|file| file.path).collect();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        for directory in ["policies", "docs/prometheus", "docs/grafana", "docs/notices", "docs/tickets", "docs/texts"] {
+            for entry in std::fs::read_dir(root.join(directory)).expect("it is there") {
+                let name = entry.expect("readable").file_name().into_string().expect("text");
+                let path = format!("{}/{name}", directory.trim_start_matches("docs/"));
+                assert!(carried.contains(&path), "{directory}/{name} is not in src/cli/files/bundled.rs");
+            }
+        }
+    }
+
+    #[test]
+    fn each_file_has_a_text_and_a_line_about_it() {
+        for file in bundled_files() {
+            assert!(file.text.ends_with('\n') && file.text.len() > 50, "{}: {:?}", file.path, file.text);
+            assert!((3..=160).contains(&file.about.chars().count()), "{}: {}", file.path, file.about);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Compares what `init` discovered with the existing configuration. Comments, key order and settings that the operator
+//! added are ignored.
+
+use pitlane_config::{ConfigFile, Mistakes, parse_document};
+use serde_json::Value;
+
+/// The settings, other than the endpoints, that `init` discovers or creates files for.
+const DISCOVERED_KEYS: [&str; 8] = [
+    "self",
+    "policies",
+    "proxmox.token_file",
+    "proxmox.ca_file",
+    "proxmox.fingerprints",
+    "hand",
+    "ceph",
+    "http.tokens_file",
+];
+
+pub fn differing_keys(existing: &str, found: &str) -> Vec<&'static str> {
+    let [existing, found] = [existing, found].map(|text| {
+        parse_document::<ConfigFile>(text, &mut Mistakes::default()).map_or(Value::Null, |document| document.json)
+    });
+    let mut keys = DISCOVERED_KEYS.to_vec();
+    keys.retain(|key| !contains_settings(value_at(&existing, key), value_at(&found, key)));
+    let key = "proxmox.endpoints";
+    if needs_endpoint_update(value_at(&existing, key), value_at(&found, key)) {
+        keys.push(key);
+    }
+    // Domains that the operator configured are more likely to match the alerts than the output of `hostname -d`.
+    let key = "mapping.domains";
+    if value_at(&existing, key).is_null() && !value_at(&found, key).is_null() {
+        keys.push(key);
+    }
+    keys
+}
+
+fn value_at<'a>(file: &'a Value, key: &str) -> &'a Value {
+    key.split('.').fold(file, |value, name| &value[name])
+}
+
+fn contains_settings(existing: &Value, found: &Value) -> bool {
+    match (existing, found) {
+        (_, Value::Null) => true,
+        (_, Value::Object(found)) => found.iter().all(|(key, value)| contains_settings(&existing[key], value)),
+        (Value::Array(existing), Value::Array(found)) => {
+            existing.len() == found.len()
+                && found.iter().all(|new| existing.iter().any(|old| contains_settings(old, new)))
+        }
+        _ => existing == found,
+    }
+}
+
+/// Whether a member's address changed, or a second endpoint was found while only one is configured. Further endpoints
+/// are not needed, because any member lists all others.
+fn needs_endpoint_update(existing: &Value, found: &Value) -> bool {
+    let [existing, found] = [existing, found].map(|list| list.as_array().map_or(&[][..], Vec::as_slice));
+    found.iter().any(|new| match existing.iter().find(|old| old["node"] == new["node"]) {
+        Some(old) => old["url"] != new["url"],
+        None => existing.len() < 2,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::differing_keys;
+    use crate::args::DiscoverArgs;
+    use crate::discover::{DiscoveredCeph, DiscoveredCluster, ExistingSetup, render_config_yaml};
+
+    fn config_discovered_via(member: usize, members: usize) -> String {
+        let name = |n| format!("pve{n}").as_str().into();
+        let found = DiscoveredCluster {
+            member: name(member),
+            version: None,
+            quorate: true,
+            nodes: (1..=members).map(|n| (name(n), Some(format!("192.0.2.{n}")))).collect(),
+            guests: 40 + member,
+            ha_guests: None,
+            ceph: DiscoveredCeph::None,
+            lacking: Vec::new(),
+        };
+        let args = DiscoverArgs {
+            endpoint: format!("https://192.0.2.{member}:8006"),
+            api_token_file: "secrets/proxmox".into(),
+            api_ca_file: Some("ca.pem".into()),
+            fingerprint: None,
+        };
+        render_config_yaml(&found, &args, &ExistingSetup { helper: true, ..ExistingSetup::default() })
+    }
+
+    #[test]
+    fn keys_differ_for_a_changed_cluster_but_not_for_another_member() {
+        let existing = config_discovered_via(1, 5).replace("mode: observe", "mode: approve");
+        for (found, expected) in [
+            (config_discovered_via(2, 5), &[][..]),
+            (config_discovered_via(5, 5), &[]),
+            (config_discovered_via(1, 6), &["hand"]),
+            (config_discovered_via(1, 4), &["hand"]),
+            (config_discovered_via(1, 5).replace("192.0.2.2", "192.0.2.22"), &["hand", "proxmox.endpoints"]),
+            (config_discovered_via(1, 5).replace("setup: none", "setup: external"), &["ceph"]),
+        ] {
+            assert_eq!(differing_keys(&existing, &found), expected, "{found}");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! The configuration directory that `init` writes to. Its files belong to the service's user.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt, chown};
+use std::path::{Path, PathBuf};
+
+use crate::atomic_file;
+use crate::exit::{CliError, CliExit};
+
+/// The system user that the package creates.
+const SERVICE_USER: &str = "pitlane";
+
+pub struct ConfigDir {
+    dir: PathBuf,
+    /// User and group ID of the service; `None` unless this process runs as root and that user exists.
+    owner: Option<(u32, u32)>,
+}
+
+impl ConfigDir {
+    /// Creates the directory and its `secrets` subdirectory.
+    ///
+    /// # Errors
+    /// The directory cannot be written.
+    pub fn open(dir: &Path) -> Result<Self, CliError> {
+        let root = fs::metadata("/proc/self").is_ok_and(|me| std::os::unix::fs::MetadataExt::uid(&me) == 0);
+        let owner =
+            root.then(|| fs::read_to_string("/etc/passwd").ok().and_then(|text| parse_service_ids(&text))).flatten();
+        let place = Self { dir: dir.to_owned(), owner };
+        let secrets = place.path("secrets");
+        let made =
+            fs::create_dir_all(&secrets).and_then(|()| fs::set_permissions(&secrets, PermissionsExt::from_mode(0o700)));
+        made.map_err(|why| place.write_error(&secrets, &why))?;
+        place.chown_to_service(&secrets)?;
+        Ok(place)
+    }
+
+    /// Wraps an existing directory whose files stay owned by the current user.
+    pub fn for_current_user(dir: &Path) -> Self {
+        Self { dir: dir.to_owned(), owner: None }
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.dir.join(name)
+    }
+
+    pub fn has_file(&self, name: &str) -> bool {
+        self.path(name).exists()
+    }
+
+    /// # Errors
+    /// The file cannot be written.
+    pub fn write_file(&self, name: &str, text: &str, secret: bool) -> Result<(), CliError> {
+        let path = self.path(name);
+        let mode = if secret { 0o600 } else { 0o644 };
+        atomic_file::write_atomically(&path, text, mode, self.owner).map_err(|why| self.write_error(&path, &why))
+    }
+
+    /// # Errors
+    /// The file exists and cannot be removed.
+    pub fn remove_file(&self, name: &str) -> Result<(), CliError> {
+        let path = self.path(name);
+        match fs::remove_file(&path) {
+            Err(why) if why.kind() != std::io::ErrorKind::NotFound => Err(self.write_error(&path, &why)),
+            _ => Ok(()),
+        }
+    }
+
+    /// # Errors
+    /// The owner of the file cannot be changed.
+    pub fn chown_to_service(&self, path: &Path) -> Result<(), CliError> {
+        let Some((user, group)) = self.owner else { return Ok(()) };
+        chown(path, Some(user), Some(group)).map_err(|why| self.write_error(path, &why))
+    }
+
+    fn write_error(&self, path: &Path, why: &std::io::Error) -> CliError {
+        let text = format!(
+            "{} cannot be written: {why}; run this as root, or write --config DIR/pitlane.yaml",
+            path.display()
+        );
+        CliError::new(CliExit::Usage, text)
+    }
+}
+
+/// Finds the user and group ID of the service in the text of `/etc/passwd`.
+fn parse_service_ids(passwd: &str) -> Option<(u32, u32)> {
+    let line = passwd.lines().find_map(|line| line.strip_prefix(SERVICE_USER)?.strip_prefix(':'))?;
+    let mut fields = line.split(':').skip(1);
+    Some((fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_services_user_is_found_by_its_whole_name() {
+        let passwd = "root:x:0:0:root:/root:/bin/bash\npitlane-x:x:7:7::/:/bin/sh\npitlane:x:998:997::/var/lib/pitlane:/bin/sh\n";
+        assert_eq!(super::parse_service_ids(passwd), Some((998, 997)));
+        assert_eq!(super::parse_service_ids("root:x:0:0::/:/bin/sh"), None);
+    }
+}

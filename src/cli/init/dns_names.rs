@@ -1,0 +1,56 @@
+//! The members' DNS names: their domains, which distinguish this site's alerts from another's, and the names in their
+//! certificates.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::join_all;
+
+use super::config_dir::ConfigDir;
+use super::parse_section_pairs;
+use crate::LocalBackend;
+use crate::args::DiscoverArgs;
+
+/// The valid domains that `hostname -d` printed on the members, in lower case.
+pub fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<String> {
+    let is_domain = |text: &String| {
+        text.split('.').all(|label| !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-'))
+    };
+    parse_section_pairs(sections, "domains")
+        .into_values()
+        .map(|domain| domain.to_ascii_lowercase())
+        .filter(is_domain)
+        .collect()
+}
+
+/// Returns each member's URL if all of them are reachable under the name in their certificate and trusted by this
+/// machine's authorities. Such certificates need no pin, so renewing them is harmless. Otherwise returns nothing,
+/// because all members must be trusted in the same way.
+pub async fn find_trusted_urls(
+    config_dir: &ConfigDir,
+    sections: &BTreeMap<String, String>,
+    local: &dyn LocalBackend,
+) -> BTreeMap<String, String> {
+    let urls = parse_section_pairs(sections, "urls");
+    if !urls.keys().eq(parse_section_pairs(sections, "members").keys()) {
+        return BTreeMap::new();
+    }
+    let mut checks = Vec::new();
+    for (node, url) in &urls {
+        let args = discover_args_for_url(config_dir, url);
+        // Check which member responds: a shared name may lead to a different one.
+        checks
+            .push(async move { local.discover_cluster(&args).await.is_ok_and(|found| found.member.as_str() == node) });
+    }
+    let all_trusted = join_all(checks).await.into_iter().all(|trusted| trusted);
+    if all_trusted { urls } else { BTreeMap::new() }
+}
+
+/// The arguments for reaching `url` with this machine's certificate authorities.
+pub fn discover_args_for_url(config_dir: &ConfigDir, url: &str) -> DiscoverArgs {
+    DiscoverArgs {
+        endpoint: url.to_owned(),
+        api_token_file: config_dir.path("secrets/proxmox"),
+        api_ca_file: None,
+        fingerprint: None,
+    }
+}

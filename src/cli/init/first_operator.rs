@@ -1,0 +1,39 @@
+//! Gives the user who runs `init` the first API token. The token stays in their home directory; the service gets only
+//! its hash.
+
+use std::path::{Path, PathBuf};
+
+use pitlane_config::read_secret;
+use pitlane_model::hex;
+use pitlane_ports::random_hex;
+use sha2::{Digest as _, Sha256};
+
+use super::config_dir::ConfigDir;
+use super::usage_error;
+use crate::client::default_token_file;
+use crate::exit::CliError;
+
+/// Writes `tokens.yaml` unless it exists. Returns the path of the user's token file if `tokens.yaml` was written.
+pub fn register_first_operator(place: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
+    let Some(file) = default_token_file().filter(|_| !place.has_file("tokens.yaml")) else { return Ok(None) };
+    if !file.exists() {
+        write_new_token(&file)?;
+    }
+    let token = read_secret(&file).map_err(|why| usage_error(why.to_string()))?;
+    let name = ["SUDO_USER", "USER"].iter().find_map(|name| std::env::var(name).ok()).filter(|name| !name.is_empty());
+    let name = serde_json::to_string(&name.unwrap_or_else(|| "root".to_owned())).unwrap_or_default();
+    let sha256 = hex::encode(Sha256::digest(token.as_bytes()));
+    let text = format!(
+        "# Who may ask what: docs/ACCESS.md#tokens. Only the hash of a token stands here.\ntokens:\n  - {{name: {name}, role: operate, \
+         sha256: {}}}\n",
+        sha256
+    );
+    place.write_file("tokens.yaml", &text, true)?;
+    Ok(Some(file))
+}
+
+fn write_new_token(file: &Path) -> Result<(), CliError> {
+    let home = file.parent().unwrap_or(Path::new("/"));
+    let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    ConfigDir::for_current_user(home).write_file(&name, &format!("{}\n", random_hex::<32>()), true)
+}

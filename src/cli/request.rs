@@ -1,0 +1,277 @@
+//! Submits requests: the service stores each one, its loop replies, and the reply is printed.
+
+use std::time::Duration;
+
+use pitlane_model::case::{Case, Phase, PhaseName};
+use pitlane_model::ids::{CaseId, NodeName, PlanHash};
+use pitlane_model::request::{REQUEST_VALID_FOR, RequestKind, RequestReply};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::sanitize::one_line;
+use pitlane_model::time::Period;
+use pitlane_model::verdict::{CheckAnswer, Verdict};
+use pitlane_model::views::{CaseView, RequestReceipt, RequestStatus, ServiceStatus, VerdictWithPlan};
+use pitlane_model::wait::Wait;
+use pitlane_ports::random_hex;
+use serde_json::json;
+
+use super::Printer;
+use super::args::{DrainArgs, WaitArgs};
+use super::case_ref::CaseRef;
+use super::client::{ServiceCallError, ServiceClient};
+use super::exit::{CliError, CliExit, CliResult};
+use super::follow::{WaitDeadline, WaitGoal, describe_unattended_case, follow_case, follow_standalone_case};
+use super::verdict;
+
+/// How long to wait for a reply. It comes from the next turn, which may be delayed by a slow read.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
+const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(300);
+
+/// Submits a request, then waits for and prints the reply. Returns the case that it concerns, if any.
+pub async fn request_and_await_reply(
+    client: &ServiceClient,
+    kind: &RequestKind,
+    until: Option<&WaitDeadline>,
+    printer: Printer,
+) -> Result<Option<CaseId>, CliError> {
+    let receipt = submit_request(client, kind).await?;
+    let reply =
+        WaitDeadline::from_timeout(Period(until.map_or(REPLY_TIMEOUT, |until| until.time_left().min(REPLY_TIMEOUT))));
+    loop {
+        let answered: RequestStatus =
+            client.get_json(&format!("/api/v1/requests/{}", receipt.request)).await.map_err(|error| {
+                let text = format!(
+                    "the request is stored, and its answer could not be read: {error}. {}",
+                    describe_pending_request(kind)
+                );
+                CliError::new(CliExit::Waiting, text)
+            })?;
+        match answered.reply {
+            Some(RequestReply::Accepted { case }) => {
+                let text = case.map_or_else(|| "Accepted.".to_owned(), |case| format!("Accepted: case {case}."));
+                printer.print_event(&text, || json!({"event": "accepted", "case": case}));
+                return Ok(case);
+            }
+            Some(RequestReply::Refused { why }) => {
+                return Err(CliError::new(CliExit::Refused, format!("refused: {why}")));
+            }
+            None if reply.has_passed() => {
+                let text = format!(
+                    "the request is stored, and no turn has answered it in time; see `pitlane status`. {}",
+                    describe_pending_request(kind)
+                );
+                return Err(CliError::new(CliExit::Waiting, text));
+            }
+            None => tokio::time::sleep(REPLY_POLL_INTERVAL.min(reply.time_left())).await,
+        }
+    }
+}
+
+/// Has the service store the request, retrying once. If no attempt is confirmed, the error says whether it may have
+/// been stored anyway.
+async fn submit_request(client: &ServiceClient, kind: &RequestKind) -> Result<RequestReceipt, CliError> {
+    // Both attempts use one idempotency key, so the retry cannot create a second request.
+    let key = format!("cli-{}", random_hex::<16>());
+    let first = match client.try_post_json("/api/v1/requests", kind, &key).await {
+        Err(failed) if failed.stop.exit == CliExit::Unseen => failed,
+        other => return other.map_err(|failed| failed.stop),
+    };
+    client.try_post_json("/api/v1/requests", kind, &key).await.map_err(
+        |ServiceCallError { stop: error, may_have_arrived }| match first.may_have_arrived || may_have_arrived {
+            true => CliError::new(
+                error.exit,
+                format!("the request may have been stored: {error}. {}", describe_pending_request(kind)),
+            ),
+            false => error,
+        },
+    )
+}
+
+/// Explains what will happen to a stored request that has no reply yet.
+fn describe_pending_request(kind: &RequestKind) -> String {
+    let counts = match kind.has_expiry() {
+        true => format!(
+            "It counts if the service takes it up within {REQUEST_VALID_FOR}, also after a restart; later it is refused"
+        ),
+        false => "It counts as soon as the service takes it up, also after a restart".to_owned(),
+    };
+    format!("{counts}. `pitlane audit export` shows what became of it")
+}
+
+/// Submits a request about an open case. With `--wait`, follows the case until it is closed.
+pub async fn request_for_case(
+    client: &ServiceClient,
+    case: &CaseRef,
+    what: impl FnOnce(CaseId) -> RequestKind,
+    wait: Option<&WaitArgs>,
+    printer: Printer,
+) -> CliResult {
+    let until = wait.filter(|wait| wait.wait).map(|wait| WaitDeadline::from_timeout(wait.timeout));
+    let case = case.resolve_open_case(client).await?;
+    let request = what(case);
+    request_and_await_reply(client, &request, until.as_ref(), printer).await?;
+    if let Some(until) = until {
+        return follow_case(client, case, WaitGoal::Closed, &until, printer).await;
+    }
+    // Ignore errors in this follow-up query: the request has already been accepted.
+    if matches!(request, RequestKind::Abort { .. } | RequestKind::Done { .. })
+        && let Ok(view) = client.get_json::<CaseView>(&format!("/api/v1/cases/{case}?limit=1")).await
+        && let Some(text) = describe_closing_blocker(&view.case)
+    {
+        if printer.json { printer.print_hint(&text) } else { printer.print_event(&text, || json!(null)) }
+    }
+    Ok(CliExit::Done)
+}
+
+/// Describes what keeps an aborted or completed case from closing by itself, if anything.
+fn describe_closing_blocker(case: &Case) -> Option<String> {
+    let wait = match &case.phase {
+        Phase::HandedOver { cancelled: Some(_), claim: None, .. } if case.active_helper_work().is_none() => {
+            &Wait::HandsOff
+        }
+        _ => case.wait.as_ref().filter(|_| case.needs_a_person())?,
+    };
+    let (what, remedy) = (one_line(&wait.to_string()), wait.remedy_for(case.id));
+    Some(format!("Not everything goes back yet: {what}.\nTo do: {remedy}."))
+}
+
+/// Aborts a drain, unless the node was handed over. After that a technician may be working on it, and only they know
+/// whether the work is done or never began.
+pub async fn run_undrain(
+    client: &ServiceClient,
+    case: &CaseRef,
+    reason: &str,
+    wait: &WaitArgs,
+    printer: Printer,
+) -> CliResult {
+    let id = case.resolve_open_case(client).await?;
+    let view: CaseView = client.get_json(&format!("/api/v1/cases/{id}?limit=1")).await?;
+    if matches!(view.case.phase, Phase::HandedOver { cancelled: None, .. }) && view.case.active_helper_work().is_none()
+    {
+        let text = format!(
+            "{} is with the technician. The work is done: pitlane done {id}; it is not wanted any more: pitlane abort {id} \
+             --reason TEXT",
+            view.case.node
+        );
+        return Err(CliError::new(CliExit::Refused, text));
+    }
+    let what = |case| RequestKind::Abort { case, reason: reason.to_owned() };
+    request_for_case(client, &CaseRef::Case(id), what, Some(wait), printer).await
+}
+
+/// Approves a plan. A hash prefix is expanded from the case, so that the request always carries the full hash.
+pub async fn approve_plan(client: &ServiceClient, case: CaseId, plan: &str, printer: Printer) -> CliResult {
+    PlanHash::check_prefix_length(plan).map_err(|why| CliError::new(CliExit::Usage, why))?;
+    let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+    let shown = match &view.case.phase {
+        Phase::Preparing { shown, .. } => shown.clone(),
+        _ => None,
+    };
+    let hash = match shown {
+        Some(shown) => match shown.check_prefix(plan) {
+            Ok(()) => shown,
+            Err(why) => {
+                let text = format!("case {case}: {why}; `pitlane plan {}` shows it", view.case.node);
+                return Err(CliError::new(CliExit::Refused, text));
+            }
+        },
+        None if plan.len() == 64 => PlanHash(plan.to_owned()),
+        None => {
+            let text = format!("case {case} waits for no plan to be approved; see `pitlane show {case}`");
+            return Err(CliError::new(CliExit::Refused, text));
+        }
+    };
+    request_and_await_reply(client, &RequestKind::Approve { case, hash }, None, printer).await?;
+    Ok(CliExit::Done)
+}
+
+/// The exit status for a verdict: passed, blocked, or undecided because something could not be observed.
+pub fn exit_for_verdict(verdict: &Verdict) -> CliExit {
+    if verdict.is_clear() {
+        CliExit::Done
+    } else if verdict.checks.iter().any(|check| check.answer == CheckAnswer::Block) {
+        CliExit::Refused
+    } else {
+        CliExit::Unseen
+    }
+}
+
+/// Requests a drain. If the verdict does not pass, prints its reasons instead, unless `--when-clear` is given.
+/// `--timeout` counts from the start of this call.
+pub async fn request_drain(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
+    let node = super::parse_node_name(&args.node)?;
+    let until = args.wait.wait.then(|| WaitDeadline::from_timeout(args.wait.timeout));
+    let status: ServiceStatus = with_optional_deadline(until.as_ref(), client.get_json("/api/v1/status")).await?;
+    let observes = status.mode == AutomationMode::Observe;
+    if observes {
+        printer.print_hint(
+            "Mode observe: nothing will be touched, also with --yes; the case only shows what would be done.",
+        );
+    }
+    let watched = async |case, until: &WaitDeadline| match args.standalone {
+        true => follow_standalone_case(client, case, WaitGoal::Drained, until, printer).await,
+        false => follow_case(client, case, WaitGoal::Drained, until, printer).await,
+    };
+    let under_way = status.cases.iter().find(|case| case.node == node && case.phase == PhaseName::Draining);
+    if let (Some(until), Some(case)) = (&until, under_way) {
+        printer.print_hint(&format!("Case {} drains {node} already.", case.id));
+        return watched(case.id, until).await;
+    }
+    let path = format!("/api/v1/nodes/{node}/verdict");
+    let judged: VerdictWithPlan = with_optional_deadline(until.as_ref(), client.get_json(&path)).await?;
+    let judged = judged.for_manual_drain();
+    if !judged.verdict.is_clear() && !args.when_clear {
+        printer.print_result(judged, || verdict::format_verdict_summary(&judged.verdict, ""));
+        printer.print_hint("Nothing was asked for. With --when-clear the case is opened and waits until it is yes.");
+        return Ok(exit_for_verdict(&judged.verdict));
+    }
+    let request =
+        RequestKind::Drain { node: NodeName::from(args.node.as_str()), reason: args.reason.clone(), yes: args.yes };
+    let case = match request_and_await_reply(client, &request, until.as_ref(), printer).await {
+        // The service could not even see whether the node is a member, so report "unknown" instead of a refusal.
+        Err(error) if error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen => {
+            return Err(CliError::new(CliExit::Unseen, error.text));
+        }
+        other => other?,
+    };
+    match (case, until) {
+        (Some(case), Some(_)) if observes => {
+            let text = format!("case {case} is open and waits: {}", Wait::ObserveOnly);
+            Err(CliError::new(CliExit::Waiting, format!("{text}; {}", Wait::ObserveOnly.remedy_for(case))))
+        }
+        (Some(case), Some(until)) => watched(case, &until).await,
+        (Some(case), None) => {
+            let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+            printer.print_hint(&describe_unattended_case(&view.case, WaitGoal::Drained));
+            Ok(CliExit::Done)
+        }
+        (None, _) => Ok(CliExit::Done),
+    }
+}
+
+/// Awaits the future, limited by the command's deadline if it has one.
+async fn with_optional_deadline<T>(
+    until: Option<&WaitDeadline>,
+    asking: impl Future<Output = Result<T, CliError>>,
+) -> Result<T, CliError> {
+    match until {
+        Some(until) => until.run_within(asking).await,
+        None => asking.await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn every_api_request_kind_has_a_command() {
+        let description = include_str!("../../docs/openapi.yaml");
+        let line = description.lines().find_map(|line| line.trim().strip_prefix("ask: {enum: ["));
+        let names = line.expect("the list").trim_end_matches("]}").split(", ");
+        // The request `schedule` is made by `drain --at`.
+        let names = names.map(|name| if name == "schedule" { "drain" } else { name });
+        let commands = crate::args::CliArgs::command();
+        let without: Vec<&str> = names.filter(|name| commands.find_subcommand(name).is_none()).collect();
+        assert!(without.is_empty(), "{without:?}");
+    }
+}

@@ -1,0 +1,65 @@
+//! `drain --at`, which schedules work for a date, and `proceed`, which lets it begin without further waiting.
+
+use clap::Args;
+use jiff::tz::TimeZone;
+use pitlane_model::request::RequestKind;
+use pitlane_model::schedule::parse_typed_time;
+use pitlane_model::time::{Period, Time};
+use pitlane_model::views::CaseView;
+
+use super::case_ref::CaseRef;
+use super::client::ServiceClient;
+use super::exit::{CliExit, CliResult};
+use super::follow::{WaitDeadline, WaitGoal, follow_case};
+use super::{DrainArgs, Printer, request};
+
+#[derive(Clone, Debug, Default, Args)]
+pub struct DateArgs {
+    /// Plan it for this time, or move it there: "2027-01-12 22:00" in this machine's zone, 2027-01-12T21:00Z, or +7d.
+    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, conflicts_with = "standalone")]
+    pub at: Option<Time>,
+    /// How long it lasts until the guests are home. The policy's time box if not given.
+    #[arg(long = "for", value_name = "DURATION", requires = "at")]
+    pub lasts: Option<Period>,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct ProceedArgs {
+    #[arg(value_name = "CASE|NODE")]
+    pub case: CaseRef,
+    /// Why; it stands in the journal.
+    #[arg(long)]
+    pub reason: String,
+    /// Begin now: before the date, and against objections. Checks and approval still count.
+    #[arg(long)]
+    pub emergency: bool,
+}
+
+pub fn parse_time_arg(text: &str) -> Result<Time, String> {
+    parse_typed_time(text, &TimeZone::system(), Time::now())
+}
+
+/// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.
+pub async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at: Time, printer: Printer) -> CliResult {
+    let (node, reason) = (super::parse_node_name(&args.node)?, args.reason.clone());
+    let request = RequestKind::Schedule { node, reason, yes: args.yes, at, lasts: args.date.lasts };
+    let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {
+        return Ok(CliExit::Done);
+    };
+    if args.wait.wait {
+        return follow_case(client, case, WaitGoal::Drained, &WaitDeadline::from_timeout(args.wait.timeout), printer)
+            .await;
+    }
+    printer.print_hint(&format!("Planned for {}.", at.to_zoned(TimeZone::system()).strftime("%a %Y-%m-%d %H:%M %Z")));
+    let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+    if let Some(wait) = view.case.wait.filter(|wait| wait.needs_a_person()) {
+        printer.print_hint(&format!("It waits: {wait}; {}", wait.remedy_for(case)));
+    }
+    printer.print_hint(&format!("Look: pitlane show {case}; letters to customers: pitlane customers preview {case}"));
+    Ok(CliExit::Done)
+}
+
+pub async fn request_proceed(client: &ServiceClient, args: &ProceedArgs, printer: Printer) -> CliResult {
+    let what = |case| RequestKind::Proceed { case, reason: args.reason.clone(), emergency: args.emergency };
+    request::request_for_case(client, &args.case, what, None, printer).await
+}

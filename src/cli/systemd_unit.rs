@@ -1,0 +1,25 @@
+//! Advice that depends on how pitlane was installed: the package includes a systemd unit, `cargo install` does not.
+
+use std::path::Path;
+
+const UNIT_PATHS: [&str; 3] = [
+    "/etc/systemd/system/pitlane.service",
+    "/lib/systemd/system/pitlane.service",
+    "/usr/lib/systemd/system/pitlane.service",
+];
+/// The list of files that dpkg keeps for the installed package.
+const DPKG_FILE_LIST: &str = "/var/lib/dpkg/info/pitlane.list";
+
+/// How to start the service on this machine.
+pub fn start_instructions() -> &'static str {
+    if UNIT_PATHS.iter().any(|place| Path::new(place).exists()) {
+        "systemctl enable pitlane && systemctl restart pitlane"
+    } else {
+        "there is no unit yet; docs/ACCESS.md#the-program makes it and its user. Then: systemctl enable --now pitlane"
+    }
+}
+
+/// How to remove pitlane and all its files from this machine.
+pub fn removal_instructions() -> &'static str {
+    if Path::new(DPKG_FILE_LIST).exists() { "apt purge pitlane" } else { "see the end of docs/ACCESS.md#the-program" }
+}

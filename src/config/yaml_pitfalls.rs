@@ -1,0 +1,104 @@
+//! Detects input that looks right but is not: no-break spaces, curly quotes, and unquoted text that YAML reads as
+//! structure. The parser reports these late and obscurely; this module finds the real cause and its position.
+
+use pitlane_model::sanitize::is_deceptive_char;
+
+use super::mistakes::SourcePosition;
+
+const CURLY_QUOTES: [char; 10] = ['“', '”', '„', '‟', '‘', '’', '‚', '«', '»', '″'];
+const NEEDS_QUOTES: &str = "YAML takes this for something else than a text; put the whole text in quotes";
+
+/// Whether `c` looks like a space or like nothing, although YAML treats it as text.
+fn is_invisible(c: char) -> bool {
+    !c.is_ascii() && (c.is_whitespace() || is_deceptive_char(c))
+}
+
+/// Whether `c` has no width and can be removed safely. Joiners are kept, because some languages need them inside words.
+fn is_removable_zero_width(c: char) -> bool {
+    is_invisible(c) && !c.is_whitespace() && !matches!(c, '\u{200c}' | '\u{200d}')
+}
+
+/// Finds the first invisible character. Returns its character index and a message.
+fn find_invisible_char(text: &str) -> Option<(usize, String)> {
+    let (at, c) = text.chars().enumerate().find(|(_, c)| is_invisible(*c))?;
+    let what = match c {
+        '\u{a0}' | '\u{2007}' | '\u{202f}' => "a no-break space stands here; write an ordinary one".to_owned(),
+        c => format!("an invisible character stands here (U+{:04X}); take it out", c as u32),
+    };
+    Some((at, what))
+}
+
+/// Finds an invisible character in an unquoted key.
+pub fn find_key_mistake(key: &str, place: SourcePosition) -> Option<(SourcePosition, String)> {
+    find_invisible_char(key).map(|(at, what)| (SourcePosition { column: place.column + at, ..place }, what))
+}
+
+/// If `text` has invisible characters or stands in curly quotes, returns a message and the corrected text. `plain`
+/// means that it was unquoted.
+pub fn correct_scalar(text: &str, plain: bool) -> Option<(String, String)> {
+    if text.is_ascii() {
+        return None;
+    }
+    let seen = if plain { text.trim_matches(is_invisible) } else { text }.replace(is_removable_zero_width, "");
+    if seen != text {
+        return Some((format!("{text:?}: {}", find_invisible_char(text)?.1), seen));
+    }
+    // If there are further curly quotes inside, they are part of the text, as in “front” and “back”.
+    let inner = text
+        .strip_prefix(CURLY_QUOTES)?
+        .strip_suffix(CURLY_QUOTES)
+        .filter(|inner| plain && !inner.contains(CURLY_QUOTES))?;
+    Some((format!("{text} stands in curly quotes; write \"{inner}\""), inner.to_owned()))
+}
+
+/// Looks for a known pitfall that explains why the parser stopped at `stopped`.
+pub fn diagnose_parse_error(text: &str, stopped: SourcePosition) -> Option<(SourcePosition, String)> {
+    let read: Vec<&str> = text.lines().take(stopped.line).collect();
+    for (i, line) in read.iter().enumerate().rev().filter(|(_, line)| !line.trim_start().starts_with('#')) {
+        if let Some((at, what)) = find_invisible_char(line).filter(|(at, _)| is_separator_position(line, *at)) {
+            return Some((SourcePosition { line: i + 1, column: at + 1 }, what));
+        }
+    }
+    if let Some(i) = read.iter().position(|line| line.starts_with("```")) {
+        return Some((SourcePosition { line: i + 1, column: 1 }, "this line is Markdown; take it out".to_owned()));
+    }
+    // The parser fails at the end of a scalar, which may be on the next line, so check the last two lines.
+    let near = read.iter().enumerate().rev().filter(|(_, line)| !line.trim().is_empty()).take(2);
+    for (i, line) in near {
+        let blanks = line.len() - line.trim_start().len();
+        if let Some(at) = line[..blanks].find('\t') {
+            let what = "a tab stands here; YAML wants blanks".to_owned();
+            return Some((SourcePosition { line: i + 1, column: at + 1 }, what));
+        }
+        if let Some(at) = find_text_needing_quotes(line) {
+            return Some((SourcePosition { line: i + 1, column: at + 1 }, NEEDS_QUOTES.to_owned()));
+        }
+    }
+    None
+}
+
+/// Whether character number `at` is where YAML expects a space: at the start of the line, or after a colon, dash, comma
+/// or bracket.
+fn is_separator_position(line: &str, at: usize) -> bool {
+    let before = line.chars().take(at).filter(|c| !c.is_whitespace() && !is_invisible(*c)).last();
+    before.is_none_or(|c| matches!(c, ':' | '-' | ',' | '{' | '[' | '}' | ']'))
+}
+
+/// Finds the start of a value that needs quotes: it begins with `{{`, closes its `[` before its end, or contains `: `.
+fn find_text_needing_quotes(line: &str) -> Option<usize> {
+    let mut rest = line.trim_start();
+    while let Some(item) = rest.strip_prefix("- ") {
+        rest = item.trim_start();
+    }
+    let plain_key = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.'));
+    if let Some((_, value)) = rest.split_once(": ").filter(|(key, _)| plain_key(key)) {
+        rest = value.trim_start();
+    }
+    let start = line.len() - rest.len();
+    let text = rest.split(" #").next().unwrap_or(rest).trim_end();
+    let template = text.starts_with("{{");
+    let closed_early = text.starts_with('[') && text.rfind(']').is_some_and(|at| at + 1 < text.len());
+    // A colon after a comma belongs to the next key of an inline map.
+    let colon = text.split_once(": ").is_some_and(|(before, _)| !before.contains([',', '{', '[', '"', '\'']));
+    (template || closed_early || colon).then(|| line[..start].chars().count())
+}

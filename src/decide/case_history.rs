@@ -1,0 +1,57 @@
+//! Looks at a machine's earlier cases: whether a part fails again after a repair, and how often a node was drained for
+//! an alarm.
+//!
+//! The result makes the work order ask for a replacement, and calls for a person if a node was drained too often. It
+//! opens no case and never affects returning a node to service.
+
+use std::time::Duration;
+
+use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::CaseId;
+use pitlane_model::recurring_fault::RecurringFault;
+use pitlane_model::state::ArchivedCase;
+use pitlane_model::time::age_at;
+
+use super::view::DecisionView;
+
+/// The case's faults that an earlier case repaired within the policy's window.
+pub fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
+    let one = |fault: &FaultKey| {
+        let memory = &view.fault_policy(case, fault).ok()?.memory;
+        let served = |earlier: &&ArchivedCase| {
+            earlier.served
+                && earlier.faults.contains(fault)
+                && is_within_window(view, earlier.closed_at, memory.within.0)
+        };
+        let cases: Vec<CaseId> =
+            view.state.earlier.iter().filter(|e| e.case != case.id).filter(served).map(|e| e.case).collect();
+        let times = u32::try_from(cases.len()).unwrap_or(u32::MAX).saturating_add(1);
+        let needs_replacement = times >= memory.returns;
+        (times > 1).then(|| RecurringFault {
+            fault: fault.clone(),
+            times,
+            within: memory.within,
+            cases,
+            needs_replacement,
+        })
+    };
+    case.faults.iter().filter_map(one).collect()
+}
+
+/// How often an alarm drained the case's node within the window. `None` if no limit is configured or a person requested
+/// the case.
+pub fn recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> Option<u32> {
+    let bound = view.rules.budgets.attempts_per_node.as_ref()?;
+    let case = case.filter(|case| matches!(case.origin, CaseOrigin::Alarm { .. }))?;
+    let counts = |earlier: &&ArchivedCase| {
+        earlier.by_alarm
+            && earlier.node == case.node
+            && earlier.drained_at.is_some_and(|at| is_within_window(view, at, bound.within.0))
+    };
+    Some(u32::try_from(view.state.earlier.iter().filter(counts).count()).unwrap_or(u32::MAX))
+}
+
+fn is_within_window(view: &DecisionView, at: pitlane_model::time::Time, within: Duration) -> bool {
+    age_at(view.now, at) <= within
+}

@@ -1,0 +1,81 @@
+//! Why a guest is not running: because of pitlane, because its node went down, or because its owner stopped it.
+
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, PowerState, PveTask};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::time::age_at;
+use pitlane_model::wait::Wait;
+
+use super::owner_stops;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+
+/// The wait for a guest that is down, with the most specific reason known.
+pub(super) fn guest_down_wait(turn: &CaseContext, id: GuestId, guest: &Guest) -> Wait {
+    let tasks = turn.view.node_detail(&guest.node).map(|detail| detail.tasks.as_slice()).unwrap_or_default();
+    let starts = |task: &&PveTask| {
+        task.guest == Some(id) && owner_stops::is_start_task(task) && task.started >= turn.case.active_since()
+    };
+    let failed = tasks.iter().filter(starts).max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
+    let program = guest.kind.cli_command();
+    let why = match (&guest.lock, failed.filter(|end| !end.is_success())) {
+        (Some(lock), _) => format!("it is locked ({lock}), which {program} unlock {id} ends"),
+        (None, Some(end)) => end.status.clone(),
+        (None, None) => "nothing has started it again".to_owned(),
+    };
+    Wait::GuestDown { guest: id, kind: guest.kind, node: guest.node.clone(), why }
+}
+
+/// Whether the guest was running when the case found it, and neither pitlane nor its owner has stopped it since.
+pub(super) fn should_be_running(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let ours = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
+    let wanted = !(debt.ha && guest.ha)
+        || turn
+            .view
+            .ha_rules()
+            .is_ok_and(|rules| rules.resources.get(&id).is_some_and(|resource| resource.requested == "started"));
+    debt.was == PowerState::Running
+        && !ours
+        && wanted
+        && (debt.ha && guest.ha || owner_stops::was_stopped_by_person(turn, id, &guest.node) == Some(false))
+}
+
+/// Whether the guest's stop can be attributed to this case. A guest may also shut down by itself, which is its owner's
+/// concern.
+pub(super) fn is_stop_caused_by_case(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    match &debt.at {
+        GuestLocation::OnNode => {
+            turn.last_attempt(&move_back_step_key(id)).is_some() || has_node_rebooted(turn, &guest.node)
+        }
+        GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } => true,
+        GuestLocation::Away { .. } => {
+            matches!(turn.case.phase, Phase::Draining { .. })
+                || has_node_rebooted(turn, &guest.node) && !owner_stops::was_started_since_boot(turn, id, &guest.node)
+        }
+        GuestLocation::ShutDown | GuestLocation::Home | GuestLocation::Stays { .. } => false,
+    }
+}
+
+/// Whether the node has booted since the case became active.
+pub(super) fn has_node_rebooted(turn: &CaseContext, node: &NodeName) -> bool {
+    owner_stops::node_uptime_secs(turn, node)
+        .is_some_and(|up| up < age_at(turn.view.now, turn.case.active_since()).as_secs())
+}
+
+/// Whether a task for the guest is running on the node. `false` if the node was not read; a later detailed read covers
+/// it.
+pub(super) fn has_running_task(view: &DecisionView, id: GuestId, node: &NodeName) -> bool {
+    view.node_detail(node)
+        .is_ok_and(|detail| detail.tasks.iter().any(|task| task.is_running() && task.guest == Some(id)))
+}
+
+/// Whether the guest is on a node that it was evacuated to. A guest that a person moved back is not started, because
+/// the technician has that machine.
+pub(super) fn is_on_evacuation_target(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
+    matches!(debt.at, GuestLocation::Away { .. }) && guest.node != debt.home && guest.node != turn.case.node
+}
+
+pub(super) fn move_back_step_key(id: GuestId) -> String {
+    format!("back-{id}")
+}

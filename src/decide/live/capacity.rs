@@ -1,0 +1,251 @@
+//! The nodes' current free capacity (memory, vCPUs, local storage), and whether a guest fits. This is checked again
+//! before every move starts, because the plan may be out of date.
+//!
+//! Where guests go is decided by the planner, not here.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, HaNodeState, PowerState, StorageStatus, storage_of};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::rules::PackingRules;
+use pitlane_model::wait::Wait;
+
+use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
+use crate::view::DecisionView;
+
+/// The targets of guests that are moving, whoever moves them. They count on both nodes until they have arrived.
+pub fn moves_in_progress(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
+    let mut all = BTreeMap::new();
+    for (id, debt) in view.state.cases.iter().flat_map(|case| &case.owed.guests) {
+        match &debt.at {
+            GuestLocation::Leaving { to: Some(to), .. } => all.insert(*id, to.clone()),
+            GuestLocation::Returning { .. } => all.insert(*id, debt.home.clone()),
+            _ => None,
+        };
+    }
+    all.extend(view.new_moves.iter().map(|(id, (_, to))| (*id, to.clone())));
+    if let Ok(ha) = view.ha_status() {
+        let moving = ha.services.iter().filter_map(|(id, s)| Some((*id, s.target.clone()?)));
+        all.extend(moving);
+    }
+    if let Ok(cluster) = view.cluster() {
+        all.retain(|id, to| cluster.guests.get(id).is_some_and(|guest| &guest.node != to));
+    }
+    all
+}
+
+/// The resources that a guest needs on its target.
+#[derive(Clone, Debug)]
+pub struct ResourceNeed {
+    pub memory: MemoryDemand,
+    pub cpus: u32,
+    /// Bytes needed on each local storage.
+    pub disks: BTreeMap<String, u64>,
+}
+
+/// What `guest` needs on its target when it leaves by this method.
+pub fn need_on_target(guest: &Guest, detail: &GuestDetail, how: MoveMethod, packing: &PackingRules) -> ResourceNeed {
+    need_with_memory(arrival_memory_demand(guest, packing), guest, detail, how)
+}
+
+/// What `guest` needs on its home node when it returns.
+pub fn need_at_home(guest: &Guest, detail: &GuestDetail, how: MoveMethod, packing: &PackingRules) -> ResourceNeed {
+    need_with_memory(MemoryDemand::for_return(guest, packing), guest, detail, how)
+}
+
+fn need_with_memory(memory: MemoryDemand, guest: &Guest, detail: &GuestDetail, how: MoveMethod) -> ResourceNeed {
+    let (memory, cpus) = if how == MoveMethod::Offline { Default::default() } else { (memory, guest.cpus) };
+    ResourceNeed { memory, cpus, disks: disk_bytes_by_storage(detail) }
+}
+
+/// The bytes that a move copies to each local storage. A replica already occupies its space, and is not counted.
+pub fn disk_bytes_by_storage(detail: &GuestDetail) -> BTreeMap<String, u64> {
+    let mut disks = BTreeMap::new();
+    for (volume, bytes) in detail.disks_to_copy() {
+        let storage = storage_of(volume).to_owned();
+        *disks.entry(storage).or_insert(0) += bytes;
+    }
+    disks
+}
+
+/// A node's free capacity.
+#[derive(Clone, Debug)]
+pub struct NodeRoom {
+    pub memory: MemoryRoom,
+    /// The node's vCPU limit, in hundredths of a vCPU. `cpus` is what is left of it.
+    pub cpus_max: i128,
+    pub cpus: i128,
+    pub storages: BTreeMap<String, StorageStatus>,
+}
+
+/// The nodes that can accept guests, with their free capacity.
+pub type NodeRooms = BTreeMap<NodeName, NodeRoom>;
+/// The nodes that cannot accept guests, with the reason.
+pub type ClosedNodes = BTreeMap<NodeName, String>;
+
+/// The memory that a running guest takes on the node that it moves to.
+pub fn arrival_memory_demand(guest: &Guest, packing: &PackingRules) -> MemoryDemand {
+    MemoryDemand::for_arrival(guest.kind, guest.memory, guest.memory_used, packing)
+}
+
+/// The nodes that can accept guests from `leaving`, with their free capacity, and those that cannot, with the reason.
+/// Guests that are moving to a node already count there in full.
+pub fn target_rooms(leaving: &NodeName, view: &DecisionView) -> Result<(NodeRooms, ClosedNodes), Wait> {
+    let mut rooms = NodeRooms::new();
+    let mut closed = ClosedNodes::new();
+    let taken_by_others = view.nodes_held_by_other_cases(leaving);
+    let residents = guests_by_node(view)?;
+    for node in view.cluster()?.nodes.keys().filter(|node| *node != leaving) {
+        match if taken_by_others.contains(node) {
+            Err("in maintenance".to_owned())
+        } else {
+            free_capacity(node, residents.get(node), view)?
+        } {
+            Ok(room) => {
+                rooms.insert(node.clone(), room);
+            }
+            Err(why) => {
+                closed.insert(node.clone(), why);
+            }
+        }
+    }
+    Ok((rooms, closed))
+}
+
+/// A node's free capacity for returning guests, or why it accepts none. It takes back what it ran before, even if it
+/// was overcommitted then; only memory that is really in use can keep a guest out.
+pub fn room_at_home(node: &NodeName, view: &DecisionView) -> Result<Result<NodeRoom, String>, Wait> {
+    let mut room = match free_capacity(node, guests_by_node(view)?.get(node), view)? {
+        Ok(room) => room,
+        closed => return Ok(closed),
+    };
+    let guests = &view.cluster()?.guests;
+    let debts = view.state.cases.iter().flat_map(|case| &case.owed.guests).filter(|(_, debt)| &debt.home == node);
+    let own = debts.filter_map(|(id, _)| guests.get(id)).filter(|guest| guest.power != PowerState::Stopped);
+    let (mut memory, mut cpus) = (0_u64, 0);
+    for guest in own {
+        // The planner rounds each guest up to whole MiB.
+        memory =
+            memory.saturating_add(arrival_memory_demand(guest, &view.rules.packing).by_size.next_multiple_of(1 << 20));
+        cpus += i128::from(guest.cpus) * 100;
+    }
+    room.memory.allow_at_least(memory);
+    let more_cpus = (cpus - room.cpus_max).max(0);
+    (room.cpus_max, room.cpus) = (room.cpus_max + more_cpus, room.cpus + more_cpus);
+    Ok(Ok(room))
+}
+
+fn free_capacity(
+    node: &NodeName,
+    residents: Option<&NodeGuests>,
+    view: &DecisionView,
+) -> Result<Result<NodeRoom, String>, Wait> {
+    let (cluster, ha) = (view.cluster()?, view.ha_status()?);
+    let packing = &view.rules.packing;
+    let Some(row) = cluster.nodes.get(node) else { return Ok(Err("no member".to_owned())) };
+    if !row.online {
+        return Ok(Err("offline".to_owned()));
+    }
+    if ha.is_maintenance_requested(node) {
+        return Ok(Err("in maintenance".to_owned()));
+    }
+    if ha.nodes.get(node).is_some_and(|n| n.state != HaNodeState::Online) {
+        return Ok(Err("not online for HA".to_owned()));
+    }
+    let Some(capacity) = row.capacity else { return Ok(Err("its size is not known".to_owned())) };
+    let cpus = (f64::from(capacity.cores) * packing.cpu_overcommit * 100.0) as i128;
+    let memory = MemoryRoom::new(capacity, view.seen.memory_use.get(node), packing);
+    let mut room = NodeRoom { memory, cpus_max: cpus, cpus, storages: row.storages.clone() };
+    for (id, guest) in residents.into_iter().flatten().copied() {
+        if guest.memory == 0 && guest.power != PowerState::Stopped && !guest.template {
+            return Ok(Err(format!("the size of guest {id} there is not known")));
+        }
+        if guest.power != PowerState::Stopped {
+            room.cpus -= i128::from(guest.cpus) * 100;
+            count_memory(&mut room.memory, node, id, guest, view);
+        }
+        if &guest.node != node
+            && let Ok(detail) = view.guest_detail(id)
+        {
+            room.reserve_disk_space(&disk_bytes_by_storage(detail));
+        }
+    }
+    Ok(Ok(room))
+}
+
+/// Deducts a guest's memory. A guest that a drain brings here may still grow to its planned size, as a restarted
+/// container does.
+fn count_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, guest: &Guest, view: &DecisionView) {
+    let packing = &view.rules.packing;
+    let debt = view.state.cases.iter().find_map(|case| case.owed.guests.get(&id));
+    let (is_here, is_visitor) = (&guest.node == node, debt.map(|debt| &debt.home != node));
+    match (is_here, is_visitor) {
+        (true, Some(true)) => {
+            let planned = arrival_memory_demand(guest, packing);
+            room.reserve_memory(MemoryDemand { by_use: planned.by_use.saturating_sub(guest.memory_used), ..planned });
+        }
+        (true, _) => room.count_resident(memory::share_of_size_limit(guest.kind, guest.memory, packing)),
+        (false, Some(false)) => room.reserve_memory(MemoryDemand::for_return(guest, packing)),
+        (false, _) => room.reserve_memory(arrival_memory_demand(guest, packing)),
+    }
+}
+
+type NodeGuests<'a> = Vec<(GuestId, &'a Guest)>;
+
+/// For each node, the guests that are on it or moving to it. Computed once for all nodes, because a large cluster has
+/// many nodes and guests.
+fn guests_by_node<'a>(view: &DecisionView<'a>) -> Result<BTreeMap<NodeName, NodeGuests<'a>>, Wait> {
+    let cluster = view.cluster()?;
+    let mut all: BTreeMap<NodeName, NodeGuests> = BTreeMap::new();
+    let mut add = |node: &NodeName, id: GuestId, guest: &'a Guest| match all.get_mut(node) {
+        Some(there) => there.push((id, guest)),
+        None => drop(all.insert(node.clone(), vec![(id, guest)])),
+    };
+    for (id, guest) in &cluster.guests {
+        add(&guest.node, *id, guest);
+    }
+    for (id, to) in moves_in_progress(view) {
+        if let Some(guest) = cluster.guests.get(&id) {
+            add(&to, id, guest);
+        }
+    }
+    Ok(all)
+}
+
+impl NodeRoom {
+    /// Why the node has no room for `need`; `None` if it fits.
+    pub fn refusal_reason(&self, need: &ResourceNeed) -> Option<String> {
+        // A stopped guest needs no memory and no vCPUs, however full the node is.
+        let runs = need.memory.by_size > 0;
+        if let Some(short) = self.memory.missing_bytes(need.memory).filter(|_| runs) {
+            return Some(self.memory.describe_shortfall(short.div_ceil(1 << 20).into()));
+        }
+        if runs && i128::from(need.cpus) * 100 > self.cpus {
+            return Some("vCPUs".to_owned());
+        }
+        for (storage, bytes) in &need.disks {
+            match self.storages.get(storage).and_then(|s| s.free) {
+                None => return Some(format!("it does not have storage {storage}")),
+                Some(free) if free < *bytes => return Some(format!("storage {storage} is too full")),
+                Some(_) => {}
+            }
+        }
+        None
+    }
+
+    pub fn reserve_capacity(&mut self, need: &ResourceNeed) {
+        self.memory.reserve_memory(need.memory);
+        self.cpus -= i128::from(need.cpus) * 100;
+        self.reserve_disk_space(&need.disks);
+    }
+
+    fn reserve_disk_space(&mut self, disks: &BTreeMap<String, u64>) {
+        for (storage, bytes) in disks {
+            if let Some(StorageStatus { free: Some(free), .. }) = self.storages.get_mut(storage) {
+                *free = free.saturating_sub(*bytes);
+            }
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Explains to the operator why a guest has no target. The planner gives a reason per node; this module adds the figure
+//! or name that makes it useful.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_planner::instance::{GuestIndex, NodeIndex, PlannerMoveMethod};
+use pitlane_planner::{PlannerResult, UnplacedReason};
+
+use super::LivePlanInput;
+use crate::migratability::MigrationObstacle;
+
+impl LivePlanInput {
+    /// The movable guests without a target, each with every node's reason. Open nodes come first.
+    pub(super) fn unplaced_guests(
+        &self,
+        planned: &PlannerResult,
+    ) -> BTreeMap<GuestId, Vec<(NodeName, MigrationObstacle)>> {
+        let free = self.free_memory_after_plan(planned);
+        let stuck = |at: GuestIndex| self.placing.guests[at].way == PlannerMoveMethod::No;
+        let left = planned.left.iter().filter(|left| !stuck(left.guest));
+        left.map(|left| {
+            let guest = self.guests[left.guest];
+            let mut blockers: Vec<(bool, NodeName, MigrationObstacle)> = left
+                .blockers
+                .iter()
+                .map(|(node, why)| {
+                    let name = self.nodes[*node].clone();
+                    (self.closed.contains_key(&name), name, self.describe_obstacle(left.guest, *node, *why, &free))
+                })
+                .collect();
+            blockers.sort_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
+            if blockers.is_empty() {
+                // The reason applies to no particular node, or only the guest's home node is relevant.
+                let there = &self.placing.guests[left.guest];
+                let why = self.describe_obstacle(left.guest, there.home.unwrap_or(there.node), left.why, &free);
+                let counts = |at: &NodeIndex| there.home.map_or(*at != there.node, |home| *at == home);
+                let nodes = (0..self.nodes.len()).filter(counts);
+                blockers.extend(nodes.map(|at| (false, self.nodes[at].clone(), why.clone())));
+            }
+            (guest, blockers.into_iter().map(|(_, node, why)| (node, why)).collect())
+        })
+        .collect()
+    }
+
+    fn describe_obstacle(
+        &self,
+        at: GuestIndex,
+        node: NodeIndex,
+        why: UnplacedReason,
+        free: &[i64],
+    ) -> MigrationObstacle {
+        let (guest, name) = (&self.placing.guests[at], &self.nodes[node]);
+        if let Some(closed) = self.closed.get(name) {
+            return MigrationObstacle::new(closed, "");
+        }
+        if let Some(refused) = self.refused.get(&self.guests[at]).and_then(|by| by.get(name)) {
+            return refused.clone();
+        }
+        let why = match why {
+            UnplacedReason::Memory => return self.memory_obstacle(at, name, guest.memory - free[node]),
+            UnplacedReason::Cpu => "vCPUs".to_owned(),
+            UnplacedReason::Storage => self.describe_storage_obstacle(at, node),
+            UnplacedReason::Device => "it lacks a device".to_owned(),
+            UnplacedReason::NotAllowed => "an HA rule does not allow it".to_owned(),
+            UnplacedReason::Apart => "an HA rule keeps them apart".to_owned(),
+            UnplacedReason::Together => "HA keeps it together with a guest that cannot leave".to_owned(),
+            UnplacedReason::NPlusOne => "the loss of one more node could not be absorbed".to_owned(),
+            UnplacedReason::NodeClosed => "it takes nobody".to_owned(),
+            UnplacedReason::Immovable => "it cannot move".to_owned(),
+        };
+        MigrationObstacle::new(why, "")
+    }
+
+    fn memory_obstacle(&self, at: GuestIndex, node: &NodeName, short_mib: i64) -> MigrationObstacle {
+        let Some(room) = self.rooms.get(node) else {
+            return MigrationObstacle::new(format!("memory: {short_mib} MiB short"), "");
+        };
+        let setting = room.memory.setting_that_may_help((self.timing.guests[at].used as u64) << 20);
+        let help = setting.map(|setting| format!("free memory elsewhere, or shut the guest down; {setting}"));
+        MigrationObstacle::new(room.memory.describe_shortfall(short_mib.into()), help.unwrap_or_default())
+    }
+
+    fn describe_storage_obstacle(&self, at: GuestIndex, node: NodeIndex) -> String {
+        let has = |storage: usize| self.placing.nodes[node].storages.iter().any(|(st, _)| *st == storage);
+        let disks = &self.placing.guests[at].disks;
+        let missing = disks.iter().find(|(storage, _)| !has(*storage));
+        match (missing, disks.first()) {
+            (Some((storage, _)), _) => {
+                format!("it does not have storage {}", self.placing.storages[*storage].name)
+            }
+            (None, Some((storage, _))) => {
+                format!("storage {} is too full", self.placing.storages[*storage].name)
+            }
+            (None, None) => "storage".to_owned(),
+        }
+    }
+
+    /// Each node's free memory in MiB after the plan is carried out.
+    fn free_memory_after_plan(&self, planned: &PlannerResult) -> Vec<i64> {
+        let inst = &self.placing;
+        let mut at: Vec<NodeIndex> = inst.guests.iter().map(|guest| guest.node).collect();
+        planned.moves.iter().for_each(|m| at[m.guest] = m.to);
+        let mut free: Vec<i64> = inst.nodes.iter().map(|node| node.memory).collect();
+        for (guest, node) in inst.guests.iter().zip(at).filter(|(guest, _)| guest.running) {
+            free[node] -= guest.memory;
+        }
+        free
+    }
+}

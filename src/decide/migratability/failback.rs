@@ -1,0 +1,45 @@
+//! Decides how a migrated guest returns to its home node. Changes made in the meantime count, such as an inserted CD
+//! image or a new snapshot.
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{Guest, GuestDetail, GuestKind, PowerState};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::wait::Wait;
+
+use super::{MigrationObstacle, MigrationTargets, choose_move_method, node_bindings};
+use crate::cluster_needs::served_storage::obstacle_to_restart;
+use crate::view::DecisionView;
+
+/// Returns how the guest can migrate to `home`, or why it cannot. `case_node` is the node whose survey is used.
+/// Processors are not compared here, because the one that the guest started on is stored with its debt.
+///
+/// # Errors
+/// A required fact cannot be observed.
+pub fn failback_method(
+    id: GuestId,
+    guest: &Guest,
+    detail: &GuestDetail,
+    home: &NodeName,
+    case_node: &NodeName,
+    view: &DecisionView,
+) -> Result<Result<MoveMethod, MigrationObstacle>, Wait> {
+    let stopped = detail.current_power(guest.power) == PowerState::Stopped;
+    let targets = MigrationTargets::for_failback(id, guest, detail, Some(case_node), view)?;
+    let tie = match stopped {
+        true => node_bindings::binding_in_any_state(targets.guest_needs(), detail),
+        false => node_bindings::binding_while_running(targets.guest_needs(), detail, case_node, view)?,
+    };
+    if let Some(obstacle) = tie {
+        return Ok(Err(obstacle));
+    }
+    if let Some(obstacle) = targets.refusal_by_node(home) {
+        return Ok(Err(MigrationObstacle::new(format!("{home} cannot take it: {}", obstacle.why), obstacle.help)));
+    }
+    if !stopped
+        && guest.kind == GuestKind::Lxc
+        && let Some(in_use) = obstacle_to_restart(id, &guest.node, view)?
+    {
+        return Ok(Err(MigrationObstacle::new(in_use.to_string(), in_use.remedy())));
+    }
+    Ok(Ok(if stopped { MoveMethod::Offline } else { choose_move_method(guest.kind, detail) }))
+}

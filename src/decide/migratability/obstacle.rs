@@ -1,0 +1,27 @@
+//! The reason why a guest cannot migrate, with its remedy.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::wait::Wait;
+
+/// Why a guest cannot migrate, and what would allow it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MigrationObstacle {
+    pub why: String,
+    /// The remedy; empty if the standard advice applies.
+    pub help: String,
+}
+
+impl MigrationObstacle {
+    pub fn new(why: impl Into<String>, help: impl Into<String>) -> Self {
+        Self { why: why.into(), help: help.into() }
+    }
+
+    pub fn into_wait(self, guest: GuestId) -> Wait {
+        Wait::Unmovable { guest, help: self.special_help(), why: self.why }
+    }
+
+    /// Returns `None` if the standard advice applies.
+    pub fn special_help(&self) -> Option<String> {
+        (!self.help.is_empty()).then(|| self.help.clone())
+    }
+}

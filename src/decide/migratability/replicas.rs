@@ -1,0 +1,45 @@
+//! Migration rules for replicated guests. Proxmox migrates a running one only to a target of its replication jobs. It
+//! runs the job first, and if that fails, the migration fails.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{GuestDetail, GuestKind, ReplicationJob};
+
+use super::obstacle::MigrationObstacle;
+
+/// A VM whose replication jobs all fail cannot migrate. A container can still be copied in full to other nodes.
+pub fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail) -> Option<MigrationObstacle> {
+    let failing = detail.replicas.first().filter(|_| {
+        kind == GuestKind::Qemu && !detail.local_disks.is_empty() && detail.replicas.iter().all(|job| job.failed > 0)
+    })?;
+    let job = &failing.job;
+    let why = failing.error.as_ref().map_or_else(String::new, |error| format!(" ({error})"));
+    Some(MigrationObstacle::new(
+        format!("it is replicated, Proxmox moves it only to its replica, and job {job} fails{why}"),
+        format!("mend the job (pvesr schedule-now {job}), or pvesr delete {job}: then its disks are copied"),
+    ))
+}
+
+/// Returns why replication keeps a running guest from migrating to `node`.
+pub fn replication_refusal(node: &NodeName, kind: GuestKind, detail: &GuestDetail) -> Option<String> {
+    if detail.local_disks.is_empty() || detail.replicas.is_empty() {
+        return None;
+    }
+    let to = |fit: fn(&ReplicationJob) -> bool| -> BTreeSet<&NodeName> {
+        detail.replicas.iter().filter(|job| fit(job)).filter_map(|job| job.target.as_ref()).collect()
+    };
+    if is_replication_failing_to(node, detail) {
+        return Some("its replication there fails".to_owned());
+    }
+    let current = to(ReplicationJob::is_current);
+    let open = if current.is_empty() { to(|job| job.failed == 0) } else { current };
+    // A container may go to any node; without a replica there, it is down while its disks are copied.
+    let bound = kind == GuestKind::Qemu || detail.is_replicated();
+    (bound && !open.contains(node)).then(|| "the guest is not replicated there".to_owned())
+}
+
+/// Whether the replication job that a migration to `node` would run first has failed.
+pub fn is_replication_failing_to(node: &NodeName, detail: &GuestDetail) -> bool {
+    detail.replicas.iter().any(|job| job.failed > 0 && job.target.as_ref() == Some(node))
+}

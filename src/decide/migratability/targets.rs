@@ -1,0 +1,143 @@
+//! Nodes that a guest must not migrate to: those that Proxmox names, those that cannot run it (`decide::placement`), and those that
+//! its replication or a rolling update rules out.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, NodeStatus, NodeSurvey, PowerState};
+use pitlane_model::round::NodeWork;
+use pitlane_model::wait::Wait;
+
+use super::{MigrationObstacle, replicas};
+use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::view::DecisionView;
+
+/// Checks which of the other nodes can take one guest.
+pub struct MigrationTargets<'a> {
+    needs: GuestNeeds<'a>,
+    row: &'a Guest,
+    detail: &'a GuestDetail,
+    cluster: &'a ClusterSnapshot,
+    survey: Option<&'a NodeSurvey>,
+    /// The rolling update for which a node is drained, and that node.
+    round: Option<(&'a NodeWork, &'a NodeName)>,
+    moved_by_ha: bool,
+}
+
+impl<'a> MigrationTargets<'a> {
+    /// Creates the check for a migration that pitlane starts while it drains `leaving`.
+    ///
+    /// # Errors
+    /// The cluster cannot be observed.
+    pub fn for_drain(
+        id: GuestId,
+        row: &'a Guest,
+        detail: &'a GuestDetail,
+        leaving: &NodeName,
+        view: &DecisionView<'a>,
+    ) -> Result<Self, Wait> {
+        let case = view.state.cases.iter().find(|case| &case.node == leaving);
+        let round = case.and_then(|case| Some((case.work.as_deref()?, &case.node)));
+        Ok(Self { round, ..Self::new(id, row, detail, view.node_survey(leaving).ok(), view)? })
+    }
+
+    /// Creates the check for a migration back to the home node. `case_node` is the node whose survey is used, if any.
+    /// The caller compares the host processor, because it knows which one the guest started on.
+    ///
+    /// # Errors
+    /// The cluster cannot be observed.
+    pub fn for_failback(
+        id: GuestId,
+        row: &'a Guest,
+        detail: &'a GuestDetail,
+        case_node: Option<&NodeName>,
+        view: &DecisionView<'a>,
+    ) -> Result<Self, Wait> {
+        let mut targets = Self::new(id, row, detail, case_node.and_then(|node| view.node_survey(node).ok()), view)?;
+        targets.needs.compares_host_processor = false;
+        Ok(targets)
+    }
+
+    fn new(
+        id: GuestId,
+        row: &'a Guest,
+        detail: &'a GuestDetail,
+        survey: Option<&'a NodeSurvey>,
+        view: &DecisionView<'a>,
+    ) -> Result<Self, Wait> {
+        static NO_MEMBER: NodeStatus =
+            NodeStatus { online: false, address: None, capacity: None, storages: BTreeMap::new() };
+        let cluster = view.cluster()?;
+        let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
+        let needs = GuestNeeds::for_migration(id, row, detail, source);
+        Ok(Self { needs, row, detail, cluster, survey, round: None, moved_by_ha: false })
+    }
+
+    /// Adapts the check to a migration by HA, which forces a replicated guest to any node unless it has snapshots. The
+    /// verdict checks the host processor separately.
+    pub fn with_ha_migration(mut self) -> Self {
+        (self.moved_by_ha, self.needs.compares_host_processor) = (true, false);
+        self
+    }
+
+    /// Adapts the check to a restart by HA after the guest's next node fails.
+    pub fn with_ha_restart(mut self) -> Self {
+        self.needs.arrival = ArrivalMethod::StartByHa;
+        self.with_ha_migration()
+    }
+
+    pub fn guest_needs(&self) -> &GuestNeeds<'a> {
+        &self.needs
+    }
+
+    pub fn node_offer(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
+        let (name, row) = self.cluster.nodes.get_key_value(node)?;
+        Some(NodeOffer::from_survey(name, row, self.survey))
+    }
+
+    /// Returns every other node that cannot take the guest, with the reason.
+    pub fn refusing_nodes(&self) -> BTreeMap<NodeName, MigrationObstacle> {
+        let others = self.cluster.nodes.keys().filter(|node| **node != self.row.node);
+        others.filter_map(|node| self.refusal_by_node(node).map(|why| (node.clone(), why))).collect()
+    }
+
+    pub fn refusal_by_node(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.refusal_by_replication(node)) {
+            return Some(MigrationObstacle::new(why, ""));
+        }
+        match placement::find_obstacle(&self.needs, &self.node_offer(node)?) {
+            Some(unmet) => Some(MigrationObstacle::new(format!("it {}", unmet.reason), unmet.remedy)),
+            None => self.refusal_by_round(node),
+        }
+    }
+
+    /// Returns the requirements that cannot be verified on the node. `snippets_everywhere` means that, by the policy,
+    /// every node has the local snippets.
+    pub fn unverified_needs(&self, node: &NodeName, snippets_everywhere: bool) -> Vec<UnmetRequirement> {
+        let mut needs = self.needs.clone();
+        needs.local_snippets.retain(|_| !snippets_everywhere);
+        self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_doubts(&needs, &offer))
+    }
+
+    fn refusal_by_replication(&self, node: &NodeName) -> Option<String> {
+        let detail = self.detail;
+        if !self.moved_by_ha && detail.current_power(self.row.power) != PowerState::Stopped {
+            return replicas::replication_refusal(node, self.row.kind, detail);
+        }
+        if replicas::is_replication_failing_to(node, detail) {
+            return Some("its replication there fails".to_owned());
+        }
+        let has_snapshots = detail.local_disks.keys().any(|volume| detail.snapshots.contains_key(volume));
+        let has_replica = detail.replicas.iter().any(|job| job.target.as_ref() == Some(node));
+        (self.moved_by_ha && has_snapshots && !detail.replicas.is_empty() && !has_replica)
+            .then(|| "its snapshots are not replicated there".to_owned())
+    }
+
+    fn refusal_by_round(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        let (work, leaving) = self.round.filter(|_| self.needs.arrival == ArrivalMethod::LiveMigration)?;
+        let source = &self.row.node;
+        // A guest that is moved only to make room must also be able to migrate back.
+        let is_one_way = work.is_downgrade(node, source) || (source != leaving && work.is_downgrade(source, node));
+        is_one_way.then(|| MigrationObstacle::new("it has other packages during the round", ""))
+    }
+}

@@ -1,0 +1,91 @@
+//! Which nodes are out, for any reason: offline, fenced, in maintenance, flagged, with OSDs down, or held by a case.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::HaNodeState;
+use pitlane_model::wait::Wait;
+
+use super::cluster_needs::spare_nodes::is_off_on_purpose;
+use super::view::{DecisionView, HostFlagOwner};
+
+/// The nodes that are observed to be out of service, for any reason.
+///
+/// # Errors
+/// The cluster, HA or Ceph is not observed.
+pub fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+    let cluster = view.cluster()?;
+    let members = &cluster.nodes;
+    let offline = members.iter().filter(|(_, row)| !row.online);
+    let mut out: BTreeSet<NodeName> = offline.map(|(name, _)| name.clone()).collect();
+    let ha = view.ha_status()?;
+    let away = |state: HaNodeState| !matches!(state, HaNodeState::Online | HaNodeState::Unknown);
+    out.extend(
+        ha.nodes
+            .iter()
+            // HA keeps listing nodes that were removed from the cluster.
+            .filter(|(name, n)| members.contains_key(*name) && (n.maintenance_requested || away(n.state)))
+            .map(|(name, _)| name.clone()),
+    );
+    out.retain(|node| !is_off_on_purpose(node, cluster, view));
+    if view.has_ceph() {
+        let ceph = view.ceph_status()?;
+        for (name, host) in ceph.node_buckets() {
+            let flagged =
+                matches!(view.host_flag_owner(name, host)?, Some(HostFlagOwner::Ours | HostFlagOwner::Operator));
+            // Ceph has already given up an OSD that is down and out. The placement groups show any data that is still
+            // missing.
+            let down = ceph.osds_on_host(host).any(|(_, osd)| !osd.up && osd.r#in);
+            if down || flagged {
+                out.insert(name.clone());
+            }
+        }
+    }
+    Ok(out)
+}
+
+/// The other nodes that are offline, fenced, in maintenance, flagged noout, have OSDs down, or are held by a case.
+pub fn other_nodes_out(node: &NodeName, view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+    let mut out = observed_nodes_out(view)?;
+    out.extend(view.nodes_held_by_other_cases(node).into_iter().cloned());
+    out.remove(node);
+    Ok(out)
+}
+
+/// Checks the budget again before a running drain sets its next flag, because another node may have gone out since it
+/// began.
+///
+/// # Errors
+/// Too many nodes are out, or that cannot be determined.
+pub fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
+    let (out, max) = (other_nodes_out(node, view)?, view.rules.budgets.nodes_out_max);
+    // Lowering the budget to zero does not stop a running drain while no other node is out.
+    if out.is_empty() || u32::try_from(out.len()).unwrap_or(u32::MAX) < max {
+        return Ok(());
+    }
+    Err(Wait::NodesOut { out: out.into_iter().collect(), max })
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{observed_cluster, set_nodes_offline, test_rules};
+
+    /// Whether a running drain of `pve2` may continue while the nodes `out` are offline and the budget is `max`.
+    fn may_drain_continue(out: &[&str], max: u32) -> bool {
+        let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
+        rules.budgets.nodes_out_max = max;
+        set_nodes_offline(&mut seen, out);
+        check_nodes_out_budget(&"pve2".into(), &DecisionView::new(&state, &seen, &rules)).is_ok()
+    }
+
+    #[test]
+    fn a_drain_goes_on_while_fewer_nodes_are_out_than_may_be() {
+        let others = ["pve1", "pve3", "pve4"];
+        assert_eq!([1, 2, 3].map(|out| may_drain_continue(&others[..out], 2)), [true, false, false]);
+        assert!(may_drain_continue(&["pve2"], 1), "it does not count itself");
+        assert!(may_drain_continue(&[], 0), "a budget that was lowered meanwhile stops nothing that has begun");
+    }
+}

@@ -1,0 +1,246 @@
+//! Combines what the sources report about a faulty part: the metrics, and the machine's BMC.
+//!
+//! A part is good if one source sees it and none reports it as bad. A source that cannot be read may know of a problem,
+//! so there is no good reading without it: a dead BMC blocks both "false alarm" and "proved".
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::observed::{PartInventory, PartKind, PartSource, SensorReading};
+use pitlane_model::rules::SensorQuery;
+use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::wait::{Source, Wait};
+
+use super::inventory::{age_suffix, bmc_list_outdated, list_age_max, unreadable_kind_wait};
+use super::view::DecisionView;
+
+/// Returns the part's current state, from every source that the policy names.
+///
+/// # Errors
+/// No source sees the part, or one that should could not be read.
+pub(super) fn part_reading(
+    fault: &FaultKey,
+    query: &SensorQuery,
+    case: &Case,
+    view: &DecisionView,
+) -> Result<SensorReading, Wait> {
+    let metrics = if query.promql.is_empty() { None } else { Some(metrics_reading(fault, view)) };
+    let reads_bmc = query.bmc && !case.parts.given_up.contains_key(&PartSource::Bmc);
+    let controller = if reads_bmc { bmc_reading(fault, case, view) } else { None };
+    combine_readings([metrics, controller].into_iter().flatten())
+}
+
+type SourceReading = Result<SensorReading, Wait>;
+
+fn combine_readings(readings: impl Iterator<Item = SourceReading>) -> SourceReading {
+    let (mut good, mut blank, mut failed) = (None::<SensorReading>, None, None);
+    for result in readings {
+        match result {
+            Ok(reading) if !reading.good => return Ok(reading),
+            Ok(reading) => {
+                good = Some(match good {
+                    None => reading,
+                    Some(first) => SensorReading { good: true, text: format!("{}, {}", first.text, reading.text) },
+                });
+            }
+            Err(wait) if is_part_not_found(&wait) => blank = blank.or(Some(wait)),
+            Err(wait) => failed = failed.or(Some(wait)),
+        }
+    }
+    match (failed, good, blank) {
+        (Some(wait), _, _) => Err(wait),
+        (None, Some(reading), _) => Ok(reading),
+        (None, None, Some(wait)) => Err(wait),
+        (None, None, None) => {
+            let why = "no witness of this part is configured".to_owned();
+            Err(Wait::CannotSee { source: Source::Sensor, why: UnseenReason::Unknown(PortError::NotConfigured(why)) })
+        }
+    }
+}
+
+fn is_part_not_found(wait: &Wait) -> bool {
+    matches!(wait, Wait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_)), .. })
+}
+
+fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> SourceReading {
+    match view.seen.sensors.get(fault) {
+        Some(seen) => view.require_fresh(Source::Sensor, seen).cloned(),
+        None => Err(Wait::CannotSee { source: Source::Sensor, why: UnseenReason::NotAsked }),
+    }
+}
+
+/// Returns `None` if no BMC is configured for this machine.
+fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<SourceReading> {
+    let cannot_see = |why| Wait::CannotSee { source: Source::Bmc, why };
+    let Some(seen) = view.seen.inventory.get(&fault.node) else { return Some(Err(cannot_see(UnseenReason::NotAsked))) };
+    if let Seen::Unknown { why: PortError::NotConfigured(_) } = &seen.bmc {
+        return None;
+    }
+    let parts = match seen.bmc.fresh_value(view.now, list_age_max(PartSource::Bmc)) {
+        Ok(parts) => parts,
+        Err(why) => return Some(Err(cannot_see(why))),
+    };
+    // The BMC's list may be minutes old. It counts only if it was read after the event that is being checked.
+    let (since, than) = match &case.phase {
+        Phase::Proving { claim, .. } => (Some(claim.at), "the work was said to be done"),
+        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::quiet_since), "the alarm ended"),
+    };
+    if seen.bmc.observed_at() < since {
+        return Some(Err(cannot_see(bmc_list_outdated(than))));
+    }
+    let nothing = || PortError::NotFound(format!("the BMC lists no {} {}", fault.class, fault.component));
+    let with_age =
+        |reading: SensorReading| SensorReading { text: reading.text + &age_suffix(&seen.bmc, view.now), ..reading };
+    let listed_reading = reading_from_inventory(parts, fault).map(with_age);
+    let unseen = part_kinds_of_class(&fault.class).iter().find_map(|kind| Some((*kind, parts.unseen.get(kind)?)));
+    let base = case.parts.baseline.get(&PartSource::Bmc);
+    Some(match (listed_reading, unseen) {
+        (Some(reading), _) if !reading.good || !fault.component.is_empty() => Ok(reading),
+        // The BMC could not report such parts before the work either, for lack of a licence or privilege, so it is not
+        // a source for them.
+        (_, Some((kind, _))) if base.is_some_and(|base| base.inventory.unseen.contains_key(&kind)) => {
+            Err(cannot_see(UnseenReason::Unknown(nothing())))
+        }
+        (_, Some((kind, why))) => Err(unreadable_kind_wait(PartSource::Bmc, kind, why)),
+        (listed_reading, None) => listed_reading.ok_or_else(|| cannot_see(UnseenReason::Unknown(nothing()))),
+    })
+}
+
+/// Returns what the BMC lists for the fault's part or, if the fault names none, for all parts of that kind.
+fn reading_from_inventory(parts: &PartInventory, fault: &FaultKey) -> Option<SensorReading> {
+    let kinds = part_kinds_of_class(&fault.class);
+    let mut good_parts = 0_usize;
+    for (key, part) in &parts.parts {
+        let meant =
+            fault.component.is_empty() || normalize_part_name(&key.slot) == normalize_part_name(&fault.component);
+        match part.good {
+            Some(good) if kinds.contains(&key.kind) && meant => {
+                if !good {
+                    return Some(SensorReading { good: false, text: format!("{key} reads {}", part.text) });
+                }
+                good_parts += 1;
+            }
+            _ => {}
+        }
+    }
+    (good_parts > 0).then(|| SensorReading { good: true, text: "the BMC reads good".to_owned() })
+}
+
+/// Returns the kinds of part that an alarm class refers to.
+fn part_kinds_of_class(class: &str) -> &'static [PartKind] {
+    match class {
+        "fan" => &[PartKind::Fan],
+        "psu" | "power" => &[PartKind::PowerSupply],
+        "temperature" => &[PartKind::Sensor],
+        "ecc" | "memory" => &[PartKind::Memory],
+        "disk" => &[PartKind::Disk],
+        "nic" => &[PartKind::Nic],
+        "cpu" => &[PartKind::Cpu],
+        _ => &[],
+    }
+}
+
+/// Makes spellings such as `PS1 Status` and `ps1_status` compare equal.
+fn normalize_part_name(name: &str) -> String {
+    name.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::{DoneClaim, Handover};
+    use pitlane_model::observed::{HardwarePart, NodeInventories, PartKey};
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture;
+
+    fn good_reading(text: &str) -> SourceReading {
+        Ok(SensorReading { good: true, text: text.to_owned() })
+    }
+
+    fn bad_reading() -> SourceReading {
+        Ok(SensorReading { good: false, text: "0 of 1 samples good".to_owned() })
+    }
+
+    fn failed_reading(why: PortError) -> SourceReading {
+        Err(Wait::CannotSee { source: Source::Sensor, why: UnseenReason::Unknown(why) })
+    }
+
+    #[test]
+    fn a_part_is_good_if_one_source_sees_it_and_none_reports_it_bad() {
+        let blank = || failed_reading(PortError::NotFound("no sample".into()));
+        let dead = || failed_reading(PortError::TooSlow("no answer".into()));
+        let join = |readings: Vec<SourceReading>| super::combine_readings(readings.into_iter());
+        assert_eq!(join(vec![good_reading("a"), blank()]), good_reading("a"));
+        assert_eq!(join(vec![good_reading("a"), good_reading("b")]), good_reading("a, b"));
+        assert_eq!(join(vec![good_reading("a"), bad_reading()]), bad_reading());
+        assert_eq!(join(vec![dead(), bad_reading()]), bad_reading(), "bad is bad, whoever else is dead");
+        assert_eq!(join(vec![good_reading("a"), dead()]), dead(), "the dead one may know something bad");
+        assert_eq!(join(vec![blank(), blank()]), blank());
+        assert!(join(vec![]).is_err());
+    }
+
+    #[test]
+    fn the_controller_is_asked_for_the_part_that_the_alarm_names() {
+        let fan = |good| HardwarePart { good: Some(good), text: "0 rpm".into(), ..HardwarePart::default() };
+        let parts = PartInventory {
+            parts: [
+                (PartKey::new(PartKind::Fan, "FAN 1"), fan(true)),
+                (PartKey::new(PartKind::Fan, "FAN 2"), fan(false)),
+                (PartKey::new(PartKind::PowerSupply, "FAN3"), fan(true)),
+            ]
+            .into(),
+            ..PartInventory::default()
+        };
+        let fault = |part: &str| FaultKey { node: "pve2".into(), class: "fan".into(), component: part.into() };
+        let good = |part: &str| reading_from_inventory(&parts, &fault(part)).map(|reading| reading.good);
+        assert_eq!(good("FAN1"), Some(true));
+        assert_eq!(good("fan_2"), Some(false));
+        assert_eq!(good(""), Some(false), "all fans, and one is bad");
+        assert_eq!(good("FAN3"), None, "another kind of part has that name");
+    }
+
+    /// A BMC is read in the background, so its last list may predate the event that is being checked.
+    #[test]
+    fn a_bmc_list_counts_only_for_earlier_events_and_reports_its_age() {
+        let now = fixture::NOW;
+        let fan = HardwarePart { good: Some(true), ..HardwarePart::default() };
+        let parts = [(PartKey::new(PartKind::Fan, "FAN1"), fan)].into();
+        let listed = PartInventory {
+            parts,
+            unseen: [(PartKind::Disk, "no licence".to_owned())].into(),
+            ..PartInventory::default()
+        };
+        let says = |class: &str, phase: Phase, age: u64| {
+            let fault = FaultKey { node: "pve2".into(), class: class.into(), component: "FAN1".into() };
+            let mut seen = fixture::observed_cluster();
+            let bmc = Seen::known(listed.clone(), fixture::secs_after_noon(now - age));
+            let lists = NodeInventories { asked_at: fixture::secs_after_noon(now), proxmox: Seen::NotAsked, bmc };
+            seen.inventory.insert("pve2".into(), lists);
+            let (state, rules) = (StoredState::default(), fixture::test_rules());
+            let query = SensorQuery { promql: Vec::new(), bmc: true };
+            let result =
+                part_reading(&fault, &query, &fixture::case_in_phase(phase), &DecisionView::new(&state, &seen, &rules));
+            result.map(|reading| reading.text).map_err(|wait| wait.to_string())
+        };
+        let quiet = || Phase::Confirming { since: fixture::secs_after_noon(0) };
+        let claim = DoneClaim {
+            by: "bob".into(),
+            at: fixture::secs_after_noon(now - 200),
+            note: String::new(),
+            source: Default::default(),
+        };
+        let done = || Phase::Proving {
+            since: fixture::secs_after_noon(now - 200),
+            handover: Handover::Halfway,
+            claim: claim.clone(),
+            good_since: None,
+            cancelled: None,
+        };
+        assert_eq!(says("fan", quiet(), 10), Ok("the BMC reads good".to_owned()));
+        assert_eq!(says("fan", quiet(), 250), Ok("the BMC reads good, read 4m ago".to_owned()));
+        assert!(says("fan", quiet(), 901).is_err_and(|why| why.contains("15m")), "too old");
+        assert_eq!(says("fan", done(), 190), Ok("the BMC reads good, read 3m ago".to_owned()));
+        assert!(says("fan", done(), 210).is_err_and(|why| why.contains("before the work was said to be done")));
+        assert!(says("disk", quiet(), 10).is_err_and(|why| why.contains("no licence")));
+    }
+}

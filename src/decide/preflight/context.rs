@@ -1,0 +1,95 @@
+//! The input and the result of a single check.
+
+use std::time::Duration;
+
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::owed::Owed;
+use pitlane_model::seen::Seen;
+use pitlane_model::time::{Period, age_at};
+use pitlane_model::verdict::{CheckAnswer, CheckName, VerdictCheck};
+use pitlane_model::wait::Wait;
+
+use crate::plan::PlanWithProblems;
+use crate::view::DecisionView;
+
+/// Everything that a check may read.
+pub(super) struct CheckContext<'a> {
+    pub node: &'a NodeName,
+    /// The case that needs the verdict, if there is one. What it holds itself does not block it.
+    pub case: Option<&'a Case>,
+    pub view: &'a DecisionView<'a>,
+    /// The plan for the current observation, which several checks read.
+    pub planned: Result<PlanWithProblems, Wait>,
+}
+
+/// What one check found, before it gets a name and an age.
+pub(super) struct CheckResult {
+    reading: String,
+    pub reasons: Vec<Wait>,
+    warnings: Vec<Wait>,
+}
+
+impl CheckResult {
+    pub fn new(reading: impl Into<String>) -> Self {
+        Self { reading: reading.into(), reasons: Vec::new(), warnings: Vec::new() }
+    }
+
+    pub fn add_blocker(&mut self, reason: Wait) {
+        self.reasons.push(reason);
+    }
+
+    pub fn add_warning(&mut self, reason: Wait) {
+        self.warnings.push(reason);
+    }
+}
+
+impl CheckContext<'_> {
+    /// Turns a check's result into a named check with the age of its source. An error becomes "unknown".
+    pub fn finish_check<T>(
+        &self,
+        name: CheckName,
+        source: &Seen<T>,
+        result: Result<CheckResult, Wait>,
+    ) -> VerdictCheck {
+        let age = source.observed_at().map(|at| Period(Duration::from_secs(age_at(self.view.now, at).as_secs())));
+        match result {
+            Err(wait) => {
+                // A split host is an observed fact, so it is a refusal and not "unknown".
+                let seen = matches!(wait, Wait::HostSplit { .. });
+                let answer = if seen { CheckAnswer::Block } else { CheckAnswer::Unknown };
+                VerdictCheck { name, answer, reading: wait.to_string(), age, reasons: vec![wait] }
+            }
+            Ok(CheckResult { reading, reasons, .. }) if !reasons.is_empty() => {
+                VerdictCheck { name, answer: CheckAnswer::Block, reading, age, reasons }
+            }
+            Ok(CheckResult { reading, warnings, .. }) if !warnings.is_empty() => {
+                VerdictCheck { name, answer: CheckAnswer::Warn, reading, age, reasons: warnings }
+            }
+            Ok(CheckResult { reading, .. }) => {
+                VerdictCheck { name, answer: CheckAnswer::Pass, reading, age, reasons: Vec::new() }
+            }
+        }
+    }
+
+    /// A check that does not apply. `reading` says why.
+    pub fn not_applicable(&self, name: CheckName, reading: &str) -> VerdictCheck {
+        VerdictCheck {
+            name,
+            answer: CheckAnswer::NotApplicable,
+            reading: reading.to_owned(),
+            age: None,
+            reasons: Vec::new(),
+        }
+    }
+
+    /// The debts of every case for this node, including cases other than the one being checked.
+    pub fn debts_for_node(&self) -> impl Iterator<Item = &Owed> {
+        let stored = self.view.state.cases.iter().filter(|case| &case.node == self.node);
+        self.case.into_iter().chain(stored).map(|case| &case.owed)
+    }
+
+    pub fn plan_result(&self) -> Result<&PlanWithProblems, Wait> {
+        self.planned.as_ref().map_err(Wait::clone)
+    }
+}

@@ -1,0 +1,50 @@
+//! Checks whether others are moving guests. HA's balancer and other tools may fill nodes while pitlane empties one. A
+//! move to this node has to finish first; moves elsewhere change the capacity that the plan counted on.
+//!
+//! A guest that is locked on another node only causes a warning: a lock has no age, and one left by a failed move would
+//! block every drain. Capacity is checked again before each of pitlane's moves.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::verdict::{CheckName, VerdictCheck};
+use pitlane_model::wait::Wait;
+use pitlane_model::words::format_count;
+
+use super::context::{CheckContext, CheckResult};
+
+pub(super) fn check_foreign_moves(q: &CheckContext) -> VerdictCheck {
+    q.finish_check(CheckName::Movers, &q.view.seen.pve.ha_rules, evaluate_foreign_moves(q))
+}
+
+fn evaluate_foreign_moves(q: &CheckContext) -> Result<CheckResult, Wait> {
+    let cluster = q.view.cluster()?;
+    let ha = q.view.ha_status()?;
+    let ours = |guest: &GuestId| q.view.state.cases.iter().any(|case| case.owed.guests.contains_key(guest));
+    let mut elsewhere = Vec::new();
+    let mut here = Vec::new();
+    for (id, guest) in &cluster.guests {
+        let by_ha = ha.services.get(id).and_then(|service| service.target.as_ref());
+        if by_ha == Some(q.node) && &guest.node != q.node {
+            here.push(*id);
+        }
+        // Locks on the node itself are covered by the locks check.
+        let moving = guest.lock.as_deref() == Some("migrate");
+        if moving && &guest.node != q.node && !ours(id) && by_ha.is_none() {
+            elsewhere.push(*id);
+        }
+    }
+    let mut result = CheckResult::new(format!("{} on the way elsewhere", format_count(elsewhere.len(), "guest")));
+    // If the case has already changed something, guests that HA brings here are a result of its own return.
+    let ours_to_come = q.case.is_some_and(|case| !case.owed.is_settled());
+    for guest in here.into_iter().filter(|_| !ours_to_come) {
+        result.add_blocker(Wait::MovedHere { guest, node: q.node.clone() });
+    }
+    if ha.is_in_use() && q.view.ha_rules()?.auto_rebalance {
+        // Maintenance keeps HA's balancer off this node, but it keeps moving guests among the others.
+        result.add_warning(Wait::AutoRebalance);
+    }
+    // Only a warning, because a lock left by a failed move would block every drain forever.
+    if !elsewhere.is_empty() {
+        result.add_warning(Wait::ForeignMoves { guests: elsewhere });
+    }
+    Ok(result)
+}

@@ -1,0 +1,71 @@
+//! Checks whether pitlane itself runs on the node, where a drain would move or stop it in the middle of its work. Its
+//! location is declared in the configuration, and verified against the MAC addresses of the node's guests.
+//!
+//! pitlane moves itself only in a round: it is paused during the last part of that migration, and could not react if it
+//! failed.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, GuestKind};
+use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
+use pitlane_model::undo_commands;
+use pitlane_model::verdict::{CheckName, VerdictCheck};
+use pitlane_model::wait::Wait;
+
+use super::context::{CheckContext, CheckResult};
+use crate::own_guest::{find_own_guest, may_move_itself};
+
+pub(super) fn check_own_host(q: &CheckContext, policy: &Policy) -> VerdictCheck {
+    q.finish_check(CheckName::Itself, &q.view.seen.pve.first, evaluate_own_host(q, policy))
+}
+
+fn evaluate_own_host(q: &CheckContext, policy: &Policy) -> Result<CheckResult, Wait> {
+    let cluster = q.view.cluster()?;
+    let mode = q.view.rules.effective_mode(policy);
+    let declared = &q.view.rules.own.declared;
+    if let Some((id, guest)) = find_own_guest(q.node, q.view)? {
+        let mut result = CheckResult::new(format!("pitlane is guest {id}"));
+        if q.case.is_some_and(|case| case.work.is_some()) && may_move_itself(id, guest, &q.plan_result()?.plan) {
+            return Ok(result);
+        }
+        let command = Some(own_migration_command(q, id, guest));
+        result.add_blocker(Wait::SelfOnNode { node: q.node.clone(), command });
+        return Ok(result);
+    }
+    Ok(match declared {
+        DeclaredLocation::Node(node) if node == q.node => {
+            let mut result = CheckResult::new("declared: pitlane runs on this node");
+            result.add_blocker(Wait::SelfOnNode { node: q.node.clone(), command: None });
+            result
+        }
+        DeclaredLocation::Node(node) => CheckResult::new(format!("declared: pitlane runs on {node}")),
+        DeclaredLocation::Outside => CheckResult::new("declared: pitlane runs outside of the cluster"),
+        DeclaredLocation::Guest(id) => match cluster.guests.get(id) {
+            Some(guest) => CheckResult::new(format!("pitlane is guest {id}, on {}", guest.node)),
+            None => unknown_location_result(mode, format!("declared: guest {id}, which the cluster does not have")),
+        },
+        DeclaredLocation::Unset => unknown_location_result(mode, "not declared".to_owned()),
+    })
+}
+
+/// The result if pitlane's location is unknown: a refusal in `act` mode, and a warning in the modes where a person
+/// reads the plan first.
+fn unknown_location_result(mode: AutomationMode, reading: String) -> CheckResult {
+    let mut result = CheckResult::new(reading);
+    match mode {
+        AutomationMode::Act => result.add_blocker(Wait::SelfUnset),
+        AutomationMode::Observe | AutomationMode::Approve => result.add_warning(Wait::SelfUnset),
+    }
+    result
+}
+
+/// The command that moves pitlane's own guest to its planned target, or to a placeholder node if it has none.
+fn own_migration_command(q: &CheckContext, id: GuestId, guest: &Guest) -> String {
+    let planned = q.planned.as_ref().ok();
+    let target = planned.and_then(|p| p.plan.moves.iter().find(|m| m.guest == id)).map(|m| m.to.to_string());
+    let target = target.unwrap_or_else(|| "NODE".to_owned());
+    match (guest.ha, guest.kind) {
+        (true, GuestKind::Qemu) => format!("ha-manager migrate vm:{id} {target}"),
+        (true, GuestKind::Lxc) => format!("ha-manager migrate ct:{id} {target}"),
+        (false, kind) => undo_commands::migrate_command(&guest.node, id, kind, &target),
+    }
+}

@@ -1,0 +1,94 @@
+//! Decides what the next observation must read: cheap facts always, detailed ones only for nodes with a case.
+
+use pitlane_model::case::Phase;
+use pitlane_model::observed::{GuestKind, ReadPlan};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::state::StoredState;
+
+use super::effects::silences_needed_since;
+use super::in_place;
+use super::queue;
+
+/// Uses only the stored state, because it runs before the observation.
+pub fn plan_reads(state: &StoredState) -> ReadPlan {
+    let (mut read_plan, mut before) = (ReadPlan::default(), 0);
+    for case in &state.cases {
+        if !matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. } | Phase::Closed { .. }) {
+            read_plan.faults.extend(case.faults.iter().cloned());
+        }
+        let queued = queue::is_queued(case, before);
+        before += usize::from(queue::is_queueable(case));
+        if !matches!(case.phase, Phase::Confirming { .. } | Phase::Closed { .. }) && !queued {
+            read_plan.nodes.insert(case.node.clone());
+        }
+        if let Some(parts) = &case.in_place
+            && in_place::is_under_way(case)
+            && !parts.osds.is_empty()
+        {
+            read_plan.osds.insert(case.node.clone(), parts.osds.clone());
+        }
+        if case.is_holding_node() {
+            read_plan.avoid.insert(case.node.clone());
+        }
+        let untouched_or_out = matches!(
+            case.phase,
+            Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::HandedOver { .. } | Phase::Proving { .. }
+        );
+        // Only the parts inventory says where a drive bay's locator LED is.
+        if untouched_or_out || !case.owed.locate.is_empty() {
+            read_plan.inventory.insert(case.node.clone());
+        }
+        let leaving = matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. });
+        if leaving && case.in_place.is_none() && !queued {
+            read_plan.surveys.insert(case.node.clone());
+        }
+        if matches!(case.phase, Phase::HandedOver { .. }) || !case.owed.locate.is_empty() {
+            read_plan.bmc.insert(case.node.clone());
+        }
+        if let Phase::Preparing { room, .. } = &case.phase
+            && !queued
+        {
+            read_plan.guests.extend(room.iter().copied());
+        }
+        // A guest that uses the host's processor returns only to a compatible one, and the mainboard may have been
+        // replaced. Whether a container's local disks can migrate depends on their storage type.
+        let asks = |debt: &GuestDebt| debt.native || debt.kind == GuestKind::Lxc;
+        if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.guests_to_return().any(|(_, debt)| asks(debt)) {
+            read_plan.surveys.insert(case.node.clone());
+        }
+        if case.owed.work_order.is_some() {
+            read_plan.work_orders.insert(case.id);
+        }
+        // No guest moves while the technician has the machine, and reading a hundred guests costs two hundred calls.
+        let away = case.owed.guests_to_return().filter(|_| {
+            !matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. })
+        });
+        for (id, debt) in away {
+            read_plan.guests.insert(id);
+            // A guest that makes room leaves a node other than the case's, and its migration task runs there.
+            if matches!(&case.phase, Phase::Draining { .. })
+                && debt.home != case.node
+                && matches!(debt.at, GuestLocation::OnNode | GuestLocation::Leaving { .. })
+            {
+                read_plan.nodes.insert(debt.home.clone());
+            }
+            if matches!(&case.phase, Phase::GivingBack { .. }) && debt.home != case.node {
+                read_plan.nodes.insert(debt.home.clone());
+            }
+            // The task of a migration back home runs on the guest's current node.
+            if let Phase::GivingBack { .. } = &case.phase
+                && let GuestLocation::Away { node } | GuestLocation::Returning { from: node, .. } = &debt.at
+            {
+                read_plan.nodes.insert(node.clone());
+            }
+        }
+    }
+    read_plan.silences = silences_needed_since(state);
+    if read_plan.avoid.is_empty() {
+        // No node is out, so avoid reading through the first one that may be drained. Avoiding more than one would
+        // leave a small cluster without a second member to confirm the state of the drained node.
+        let first = state.cases.iter().find(|case| read_plan.nodes.contains(&case.node));
+        read_plan.avoid.extend(first.map(|case| case.node.clone()));
+    }
+    read_plan
+}

@@ -1,0 +1,224 @@
+//! Writes status page posts and customer letters about an outage whose recovery an operator has begun. They announce
+//! the plan's times plus a margin.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::customers::{
+    Correspondence, CustomerId, CustomerLetter, GuestEffect, GuestEffects, LetterDelivery, LetterOccasion, NoAnswerRule,
+};
+use pitlane_model::hex;
+use pitlane_model::ids::CaseId;
+use pitlane_model::maintenance::{EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::status_page::{ID_BYTES, Impact, Progress, Sentence, StatusPost};
+use pitlane_model::time::{Time, time_after};
+use sha2::{Digest as _, Sha256};
+
+use super::facts::RecoveryFacts;
+use super::forecast::{self, RecoveryForecast};
+use super::{backup_reading, power_off_evidence};
+use crate::preflight::channels_on;
+use crate::view::DecisionView;
+
+/// The margin added to an estimate or, while the end is unknown, the time until the next message. It doubles with each
+/// message, up to 16 hours.
+const MARGIN: Duration = Duration::from_secs(15 * 60);
+
+pub fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &RecoveryFacts, out: &mut TurnDecision) {
+    let view = facts.view;
+    if outage.begun_by.is_none()
+        || !view.rules.public
+        || view.rules.mode == AutomationMode::Observe
+        || outage.over_at.is_some_and(|at| at != view.now)
+    {
+        return;
+    }
+    let back = announceable_forecast(outage, earlier, facts);
+    if !outage.guests_still_down().any(|restore| backup_reading::is_waiting_for_backups(restore, outage, facts)) {
+        post_status_update(outage, &back, view, out);
+    }
+    let Some(case) = outage.case.filter(|_| view.rules.customers.is_some()) else { return };
+    let mut owners = BTreeMap::<_, Vec<_>>::new();
+    for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
+        restore.recovery_info.owner.iter().for_each(|owner| owners.entry(owner).or_default().push(restore));
+    }
+    owners.retain(|_, restores| {
+        !restores.iter().any(|restore| backup_reading::is_waiting_for_backups(restore, outage, facts))
+    });
+    let (correspondences, mut counts) =
+        (Correspondence::group_by_customer(case, &view.state.letters, &[]), BTreeMap::new());
+    for (customer, restores) in owners {
+        if let Some(letter) =
+            next_letter((customer, case), correspondences.get(customer), outage, &restores, &back, view)
+        {
+            *counts.entry(letter.occasion).or_default() += 1;
+            out.records.push(letter.to_write());
+        }
+    }
+    let written = counts.into_iter().map(|(occasion, customers)| Noted::LettersWritten { occasion, customers });
+    out.notes.extend(written.map(|what| Note { at: view.now, case: Some(case), what }));
+}
+
+/// Returns the forecast without the guests whose commands may not be run yet.
+pub fn announceable_forecast(outage: &Outage, earlier: &[Outage], facts: &RecoveryFacts) -> RecoveryForecast {
+    let (mut back, cleared) = (
+        forecast::forecast_recovery(outage, earlier, facts.view.now, facts),
+        power_off_evidence::may_run_commands(outage, facts.view),
+    );
+    for restore in outage
+        .lines
+        .iter()
+        .filter(|restore| restore.end.is_none() && restore.started_at.or(restore.running_since).is_none())
+    {
+        if !outage.affects_guest(&restore.recovery_info) || !(cleared || restore.restore_plan.way == RestoreMethod::Ha)
+        {
+            back.remove(&restore.recovery_info.guest);
+        }
+    }
+    back
+}
+
+fn latest_recovery_time<'a>(restores: impl Iterator<Item = &'a GuestRestore>, back: &RecoveryForecast) -> Option<Time> {
+    restores
+        .filter(|restore| restore.end.is_none())
+        .try_fold(Time::MIN, |last, restore| Some(last.max(*back.get(&restore.recovery_info.guest)?)))
+}
+
+/// Returns the end time to announce, or `None` if the last announcement in `said` still holds.
+fn next_announced_end(said: &[(EtaStatus, Time)], estimate: Option<Time>, now: Time) -> Option<(EtaStatus, Time)> {
+    let holds = said
+        .last()
+        .is_some_and(|(eta, by)| now < *by && estimate.is_none_or(|at| *eta != EtaStatus::Unknown && at <= *by));
+    let alike = said.iter().filter(|(eta, _)| (*eta == EtaStatus::Unknown) == estimate.is_none()).count();
+    let eta = match estimate {
+        None => EtaStatus::Unknown,
+        Some(_) if alike == 0 => EtaStatus::OnTime,
+        Some(_) => EtaStatus::Late,
+    };
+    (!holds).then(|| (eta, time_after(estimate.unwrap_or(now), MARGIN * (1 << alike.min(6)))))
+}
+
+/// Posts an update to the status page. The title, services and next update time that an operator entered are kept, and
+/// an incident that an operator resolved stays resolved.
+fn post_status_update(outage: &mut Outage, back: &RecoveryForecast, view: &DecisionView, out: &mut TurnDecision) {
+    let key = outage.key();
+    let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
+    let (incident, now, over) = (id(0), view.now, outage.over_at.is_some());
+    let last = view.seen.posts.iter().filter(|post| post.incident == incident).max_by_key(|post| post.order);
+    let announcement = if over {
+        Some((EtaStatus::Unknown, now))
+    } else {
+        next_announced_end(&outage.posted, latest_recovery_time(outage.guests_still_down(), back), now)
+    };
+    let Some((eta, ends)) = announcement.filter(|_| last.is_none_or(|last| last.is_open() || last.by.is_none())) else {
+        return;
+    };
+    let say = match (last, eta) {
+        _ if over => Sentence::Resolved,
+        (Some(_), EtaStatus::Unknown) => Sentence::NoNews,
+        _ => Sentence::Found,
+    };
+    let post = StatusPost {
+        id: id(outage.posted.len()),
+        at: now,
+        order: last.map_or(now, |last| now.max(time_after(last.order, Duration::from_millis(1)))),
+        title: last.and_then(|last| last.title.clone()),
+        progress: if over { Progress::Resolved } else { Progress::Identified },
+        impact: last.map_or(Impact::Partial, |last| last.impact),
+        services: last
+            .map_or_else(|| Vec::from_iter(view.rules.recovery.service.clone()), |last| last.services.clone()),
+        say: Some(say),
+        text: String::new(),
+        ends: (eta != EtaStatus::Unknown).then_some(ends),
+        next: last.and_then(|last| last.next).filter(|_| !over),
+        lead: None,
+        corrects: None,
+        by: None,
+        incident,
+    };
+    outage.posted.push((eta, ends));
+    out.records.push(post.to_write());
+}
+
+fn next_letter(
+    (customer, case): (&CustomerId, CaseId),
+    correspondence: Option<&Correspondence>,
+    outage: &Outage,
+    restores: &[&GuestRestore],
+    back: &RecoveryForecast,
+    view: &DecisionView,
+) -> Option<CustomerLetter> {
+    let mut of_outage = correspondence
+        .iter()
+        .flat_map(|correspondence| &correspondence.letters)
+        .filter(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
+    let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
+    let (occasion, stage, (eta, ends)) =
+        match restores.iter().try_fold(Time::MIN, |last, restore| Some(last.max(restore.end?.1))) {
+            Some(_) if of_outage.next_back().is_some_and(|last| last.occasion == LetterOccasion::Recovered) => {
+                return None;
+            }
+            Some(ended) => (LetterOccasion::Recovered, MaintenanceStage::Done, (EtaStatus::OnTime, ended)),
+            None => {
+                let occasion = if said.is_empty() { LetterOccasion::Outage } else { LetterOccasion::OutageUpdate };
+                let announcement =
+                    next_announced_end(&said, latest_recovery_time(restores.iter().copied(), back), view.now);
+                let unchanged =
+                    said.last().copied().filter(|_| has_unannounced_disk_loss(restores, of_outage.next_back()));
+                (occasion, MaintenanceStage::Working, announcement.or(unchanged)?)
+            }
+        };
+    let last = correspondence.map(|correspondence| correspondence.newest);
+    Some(CustomerLetter {
+        customer: customer.clone(),
+        case,
+        number: last.map_or(0, |last| last.number + 1),
+        question: last.map_or(0, |last| if said.is_empty() { last.number + 1 } else { last.question }),
+        first_at: last.map_or(view.now, |last| last.first_at),
+        occasion,
+        update: MaintenanceUpdate {
+            at: view.now,
+            change: MaintenanceChange::Stage,
+            stage,
+            begins: outage.since,
+            ends,
+            eta,
+            harm: GuestHarm::Off,
+            emergency: true,
+        },
+        guests: guest_effects(restores),
+        silence: NoAnswerRule::GoOn,
+        delivery: LetterDelivery {
+            channels_on_node: channels_on(&outage.node, view).into_iter().flatten().cloned().collect(),
+            tries: last.iter().flat_map(|last| last.delivery.bounced_attempts()).cloned().collect(),
+            ..LetterDelivery::default()
+        },
+    })
+}
+
+/// Whether a guest will lose a disk that the last letter did not mention.
+fn has_unannounced_disk_loss(restores: &[&GuestRestore], last: Option<&&CustomerLetter>) -> bool {
+    restores.iter().any(|restore| {
+        let told = last.and_then(|letter| letter.guests.get(&restore.recovery_info.guest));
+        restore.recovery_losses().disks.iter().any(|disk| told.is_none_or(|told| !told.losses.disks.contains(disk)))
+    })
+}
+
+fn guest_effects(restores: &[&GuestRestore]) -> GuestEffects {
+    let effect = |restore: &GuestRestore| {
+        let harm = if restore.recovered_at().is_some() { GuestHarm::Nothing } else { GuestHarm::Off };
+        GuestEffect {
+            name: restore.recovery_info.name.clone(),
+            harm,
+            off_for: None,
+            data: Some(restore.recovered_data()),
+            losses: restore.recovery_losses(),
+        }
+    };
+    restores.iter().map(|restore| (restore.recovery_info.guest, effect(restore))).collect()
+}

@@ -1,0 +1,68 @@
+//! Finds the backup jobs that cover a guest. Proxmox's own list of guests without a job is not used, because it treats
+//! disabled jobs as coverage.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{BackupJob, JobGuests};
+use pitlane_model::recovery::{FindingKind, GuestRecoveryInfo, RecoveryFinding};
+
+use super::backups::LostResources;
+use super::facts::RecoveryFacts;
+
+/// Returns the jobs that select the guest. If the API token cannot see a pool, every guest is assumed to be in it.
+pub fn jobs_selecting_guest<'a>(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts<'a>) -> Vec<&'a BackupJob> {
+    let names = |job: &&BackupJob| match &job.guests {
+        JobGuests::AllBut(excluded) => !excluded.contains(&recovery_info.guest),
+        JobGuests::Listed(listed) => listed.contains(&recovery_info.guest),
+        JobGuests::Pool(pool) => match &recovery_info.pool {
+            Some(own) => own == pool,
+            None => !facts.cluster.privileges.has_privilege("Pool.Audit", &format!("/pool/{pool}")),
+        },
+    };
+    facts.cluster.jobs.iter().flatten().filter(names).collect()
+}
+
+pub fn is_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
+    job.enabled && job.node.as_ref().is_none_or(|only| only == node)
+}
+
+/// `backed_up` means that a good backup is listed; a missing job is then no finding, because another program may make
+/// the backups.
+pub fn backup_job_finding(
+    recovery_info: &GuestRecoveryInfo,
+    loss: &LostResources,
+    backed_up: bool,
+    facts: &RecoveryFacts,
+) -> Option<RecoveryFinding> {
+    facts.cluster.jobs.as_ref()?;
+    let jobs = jobs_selecting_guest(recovery_info, facts);
+    let risk = |job: &BackupJob| facts.backup_stores().shared_fate_reason(job.storage.as_deref()?, loss);
+    let (safe, at_risk): (Vec<&BackupJob>, Vec<_>) = jobs.iter().partition(|job| risk(job).is_none());
+    let taking = |node: &NodeName| safe.iter().find(|job| is_enabled_on(job, node));
+    let finding = |kind, text, remedy: &str| {
+        Some(RecoveryFinding { kind, text, remedy: format!("{remedy} in Datacenter, Backup") })
+    };
+    let (red, all_nodes) = (FindingKind::NoBackupJob, "let the job run on all nodes");
+    match (
+        taking(&recovery_info.node),
+        safe.first(),
+        at_risk.iter().find(|job| is_enabled_on(job, &recovery_info.node)),
+    ) {
+        (Some(_), ..) if facts.nodes.keys().all(|node| taking(node).is_some()) => None,
+        (Some(job), ..) => finding(
+            FindingKind::JobBoundToNode,
+            format!("backup job {} loses it when it leaves {}", job.id, recovery_info.node),
+            all_nodes,
+        ),
+        (None, Some(BackupJob { id, enabled: true, node: Some(only), .. }), _) => {
+            finding(red, format!("backup job {id} takes only guests on {only}"), all_nodes)
+        }
+        (None, Some(job), _) => finding(red, format!("backup job {} is switched off", job.id), "switch it on"),
+        _ if backed_up => None,
+        (None, None, Some(job)) => finding(
+            red,
+            format!("backup job {} writes to {}, and {}", job.id, job.storage.as_ref()?, risk(job)?),
+            "add a job with a storage elsewhere",
+        ),
+        (None, None, None) => finding(red, "no backup job takes it".to_owned(), "add it to a job"),
+    }
+}

@@ -1,0 +1,226 @@
+//! Tracks the memory and storage that nodes have left for recovered guests, and checks with `decide::placement` whether
+//! a guest can start on a node. vCPUs may be overcommitted without limit, because a slow guest is better than a stopped
+//! one.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod};
+use pitlane_model::words::format_size;
+
+use super::facts::RecoveryFacts;
+use super::ha_restarts::HaRestarts;
+use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
+use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::requests::MANUAL_POLICY;
+
+#[derive(Clone)]
+pub struct RecoveryCapacity<'a> {
+    facts: &'a RecoveryFacts<'a>,
+    /// The free memory of each node that can take guests.
+    memory: BTreeMap<&'a NodeName, MemoryRoom>,
+    /// Bytes reserved for planned restores, by storage and, for a local storage, by node.
+    reserved_bytes: BTreeMap<(String, Option<NodeName>), u64>,
+    /// For each node and device mapping, a guest that uses a whole device of that mapping there.
+    device_users: BTreeMap<(NodeName, String), GuestId>,
+    pub ha: Rc<HaRestarts<'a>>,
+}
+
+impl<'a> RecoveryCapacity<'a> {
+    pub fn new(facts: &'a RecoveryFacts<'a>) -> Self {
+        let (view, packing) = (facts.view, &facts.view.rules.packing);
+        let held = |node: &NodeName| {
+            view.state.cases.iter().any(|case| {
+                &case.node == node
+                    && case.is_holding_node()
+                    && case.in_place.is_none()
+                    && !case.owed.is_settled_except_order()
+            }) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
+        };
+        let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
+        let memory: BTreeMap<_, _> = open
+            .filter_map(|(node, row)| {
+                Some((node, MemoryRoom::new(row.capacity?, view.seen.memory_use.get(node), packing)))
+            })
+            .collect();
+        let ha = Rc::new(HaRestarts::new(memory.keys().copied().collect(), facts));
+        let mut rooms = Self { facts, memory, reserved_bytes: BTreeMap::new(), device_users: BTreeMap::new(), ha };
+        for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
+            if let Some(room) = rooms.memory.get_mut(&recovery_info.node) {
+                room.count_resident(memory::share_of_size_limit(recovery_info.kind, recovery_info.memory, packing));
+            }
+            rooms.reserve_devices(recovery_info, &recovery_info.node);
+        }
+        rooms
+    }
+
+    /// Returns the other nodes that can take guests, those with the most unassigned memory first. Actual memory use is
+    /// ignored, because the targets would otherwise change with every poll.
+    pub fn other_nodes_by_free_memory(&self, node: &NodeName) -> Vec<&'a NodeName> {
+        let others = self.memory.iter().filter(|(other, _)| **other != node);
+        let mut others: Vec<_> = others.map(|(other, room)| (-room.left_by_size(), *other)).collect();
+        others.sort();
+        others.into_iter().map(|(_, other)| other).collect()
+    }
+
+    pub fn is_in_service(&self, node: &NodeName) -> bool {
+        self.memory.contains_key(node)
+    }
+
+    /// Whether the node has every storage that the guest uses, or will have it once the guest that serves it is
+    /// recovered.
+    pub fn can_reach_disks(&self, recovery_info: &GuestRecoveryInfo, node: &NodeName) -> bool {
+        recovery_info.setup.disks.iter().all(|disk| {
+            self.free_space(node, disk.storage_name()).is_some() || self.facts.servers.contains_key(disk.storage_name())
+        })
+    }
+
+    /// Whether the planned target is still in service and has the storage that the guest needs.
+    pub fn is_target_still_usable(&self, GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore) -> bool {
+        restore_plan.target.as_ref().is_none_or(|node| {
+            self.is_in_service(node)
+                && match &restore_plan.way {
+                    RestoreMethod::Move => {
+                        self.can_reach_disks(&recovery_info.without_disks(&restore_plan.without), node)
+                    }
+                    RestoreMethod::Restore { to, .. } => self.free_space(node, to).is_some(),
+                    _ => true,
+                }
+        })
+    }
+
+    /// Returns the free bytes after reservations, or `None` if the node cannot use the storage.
+    pub fn free_space(&self, node: &NodeName, storage: &str) -> Option<u64> {
+        let row = self.facts.nodes.get(node)?.storages.get(storage).filter(|row| !row.inactive)?;
+        Some(
+            row.free
+                .unwrap_or(0)
+                .saturating_sub(self.reserved_bytes.get(&self.storage_key(node, storage)).copied().unwrap_or(0)),
+        )
+    }
+
+    fn storage_key(&self, node: &NodeName, storage: &str) -> (String, Option<NodeName>) {
+        (storage.to_owned(), (!self.facts.cluster.is_shared(storage)).then(|| node.clone()))
+    }
+
+    /// Returns what the guest needs in order to start from its existing disks.
+    pub fn guest_needs<'w>(&self, recovery_info: &'w GuestRecoveryInfo, arrival: ArrivalMethod) -> GuestNeeds<'w>
+    where
+        'a: 'w,
+    {
+        let mut needs = GuestNeeds::for_recovery(recovery_info, self.facts.cluster, arrival);
+        // A storage that a guest serves becomes available when that guest is recovered.
+        needs.storages.retain(|storage| !self.facts.servers.contains_key(storage));
+        let manual = self.facts.view.rules.find_policy(&MANUAL_POLICY.into());
+        needs.local_snippets.retain(|_| !manual.is_some_and(|policy| policy.respond.hookscripts_everywhere));
+        needs
+    }
+
+    /// Returns why the guest would not start on `node` after a restore. The caller has already found a storage for its
+    /// disks.
+    pub fn obstacle_after_restore(
+        &self,
+        recovery_info: &GuestRecoveryInfo,
+        node: &NodeName,
+    ) -> Option<UnmetRequirement> {
+        self.start_obstacle(recovery_info, &self.guest_needs_after_restore(recovery_info), node)
+    }
+
+    pub fn guest_needs_after_restore<'w>(&self, recovery_info: &'w GuestRecoveryInfo) -> GuestNeeds<'w>
+    where
+        'a: 'w,
+    {
+        let mut needs = self.guest_needs(recovery_info, ArrivalMethod::StartByHand);
+        let of_disks = recovery_info.setup.disk_storages();
+        needs.storages.retain(|storage| !of_disks.contains(*storage) && self.facts.cluster.is_shared(storage));
+        needs
+    }
+
+    /// Returns why the guest would not start on `node`, worded as a complete clause.
+    pub fn start_obstacle(
+        &self,
+        recovery_info: &GuestRecoveryInfo,
+        needs: &GuestNeeds,
+        node: &NodeName,
+    ) -> Option<UnmetRequirement> {
+        placement::find_binding(needs).or_else(|| self.unmet_requirement(needs, node)).or_else(|| {
+            let demand = self.memory_demand(recovery_info);
+            let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::available_for_plan);
+            let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
+            let reason = format!("{node} lacks {} of memory", format_size(short));
+            let key = self.memory.get(node).and_then(|room| room.setting_that_may_help(demand.by_use));
+            let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
+            Some(UnmetRequirement { reason, remedy, is_certain: true })
+        })
+    }
+
+    /// Returns a requirement that `node` does not meet. Free memory is not considered.
+    pub fn unmet_requirement(&self, needs: &GuestNeeds, node: &NodeName) -> Option<UnmetRequirement> {
+        placement::find_obstacle(needs, &self.node_offer(node)?).map(|unmet| unmet.with_node_name(node))
+    }
+
+    /// Returns the reasons why the guest might not start on `node`.
+    pub fn start_doubts(&self, needs: &GuestNeeds, node: &NodeName) -> Vec<UnmetRequirement> {
+        let mut all = self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_doubts(needs, &offer));
+        let whole_devices = needs.requirements.mappings.values().filter(|mapping| !mapping.shareable);
+        all.extend(whole_devices.filter_map(|mapping| {
+            let user = self.device_users.get(&(node.clone(), mapping.name.clone()))?;
+            Some(UnmetRequirement {
+                reason: format!("may have no device of the mapping {} left: guest {user} uses one", mapping.name),
+                remedy: "keep a device of that mapping free on another node".to_owned(),
+                is_certain: false,
+            })
+        }));
+        all.into_iter().map(|unmet| unmet.with_node_name(node)).collect()
+    }
+
+    fn node_offer(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
+        let (name, row) = self.facts.nodes.get_key_value(node)?;
+        Some(NodeOffer { name, row, machine: self.facts.cluster.machines.get(node) })
+    }
+
+    /// The memory use of a dead node's guests cannot be read, so a share of their configured memory counts instead.
+    fn memory_demand(&self, recovery_info: &GuestRecoveryInfo) -> MemoryDemand {
+        let row =
+            self.facts.view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&recovery_info.guest));
+        let used = row.map_or(0, |row| row.memory_used);
+        MemoryDemand::for_arrival(recovery_info.kind, recovery_info.memory, used, &self.facts.view.rules.packing)
+    }
+
+    fn reserve_devices(&mut self, recovery_info: &GuestRecoveryInfo, node: &NodeName) {
+        for mapping in recovery_info.setup.requirements.mappings.values().filter(|mapping| !mapping.shareable) {
+            self.device_users.insert((node.clone(), mapping.name.clone()), recovery_info.guest);
+        }
+    }
+
+    /// Returns the node on which HA is expected to start the guest: its scheduler's choice, or else the allowed node
+    /// with the most free memory.
+    pub fn expected_ha_target(&self, recovery_info: &GuestRecoveryInfo) -> Option<NodeName> {
+        self.ha.predicted_node(recovery_info).cloned().or_else(|| {
+            let candidates = self.ha.allowed_nodes(recovery_info).ok()?;
+            self.other_nodes_by_free_memory(&recovery_info.node)
+                .into_iter()
+                .find(|node| candidates.contains(node))
+                .cloned()
+        })
+    }
+
+    /// Reserves the memory, devices and storage that this guest's recovery will use.
+    pub fn reserve_for_guest(&mut self, GuestRestore { recovery_info, restore_plan, end, .. }: &GuestRestore) {
+        let by_ha =
+            || (restore_plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
+        let Some(target) = restore_plan.target.clone().or_else(by_ha).filter(|_| end.is_none()) else { return };
+        if recovery_info.runs && restore_plan.obstacle.is_none() {
+            let demand = self.memory_demand(recovery_info);
+            if let Some(room) = self.memory.get_mut(&target) {
+                room.reserve_memory(demand);
+            }
+            self.reserve_devices(recovery_info, &target);
+        }
+        if let RestoreMethod::Restore { to, .. } = &restore_plan.way {
+            let booked = self.reserved_bytes.entry(self.storage_key(&target, to)).or_default();
+            *booked = booked.saturating_add(recovery_info.restore_bytes());
+        }
+    }
+}

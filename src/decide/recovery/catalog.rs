@@ -1,0 +1,252 @@
+//! Refreshes the recovery catalog: decides what to read, and merges the readings into the stored catalog. Whatever
+//! cannot be read keeps its stored value.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::mem::discriminant;
+use std::sync::Arc;
+use std::time::Duration;
+
+use pitlane_model::customers::CustomerList;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{
+    AddressSet, BackupJob, ClusterLayout, ClusterSnapshot, Guest, GuestSetup, HaRules, NodeSurvey, PowerState,
+    ReplicationJob, StorageDefinition, storage_of,
+};
+use pitlane_model::recovery::{BackupCopy, ClusterSetup, GuestRecoveryInfo, KnownGuest, RecoveryCatalog};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{Time, age_at, is_within_last};
+
+use super::ownership::BackupOwner;
+use super::{backup_reading, guest_identity};
+use crate::view::DecisionView;
+
+/// How often backups and replication are read. It matches Proxmox's default replication schedule.
+const COPY_POLL_INTERVAL: Duration = Duration::from_secs(15 * 60);
+/// How often all guest configurations are read, at one call per guest. The cluster's resource list does not show a new
+/// or moved disk.
+const CONFIG_POLL_INTERVAL: Duration = Duration::from_secs(3600);
+/// The number of backups kept per guest and storage: the best one, and others in case its restore fails.
+const BACKUPS_KEPT: usize = 3;
+
+pub struct CatalogReadPlan {
+    /// Whether to read the backups, the backup jobs, and the replication of all nodes.
+    pub copies: bool,
+    pub all_configs: bool,
+    /// The nodes whose replication is read, each with the guests whose configuration is read.
+    pub nodes: BTreeMap<NodeName, Vec<GuestId>>,
+}
+
+#[derive(Default)]
+pub struct CatalogReadings {
+    /// A node survey, with the node that it was made for.
+    pub survey: Option<(NodeName, NodeSurvey)>,
+    /// The cluster layout, with the addresses of the members that answered.
+    pub layout: Option<(ClusterLayout, BTreeMap<NodeName, AddressSet>)>,
+    pub jobs: Option<Vec<BackupJob>>,
+    pub ha_rules: Option<HaRules>,
+    pub replicas: BTreeMap<NodeName, Vec<ReplicationJob>>,
+    pub configs: BTreeMap<GuestId, GuestSetup>,
+    pub all_configs: bool,
+    pub customers: Option<Arc<CustomerList>>,
+}
+
+impl CatalogReadPlan {
+    pub fn new(catalog: &RecoveryCatalog, cluster: &ClusterSnapshot, state: &StoredState, now: Time) -> Self {
+        // A guest that reappears or is read for the first time already has backups, and its card would be red until
+        // they are listed.
+        let is_back = |(id, row): (&GuestId, &Guest)| {
+            let setup = &catalog.cluster;
+            (setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id))
+                && is_config_readable(row, cluster)
+        };
+        let copies = Self::is_copy_poll_due(catalog.cluster.read_at, state, now) || cluster.guests.iter().any(is_back);
+        // While operators wait for the backup lists, routine reads are postponed to the next poll.
+        let routine = copies && backup_reading::backups_requested_at(state).is_none();
+        let all_configs =
+            routine && !catalog.cluster.setups_read_at.is_some_and(|at| is_within_last(now, at, CONFIG_POLL_INTERVAL));
+        let mut nodes = BTreeMap::<_, Vec<_>>::new();
+        for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
+            // A guest with a red card is read more often, so that the card turns green soon after the fix.
+            let due = all_configs
+                || catalog.guests.get(id).is_none_or(|recovery_info| {
+                    differs_from_row(recovery_info, row)
+                        || has_started_since(row, guest_identity::setup_read_at(recovery_info, &catalog.cluster), now)
+                        || (routine && recovery_info.red_since.is_some())
+                });
+            if due || copies {
+                nodes.entry(row.node.clone()).or_default().extend(due.then_some(*id));
+            }
+        }
+        Self { copies, all_configs, nodes }
+    }
+
+    pub fn is_copy_poll_due(read_at: Option<Time>, state: &StoredState, now: Time) -> bool {
+        !read_at.is_some_and(|at| is_within_last(now, at, COPY_POLL_INTERVAL))
+            || backup_reading::is_reading_due(state, read_at, now)
+    }
+}
+
+/// While a guest is being created, cloned or migrated, its configuration is incomplete.
+fn is_config_readable(row: &Guest, cluster: &ClusterSnapshot) -> bool {
+    cluster.is_online(&row.node)
+        && row.power != PowerState::Unknown
+        && !matches!(row.lock.as_deref(), Some("create" | "clone" | "migrate"))
+}
+
+/// A guest that has started since the last read may be another guest with the same ID, name and size.
+fn has_started_since(row: &Guest, read_at: Option<Time>, now: Time) -> bool {
+    row.power == PowerState::Running && read_at.is_some_and(|at| row.uptime < age_at(now, at).as_secs())
+}
+
+fn differs_from_row(recovery_info: &GuestRecoveryInfo, row: &Guest) -> bool {
+    (&recovery_info.node, &recovery_info.name, recovery_info.kind, recovery_info.memory)
+        != (&row.node, &row.name, row.kind, row.memory)
+}
+
+/// Returns the updated catalog, or `None` if the cluster's guest list cannot be trusted or the storages have never been
+/// read.
+pub fn updated_catalog(
+    old: &RecoveryCatalog,
+    mut readings: CatalogReadings,
+    view: &DecisionView,
+) -> Option<RecoveryCatalog> {
+    let (cluster, mut new) = (view.ensure_guests_visible().and(view.cluster()).ok()?, old.clone());
+    new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.is_in_outage(*id));
+    for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
+        new.guests
+            .extend(updated_guest_info(*id, row, old, &mut readings, view).map(|recovery_info| (*id, recovery_info)));
+    }
+    guest_identity::record_missing_guests(old, &mut new, cluster, view.now);
+    if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {
+        let setup = &mut new.cluster;
+        (setup.read_at, setup.nodes) = (Some(view.now), cluster.nodes.clone());
+        setup.setups_read_at = readings.all_configs.then_some(view.now).or(setup.setups_read_at);
+        setup.privileges = view.seen.pve.privileges.last_value()?.clone();
+        setup.jobs = readings.jobs.or(setup.jobs.take());
+        setup.ha_rules = readings.ha_rules.or(setup.ha_rules.take());
+        for (node, machine) in machines.iter().filter_map(|(node, seen)| Some((node, seen.last_value()?))) {
+            setup.update_machine(node.clone(), machine);
+        }
+        setup.stores = key_stores_by_node(stores, &node, setup);
+        setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
+        let listed = setup.stores.iter().filter_map(|(name, store)| Some((name.clone(), store.backups.observed_at()?)));
+        setup.listed_at.extend(listed);
+        assign_backups_to_guests(&mut new);
+    }
+    if let Some((layout, interfaces)) = readings.layout {
+        super::node_loss::save_cluster_layout(&mut new.cluster, layout, interfaces, view);
+    }
+    new.cluster.read_at.is_some().then_some(new)
+}
+
+fn updated_guest_info(
+    id: GuestId,
+    row: &Guest,
+    catalog: &RecoveryCatalog,
+    readings: &mut CatalogReadings,
+    view: &DecisionView,
+) -> Option<GuestRecoveryInfo> {
+    let (old, read) = (catalog.guests.get(&id), readings.configs.remove(&id));
+    let is_read_alone = read.is_some() && !readings.all_configs;
+    let setup = read.or_else(|| old.filter(|old| !differs_from_row(old, row)).map(|old| old.setup.clone()))?;
+    let mut recovery_info = GuestRecoveryInfo { setup, ..GuestRecoveryInfo::from_listed_guest(id, row) };
+    let mut known = KnownGuest::from(&recovery_info);
+    let is_same_guest = guest_identity::fill_guest_history(id, &mut known, catalog, view.now);
+    (recovery_info.created_at, recovery_info.history) = (known.created_at, known.history);
+    recovery_info.history.setup_read_at = is_read_alone.then_some(view.now).or(recovery_info.history.setup_read_at);
+    if let Some(old) = old.filter(|_| is_same_guest).cloned() {
+        guest_identity::record_added_disks(&mut recovery_info, &old, &catalog.cluster);
+        // A guest that stopped because its storage is gone still counts as one that should run.
+        let runs =
+            recovery_info.runs || (old.runs && old.has_disk_on(&inactive_storages(&row.node, view.cluster().ok()?)));
+        let stopped_at = if old.runs { Some(view.now) } else { old.stopped_at }.filter(|_| !runs);
+        let GuestRecoveryInfo { owner, replicas, backups, paged, red_since, .. } = old;
+        recovery_info =
+            GuestRecoveryInfo { runs, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
+    }
+    if let Some(jobs) = readings.replicas.get(&row.node) {
+        recovery_info.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
+    }
+    match (&view.rules.customers, &readings.customers) {
+        (None, _) => recovery_info.owner = None,
+        (Some(rules), Some(list)) => {
+            recovery_info.owner = list
+                .find_owner(id, row, &recovery_info.setup.tags, recovery_info.setup.customer.as_deref(), rules)
+                .map(|owner| owner.id.clone());
+        }
+        (Some(_), None) => {}
+    }
+    Some(recovery_info)
+}
+
+/// Returns nothing for a node that does not report. If its status daemon hangs, all its rows are unknown, which says
+/// nothing about its storages.
+pub fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> BTreeSet<String> {
+    let reporting = cluster.nodes.get(node).filter(|row| crate::placement::storages::is_reporting(row));
+    reporting
+        .iter()
+        .flat_map(|row| &row.storages)
+        .filter(|(_, storage)| storage.inactive)
+        .map(|(name, _)| name.clone())
+        .collect()
+}
+
+/// Files each node's local backups under `NAME@NODE`. A survey uses the plain storage name for its own node, and omits
+/// offline nodes.
+fn key_stores_by_node(
+    mut stores: BTreeMap<String, StorageDefinition>,
+    node: &NodeName,
+    old: &ClusterSetup,
+) -> BTreeMap<String, StorageDefinition> {
+    let own = stores
+        .iter_mut()
+        .filter(|(_, store)| !store.shared && store.nodes.len() != 1 && store.backups != Seen::NotAsked);
+    let own: Vec<_> = own
+        .map(|(name, store)| {
+            let backups = std::mem::take(&mut store.backups);
+            (format!("{name}@{node}"), StorageDefinition { backups, nodes: [node.clone()].into(), ..store.clone() })
+        })
+        .collect();
+    stores.extend(own);
+    for (name, store) in &old.stores {
+        let offline = store.nodes.first().filter(|node| old.nodes.get(*node).is_some_and(|row| !row.online));
+        if let Some(node) = offline.filter(|_| stores.contains_key(storage_of(name))) {
+            let backups = PortError::Unreachable(format!("{node} is offline")).into();
+            stores.entry(name.clone()).or_insert(StorageDefinition { backups, ..store.clone() });
+        }
+    }
+    stores
+}
+
+/// Moves the backup lists from the storages to the guests. For a storage that did not answer, the guests keep what it
+/// listed last.
+fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCatalog) {
+    let silent =
+        |name: &String| cluster.stores.get(name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }));
+    guests.values_mut().for_each(|recovery_info| recovery_info.backups.retain(|copy| silent(&copy.store)));
+    let owners: BTreeMap<_, _> =
+        guests.iter().map(|(id, recovery_info)| (*id, BackupOwner::from_recovery_info(recovery_info))).collect();
+    for (name, store) in &mut cluster.stores {
+        let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
+        let (mut listed, mut counts) = (std::mem::take(listed), HashMap::<_, usize>::new());
+        listed.sort_by_key(|backup| Reverse(backup.at));
+        for backup in listed {
+            let recovery_info = guests
+                .get_mut(&backup.guest)
+                .filter(|recovery_info| backup.guest_kind().is_none_or(|kind| kind == recovery_info.kind));
+            let Some((recovery_info, owner)) = recovery_info.zip(owners.get(&backup.guest)) else {
+                continue;
+            };
+            // Backups are counted per category, so that unusable ones cannot push out usable ones.
+            let ownership = discriminant(&owner.classify_backup(&backup, Some(store)));
+            let category = (backup.guest, ownership, backup.is_unfinished(), backup.verified, backup.key.clone());
+            let count = counts.entry(category).or_default();
+            *count += 1;
+            if *count <= BACKUPS_KEPT {
+                recovery_info.backups.push(BackupCopy { store: name.clone(), backup });
+            }
+        }
+    }
+}

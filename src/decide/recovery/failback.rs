@@ -1,0 +1,152 @@
+//! Advice for the failback after an outage: which guests the node starts when it returns, what would overwrite its old
+//! disks, and which volumes are left over.
+
+mod migration;
+mod old_volumes;
+
+use old_volumes::old_cloudinit_drive;
+pub use old_volumes::old_cloudinit_warnings;
+use pitlane_model::fault::Fault;
+use pitlane_model::observed::{ClusterSnapshot, Guest};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryInstruction, RestoreMethod, RestoreResult};
+use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::words::format_list;
+
+use super::commands;
+use super::facts::RecoveryFacts;
+use crate::turn::CaseContext;
+
+/// Whether the guest continues from a copy or without a disk, so that its old disks hold data that exists nowhere else.
+fn has_left_data_behind(restore: &GuestRestore) -> bool {
+    has_left_home_node(restore)
+        && (restore.restore_plan.data != DataState::Whole || !restore.restore_plan.without.is_empty())
+}
+
+/// Whether migrating the guest back would overwrite or duplicate its old disks, or fail because of its old cloud-init
+/// drive.
+pub fn needs_manual_failback(restore: &GuestRestore, facts: Option<&RecoveryFacts>) -> bool {
+    let is_shared = |storage: &str| facts.is_none_or(|facts| facts.cluster.is_shared(storage));
+    has_left_data_behind(restore) || (!restore.recovery_info.ha && old_cloudinit_drive(restore, is_shared).is_some())
+}
+
+fn has_left_home_node(restore: &GuestRestore) -> bool {
+    restore.started_at.is_some() || restore.folder != restore.recovery_info.node
+}
+
+/// Whether a drain should wait because operators are moving guests back to the returned node. Each arrival would change
+/// the drain plan and require a new approval. A case does not wait if it has a date or a firing alarm, or already owes
+/// something.
+pub fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
+    let (view, case) = (turn.view, &turn.case);
+    let is_home = |restore: &GuestRestore| {
+        let row = view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
+        row.is_some_and(|row| row.node == outage.node)
+    };
+    let returned =
+        |restore: &GuestRestore| matches!(restore.end, Some((RestoreResult::Elsewhere, _))) && is_home(restore);
+    let is_quiet = |key| view.find_fault(key).is_ok_and(|fault| !fault.is_some_and(Fault::is_firing));
+    outage.case == Some(case.id)
+        && !outage.closed
+        && !outage.is_cause_present()
+        && case.schedule.date.is_none()
+        && case.owed.is_settled_except_order()
+        && case.faults.iter().all(is_quiet)
+        && (outage.guests_still_down().next().is_some() || outage.lines.iter().any(returned))
+}
+
+/// Whether the guest has moved and has an enabled replication job, which will write to its old node.
+pub fn has_active_replication(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
+    let moved = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node != restore.recovery_info.node);
+    moved.is_some_and(|now| now.replicas.iter().any(|job| !job.disabled))
+}
+
+/// Returns the failback advice, which is empty once the node is back and nothing is left to do.
+pub fn failback_advice(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+    let listed =
+        outage.lines.iter().filter_map(|restore| Some((restore, cluster.guests.get(&restore.recovery_info.guest)?)));
+    let (on_node, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
+    let mut all = if outage.is_node_offline() { boot_advice(outage, &on_node) } else { Vec::new() };
+    all.extend(replication_advice(outage, facts));
+    all.extend(
+        away.iter().chain(&on_node).flat_map(|(restore, row)| old_volumes::old_volume_advice(restore, row, facts)),
+    );
+    let taken_from_ha = away
+        .iter()
+        .chain(&on_node)
+        .filter(|(restore, row)| restore.was_ha && !row.ha && restore.recovered_at().is_some());
+    let to_ha: Vec<_> = taken_from_ha
+        .map(|(restore, _)| {
+            commands::set_ha_state_command(
+                &restore.recovery_info,
+                if restore.recovery_info.runs { "started" } else { "stopped" },
+            )
+        })
+        .collect();
+    all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Give these back to HA:", to_ha)));
+    if !outage.is_cause_present() || !outage.declared.is_empty() {
+        all.extend(migration::migration_advice(&outage.node, &away, facts));
+        if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
+            all.push(RecoveryInstruction::new(
+                "When you need this list no longer:",
+                [format!("pitlane recovery close {}", outage.node)],
+            ));
+        }
+    }
+    all
+}
+
+fn boot_advice(outage: &Outage, on_node: &[(&GuestRestore, &Guest)]) -> Vec<RecoveryInstruction> {
+    let (node, own) = (&outage.node, on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore));
+    let (starts, stays): (Vec<_>, Vec<_>) = own.clone().partition(|restore| restore.recovery_info.setup.onboot);
+    let ids = |restores: &[&GuestRestore]| format_list(restores.iter().map(|restore| restore.recovery_info.guest));
+    let mut all = vec![RecoveryInstruction::new(
+        format!(
+            "If {node} returned now, it would start by itself: {}. It would leave off: {}.",
+            ids(&starts),
+            ids(&stays)
+        ),
+        [],
+    )];
+    for restore in own.filter(|restore| matches!(restore.end, Some((RestoreResult::Marked, _)))) {
+        let text = format!(
+            "{} is marked as done, but its file is still on {node}. Park it, or it may run twice:",
+            restore.recovery_info.id_and_name()
+        );
+        all.push(RecoveryInstruction::new(text, [commands::park_commands(restore, node, outage).join(" && ")]));
+    }
+    all
+}
+
+fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+    let node = &outage.node;
+    let (mut hold, mut release) = (Vec::new(), Vec::new());
+    for restore in &outage.lines {
+        let now = facts.guests.get(&restore.recovery_info.guest).unwrap_or(&restore.recovery_info);
+        if outage.is_cause_present()
+            && (has_active_replication(restore, facts)
+                || (restore.restore_plan.way == RestoreMethod::Ha && &now.node == node))
+        {
+            hold.extend(commands::disable_replication_commands(&restore.recovery_info));
+        }
+        let held = now.replicas.iter().filter(|job| job.disabled && restore.end.is_some());
+        release.extend(held.map(|job| format!("pvesr enable {}", word(&job.job))));
+    }
+    let all = [
+        (
+            format!(
+                "These jobs turn round, and will overwrite the old disks on {node} with their last minutes. Hold them before it returns:"
+            ),
+            hold,
+        ),
+        (
+            format!(
+                "These jobs are held. Their first run overwrites or deletes the old disks on {node}. When you need nothing from those:"
+            ),
+            release,
+        ),
+    ];
+    all.into_iter()
+        .filter(|(_, jobs)| !jobs.is_empty())
+        .map(|(text, jobs)| RecoveryInstruction::new(text, jobs))
+        .collect()
+}

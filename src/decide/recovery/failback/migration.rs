@@ -1,0 +1,167 @@
+//! The commands that take recovered guests back to their node, or the reason why Proxmox would refuse that.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_of};
+use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, RecoveryInstruction};
+use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::words::format_list;
+
+use super::old_cloudinit_drive;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::{adjustments, commands};
+
+/// Returns one piece of advice per source node and warning. HA guests are left out, because HA's rules place them.
+pub fn migration_advice(
+    home: &NodeName,
+    away: &[(&GuestRestore, &Guest)],
+    facts: &RecoveryFacts,
+) -> Vec<RecoveryInstruction> {
+    let recovered = away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
+    let (mut migrations, mut others) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    for (restore, row) in recovered.clone().filter(|(_, row)| !row.ha) {
+        let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == row.node);
+        let guest = ReturningGuest { line: restore, row, current: now.unwrap_or(&restore.recovery_info), home, facts };
+        match guest.migration_obstacle() {
+            Some(why) => others.push(guest.offline_move_advice(&why)),
+            None => migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands()),
+        }
+    }
+    let migrations = migrations.into_iter().map(|(text, commands)| RecoveryInstruction::new(text, commands));
+    let first = cloudinit_cleanup_advice(home, recovered.map(|(restore, _)| *restore), facts);
+    first.into_iter().chain(migrations).chain(others).collect()
+}
+
+/// The commands skip guests that are already back on `home`, because there the volume with that name is in use again.
+fn cloudinit_cleanup_advice<'l>(
+    home: &NodeName,
+    restores: impl Iterator<Item = &'l GuestRestore>,
+    facts: &RecoveryFacts,
+) -> Option<RecoveryInstruction> {
+    let free = |restore: &GuestRestore| {
+        let volume = old_cloudinit_drive(restore, |storage| facts.cluster.is_shared(storage))?;
+        Some(format!("test -e {} || pvesm free {}", commands::config_path(&restore.recovery_info, home), word(volume)))
+    };
+    let all: Vec<_> = restores.filter_map(free).collect();
+    let text = format!(
+        "While the old cloud-init drive of a guest is on {home}, its migration there fails, also in a drain or by HA. Free the drives, as root on {home}:"
+    );
+    (!all.is_empty()).then(|| RecoveryInstruction::new(text, commands::shell_block(home, all)))
+}
+
+struct ReturningGuest<'a> {
+    line: &'a GuestRestore,
+    row: &'a Guest,
+    /// The guest's configuration on its current node, or else the one from before the fault.
+    current: &'a GuestRecoveryInfo,
+    home: &'a NodeName,
+    facts: &'a RecoveryFacts<'a>,
+}
+
+impl ReturningGuest<'_> {
+    fn is_local(&self, storage: &str) -> bool {
+        !self.facts.cluster.is_shared(storage)
+    }
+
+    fn has_local_disks(&self) -> bool {
+        let mut kept =
+            self.current.setup.disks.iter().filter(|disk| !self.line.restore_plan.without.contains(&disk.key));
+        kept.any(|disk| self.is_local(disk.storage_name()))
+    }
+
+    /// A node that has just returned lists no storages yet; an empty list therefore does not mean that any is missing.
+    fn storages_missing_at_home(&self) -> BTreeSet<String> {
+        let at_home = self.facts.nodes.get(self.home).map(|row| &row.storages).filter(|all| !all.is_empty());
+        let mut used = self.current.setup.disk_storages();
+        used.extend(self.current.setup.cloudinit.iter().map(|(_, volume)| storage_of(volume).to_owned()));
+        used.retain(|storage| at_home.is_some_and(|all| !all.contains_key(storage)));
+        used
+    }
+
+    /// Why Proxmox would refuse the migration.
+    fn migration_obstacle(&self) -> Option<String> {
+        let setup = &self.current.setup;
+        let has_dropped_disks = !self.line.is_from_backup() && !self.line.restore_plan.without.is_empty();
+        if !setup.devices.is_empty() {
+            Some(format!("it uses {} of its node", format_list(&setup.devices)))
+        } else if setup.has_snapshots && has_dropped_disks {
+            Some(format!(
+                "its snapshots include {}, which {} lacks",
+                format_list(&self.line.restore_plan.without),
+                self.row.node
+            ))
+        } else {
+            let mut missing = self.storages_missing_at_home().into_iter();
+            let storage = missing.find(|storage| !self.is_local(storage))?;
+            Some(format!("it uses storage {storage}, which {} lacks", self.home))
+        }
+    }
+
+    /// Advice for a guest that Proxmox will not migrate. With shared disks it can be shut down and its configuration
+    /// file moved.
+    fn offline_move_advice(&self, why: &str) -> RecoveryInstruction {
+        let (recovery_info, node, home) = (&self.line.recovery_info, &self.row.node, self.home);
+        let refusal = format!("Proxmox does not migrate {}: {why}.", recovery_info.id_and_name());
+        if self.has_local_disks() || !self.storages_missing_at_home().is_empty() {
+            return RecoveryInstruction::new(format!("{refusal} It stays on {node} until you change that."), []);
+        }
+        let (here, runs) = (commands::config_path(recovery_info, node), self.row.power == PowerState::Running);
+        let mut block = vec![format!("test -e {here}")];
+        block.extend(
+            runs.then(|| format!("{} shutdown {} || true", recovery_info.kind.cli_command(), recovery_info.guest)),
+        );
+        block.extend(commands::ensure_stopped_commands(recovery_info, node, false));
+        block.extend(self.eject_commands());
+        block.push(format!("mv {here} {}", commands::config_path(recovery_info, home)));
+        block.extend(runs.then(|| format!("pvesh create {}/status/start", commands::api_path(recovery_info, home))));
+        let text = format!(
+            "{refusal} Its disks are shared, so it can go home with a shutdown when {home} is proved healthy. As root on {node}:"
+        );
+        RecoveryInstruction::new(text, commands::shell_block(node, block))
+    }
+
+    fn advice_heading(&self) -> String {
+        let warning = match (self.current.replicas.is_empty(), self.line.is_from_backup()) {
+            (true, _) => "",
+            (false, true) => {
+                " Their replication jobs do not fit the restored disks, and are removed first; the old copies stay. Create the jobs again afterwards."
+            }
+            (false, false) => " That runs their replication, even a held one.",
+        };
+        format!("When {} is proved healthy, these can go home.{warning} As root on {}:", self.home, self.row.node)
+    }
+
+    fn migration_commands(&self) -> Vec<String> {
+        let (id, home) = (self.current.guest, word(self.home.as_str()));
+        // Without `--force` a job is only marked for removal, which blocks the migration, and its cleanup deletes the
+        // old disks.
+        let jobs = self.current.replicas.iter().filter(|_| self.line.is_from_backup());
+        let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", word(&job.job))).collect();
+        all.extend(self.eject_commands());
+        let copies_disks = self.line.restore_plan.data != DataState::Whole || self.has_local_disks();
+        let (command, option) = match self.current.kind {
+            GuestKind::Qemu if copies_disks => {
+                (format!("qm migrate {id} {home} --online --with-local-disks"), "targetstorage")
+            }
+            GuestKind::Qemu => (format!("qm migrate {id} {home} --online"), "targetstorage"),
+            GuestKind::Lxc => (format!("pct migrate {id} {home} --restart"), "target-storage"),
+        };
+        let mapping = self.storage_mapping().map(|mapping| format!(" --{option} {mapping}"));
+        all.push(command + &mapping.unwrap_or_default());
+        all
+    }
+
+    /// A restore may have chosen a local storage that the old node does not have. Those disks go to one that the guest used there.
+    fn storage_mapping(&self) -> Option<String> {
+        let before = self.line.recovery_info.setup.disk_storages();
+        let target = before.iter().find(|storage| self.is_local(storage)).or(before.first())?;
+        let pairs: Vec<_> = self.storages_missing_at_home().iter().map(|from| format!("{from}:{target}")).collect();
+        (!pairs.is_empty()).then(|| word(&pairs.join(",")))
+    }
+
+    fn eject_commands(&self) -> impl Iterator<Item = String> {
+        let local = self.current.setup.discs.iter().filter(|(_, image)| self.is_local(storage_of(image)));
+        local.map(|(drive, _)| adjustments::eject_command(self.current, drive))
+    }
+}

@@ -1,0 +1,177 @@
+//! Lists the volumes that a recovered guest has left behind: those that hold the only copy of some data, and those that
+//! are outdated.
+//!
+//! Operators delete what is listed as left over, and a new disk may get the name of an old one. That list therefore
+//! needs the configuration from the guest's current node and omits the volumes used there. Volumes to keep are listed
+//! even before that configuration is read; otherwise operators would consider the list finished and close it.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Guest, GuestDisk, storage_of};
+use pitlane_model::plan::Plan;
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RecoveryInstruction, RestoreMethod};
+use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::{format_list, format_size};
+
+use super::{has_left_data_behind, has_left_home_node};
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::{adjustments, commands};
+use crate::view::DecisionView;
+
+pub fn old_volume_advice(restore: &GuestRestore, row: &Guest, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+    let current = facts.guests.get(&restore.recovery_info.guest);
+    let Some(current) = current.filter(|_| has_left_home_node(restore) && restore.recovered_at().is_some()) else {
+        return Vec::new();
+    };
+    let guest = RecoveredGuest { line: restore, old: &restore.recovery_info, current, facts };
+    let is_old = |disk: &&GuestDisk| restore.is_from_backup() || restore.restore_plan.without.contains(&disk.key);
+    let old_disks = restore.recovery_info.setup.disks.iter().filter(|_| has_left_data_behind(restore)).filter(is_old);
+    let (only_copies, outdated): (Vec<&GuestDisk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
+    let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.only_copy_advice(disk)).collect();
+    all.extend(guest.unused_volume_advice());
+    all.extend(guest.leftover_advice(&outdated).map(|list| {
+        if current.node == row.node {
+            return list;
+        }
+        let text = format!(
+            "{} has just moved. What is left over of it is listed again in a minute, when its configuration is read.",
+            current.id_and_name()
+        );
+        RecoveryInstruction::new(text, [])
+    }));
+    all
+}
+
+/// The cloud-init drive that stayed on the guest's old node. It is never replicated, and its name is fixed, so a migration to that
+/// node fails while it is there.
+pub fn old_cloudinit_drive(restore: &GuestRestore, is_shared: impl Fn(&str) -> bool) -> Option<&String> {
+    let (_, volume) = restore.recovery_info.setup.cloudinit.as_ref()?;
+    (has_left_home_node(restore) && !is_shared(storage_of(volume))).then_some(volume)
+}
+
+/// Warnings for a drain plan that may send a guest to a node on which a recovery left the guest's old cloud-init drive.
+pub fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wait> {
+    let warning = |outage: &Outage, restore: &GuestRestore| {
+        let (guest, node) = (restore.recovery_info.guest, &outage.node);
+        let storages = &view.cluster().ok()?.nodes.get(node)?.storages;
+        let volume = old_cloudinit_drive(restore, |storage| storages.get(storage).is_none_or(|row| row.shared))?;
+        let goes_there = plan.moves.iter().any(|one| one.guest == guest && &one.to == node)
+            || plan.ha.get(&guest).is_some_and(|nodes| nodes.contains(node));
+        goes_there.then(|| Wait::OldCloudinitDrive { guest, node: node.clone(), volume: volume.clone() })
+    };
+    let restores =
+        view.state.outages.iter().flat_map(|outage| outage.lines.iter().map(move |restore| (outage, restore)));
+    restores.filter_map(|(outage, restore)| warning(outage, restore)).collect()
+}
+
+struct RecoveredGuest<'a> {
+    line: &'a GuestRestore,
+    /// The guest's configuration before the fault.
+    old: &'a GuestRecoveryInfo,
+    current: &'a GuestRecoveryInfo,
+    facts: &'a RecoveryFacts<'a>,
+}
+
+impl RecoveredGuest<'_> {
+    /// Whether the old disk holds data that the recovered guest lacks. That includes a disk that was added after the
+    /// backup was made.
+    fn is_only_copy(&self, disk: &GuestDisk) -> bool {
+        !self.line.is_from_backup() || !disk.backed_up || self.current.setup.disks.iter().all(|new| new.key != disk.key)
+    }
+
+    fn is_shared(&self, volume: &str) -> bool {
+        self.facts.cluster.is_shared(storage_of(volume))
+    }
+
+    fn is_name_in_use(&self, volume: &str) -> bool {
+        self.current.setup.disks.iter().any(|disk| disk.volume == volume)
+    }
+
+    /// Whether this name, in the guest's current configuration, would refer to the old volume and not to one of the
+    /// same name on another node.
+    fn is_visible_to_guest(&self, volume: &str) -> bool {
+        self.is_shared(volume) || self.current.node == self.old.node
+    }
+
+    fn location_suffix(&self, volume: &str) -> String {
+        if self.is_shared(volume) { String::new() } else { format!(" on {}", self.old.node) }
+    }
+
+    fn only_copy_advice(&self, disk: &GuestDisk) -> Option<RecoveryInstruction> {
+        let (old, GuestDisk { key, volume, .. }) = (self.old, disk);
+        if self.is_visible_to_guest(volume) && self.is_name_in_use(volume) {
+            return None;
+        }
+        let is_replicated = disk.replicated && !self.is_shared(volume) && !old.replicas.is_empty();
+        let copy = if disk.backed_up || is_replicated { "only current copy" } else { "only copy" };
+        let mut text = format!(
+            "KEEP {volume} ({}){}: it is the {copy} of {key} of {}.",
+            format_size(disk.bytes),
+            self.location_suffix(volume),
+            old.id_and_name()
+        );
+        if is_replicated {
+            text.push_str(" A run of the guest's replication would delete it.");
+        }
+        let attach = adjustments::attach_commands(old, [disk]);
+        if attach.is_empty() {
+            return Some(RecoveryInstruction::new(text, []));
+        }
+        let (node, when) = match self.is_shared(volume) {
+            true => (&self.current.node, "that storage works"),
+            false => (&old.node, "the guest is home"),
+        };
+        text.push_str(&format!(" When {when}, shut down {} and attach the disk, as root on {node}:", old.guest));
+        let attached =
+            format!("{} config {} | grep -v ^unused | grep -F {}", old.kind.cli_command(), old.guest, word(volume));
+        let checks = [format!("test -e {}", commands::config_path(old, node)), format!("test -z \"$({attached})\"")];
+        Some(RecoveryInstruction::new(text, commands::shell_block(node, checks.into_iter().chain(attach))))
+    }
+
+    /// Lists the unused volumes that the recovery dropped. A replica includes them all, and a moved configuration file
+    /// keeps the shared ones.
+    fn unused_volume_advice(&self) -> Option<RecoveryInstruction> {
+        let is_left = |volume: &&String| {
+            let is_dropped = self.line.is_from_backup()
+                || (self.line.restore_plan.way == RestoreMethod::Move && !self.is_shared(volume));
+            let is_listed = self.current.setup.unused.contains(*volume) || self.is_name_in_use(volume);
+            is_dropped && !(is_listed && self.is_visible_to_guest(volume))
+        };
+        let left = self.old.setup.unused.iter().filter(is_left);
+        let left: Vec<_> = left.map(|volume| format!("{volume}{}", self.location_suffix(volume))).collect();
+        let rescan = format!("{} rescan --vmid {}", self.old.kind.cli_command(), self.old.guest);
+        let text = format!(
+            "Unused volumes of {}, which are in no backup: {}. When the guest is home, {rescan} lists them in its configuration again.",
+            self.old.id_and_name(),
+            left.join("; ")
+        );
+        (!left.is_empty()).then(|| RecoveryInstruction::new(text, []))
+    }
+
+    /// Lists what can be deleted. After a start from a replica the old disks become the new replica; after a restore
+    /// they belong to no guest.
+    fn leftover_advice(&self, disks: &[&GuestDisk]) -> Option<RecoveryInstruction> {
+        let (old, now) = (self.old, self.current);
+        let mut all: Vec<_> = disks.iter().filter_map(|disk| self.describe_outdated_disk(disk)).collect();
+        let drive = old_cloudinit_drive(self.line, |storage| self.facts.cluster.is_shared(storage));
+        all.extend(drive.filter(|_| now.node != old.node).map(|volume| format!("{volume} on {}", old.node)));
+        all.extend(self.line.is_from_backup().then(|| format!("the files {}.conf.parked-*", old.guest)));
+        (!all.is_empty())
+            .then(|| RecoveryInstruction::new(format!("Left over of {}: {}.", old.id_and_name(), all.join("; ")), []))
+    }
+
+    fn describe_outdated_disk(&self, disk: &GuestDisk) -> Option<String> {
+        let (old, now, in_use) = (self.old, self.current, self.is_name_in_use(&disk.volume));
+        let volume = format!("{} ({})", disk.volume, format_size(disk.bytes));
+        if self.is_shared(&disk.volume) {
+            return (!in_use).then(|| format!("{volume}, with data that is newer than the backup"));
+        }
+        let live = |node: &NodeName| {
+            node == &now.node || now.replicas.iter().any(|job| !job.disabled && job.target.as_ref() == Some(node))
+        };
+        let jobs = old.replicas.iter().filter(|job| disk.replicated && job.synced.is_some());
+        let nodes = [&old.node].into_iter().chain(jobs.filter_map(|job| job.target.as_ref()));
+        let nodes: Vec<_> = nodes.filter(|node| !(in_use && live(node))).collect();
+        (!nodes.is_empty()).then(|| format!("{volume} on {}", format_list(nodes)))
+    }
+}

@@ -1,0 +1,102 @@
+//! Decides which guest holds an ID: the same one as at the last poll, that guest restored from a backup, or a new one.
+
+use std::time::Duration;
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{ClusterSnapshot, GuestKind, GuestSetup};
+use pitlane_model::recovery::{ClusterSetup, GuestHistory, GuestRecoveryInfo, KnownGuest, RecoveryCatalog};
+use pitlane_model::time::{Time, age_at};
+
+/// How long a destroyed guest is kept on record. If it is restored later than that, it counts as a guest that pitlane
+/// has never seen.
+const DESTROYED_GUEST_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
+const FORMER_NAMES_KEPT: usize = 5;
+
+/// Adds the known history to `current`, which has only name, kind and identity. Returns `true` if it is the guest whose
+/// recovery info is stored under `id`.
+pub fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog: &RecoveryCatalog, now: Time) -> bool {
+    let known = catalog.guests.get(&id).map(KnownGuest::from);
+    let earlier = known.as_ref().or(catalog.cluster.destroyed_guests.get(&id));
+    let same = earlier.and_then(|earlier| is_same_guest(earlier, current));
+    if let Some(earlier) = earlier.filter(|_| same == Some(true)) {
+        (current.created_at, current.history) = (earlier.created_at, earlier.history.clone());
+        let names = &mut current.history.former_names;
+        names.insert(0, earlier.name.clone());
+        names.retain(|name| *name != current.name);
+        names.truncate(FORMER_NAMES_KEPT);
+        if earlier.identity.is_same_guest(&current.identity) == Some(false) {
+            current.history.macs_changed_at = Some(now);
+        }
+        let macs = &mut current.history.former_macs;
+        macs.splice(..0, earlier.identity.macs.iter().cloned());
+        macs.retain(|mac| current.identity.uuid.is_none() && !current.identity.macs.contains(mac));
+        macs.truncate(FORMER_NAMES_KEPT);
+        return known.is_some();
+    }
+    // Guests found by the very first poll have existed for an unknown time.
+    if catalog.cluster.read_at.is_some() && !catalog.cluster.unread_guests.contains(&id) {
+        current.created_at = Some(now);
+        current.history = GuestHistory {
+            absent_at: catalog.cluster.read_at,
+            predecessor: earlier.filter(|_| same == Some(false)).map(|earlier| earlier.name.clone()),
+            ..GuestHistory::default()
+        };
+    }
+    false
+}
+
+/// An ID that stayed listed is assumed to be the same guest unless there is evidence against it. An ID that was free in
+/// between needs evidence for it.
+fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
+    let same = earlier.identity.is_same_guest(&current.identity);
+    // `pct set --net0` without `hwaddr` gives a container a new MAC address. Its earlier backups become doubtful.
+    let is_container = earlier.kind == GuestKind::Lxc && current.kind == GuestKind::Lxc;
+    if is_container && earlier.gone_at.is_none() && earlier.name == current.name {
+        return Some(true);
+    }
+    if earlier.kind != current.kind || same == Some(false) {
+        return Some(false);
+    }
+    if earlier.gone_at.is_none() || (same == Some(true) && current.identity.uuid.is_some()) {
+        return Some(true);
+    }
+    // Hosting providers tie MAC addresses to IP addresses, so the next customer may get the same MAC address.
+    if earlier.name != current.name && !earlier.history.former_names.contains(&current.name) {
+        return Some(false);
+    }
+    same.or(earlier.identity.ctime.and(current.identity.ctime).map(|_| true))
+}
+
+/// Records the disks that were added to backups since `before` was read.
+pub fn record_added_disks(recovery_info: &mut GuestRecoveryInfo, before: &GuestRecoveryInfo, cluster: &ClusterSetup) {
+    let takes = |setup: &GuestSetup, key: &String| setup.disks.iter().any(|disk| disk.backed_up && &disk.key == key);
+    // A disk that was only reattached under another key is already in the older backups.
+    let had = |volume: &String| before.setup.disks.iter().any(|disk| disk.backed_up && &disk.volume == volume);
+    let GuestRecoveryInfo { setup, history, .. } = recovery_info;
+    history.added_disks.retain(|key, _| takes(setup, key));
+    let Some(read_at) = setup_read_at(before, cluster) else { return };
+    let added =
+        setup.disks.iter().filter(|disk| disk.backed_up && !takes(&before.setup, &disk.key) && !had(&disk.volume));
+    history.added_disks.extend(added.map(|disk| (disk.key.clone(), read_at)));
+}
+
+pub fn setup_read_at(recovery_info: &GuestRecoveryInfo, cluster: &ClusterSetup) -> Option<Time> {
+    recovery_info.history.setup_read_at.max(cluster.setups_read_at)
+}
+
+/// Records the guests that have left the recovery catalog as destroyed, and tracks the guests of the first poll whose
+/// configuration is still unread.
+pub fn record_missing_guests(old: &RecoveryCatalog, new: &mut RecoveryCatalog, cluster: &ClusterSnapshot, now: Time) {
+    let RecoveryCatalog { cluster: setup, guests } = new;
+    let gone = old.guests.iter().filter(|(id, _)| !guests.contains_key(id));
+    setup
+        .destroyed_guests
+        .extend(gone.map(|(id, recovery_info)| (*id, KnownGuest { gone_at: Some(now), ..recovery_info.into() })));
+    setup.destroyed_guests.retain(|id, guest| {
+        !guests.contains_key(id) && guest.gone_at.is_some_and(|at| age_at(now, at) < DESTROYED_GUEST_RETENTION)
+    });
+    if old.cluster.read_at.is_none() {
+        setup.unread_guests = cluster.guests.keys().copied().collect();
+    }
+    setup.unread_guests.retain(|id| cluster.guests.contains_key(id) && !guests.contains_key(id));
+}

@@ -1,0 +1,101 @@
+//! Collects evidence that the guests of an offline node are not running. Proof from one source is enough.
+
+use std::time::Duration;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::LrmMode;
+use pitlane_model::recovery::{NodeOffEvidence, Outage};
+use pitlane_model::step::OnOff;
+use pitlane_model::time::age_at;
+use pitlane_model::words::format_list;
+
+use crate::view::DecisionView;
+
+/// The watchdog resets a node about 70 s after its last update. HA itself waits for this duration.
+const WATCHDOG_RESET_TIME: Duration = Duration::from_secs(120);
+/// A BMC is read in the background, so its answer is one turn old.
+const POWER_STATE_MAX_AGE: Duration = Duration::from_secs(90);
+
+/// `Ok` if the source proves that the node is off. Both variants hold the explanation for the operator.
+type EvidenceResult = Result<String, String>;
+
+pub fn collect_evidence(outage: &Outage, view: &DecisionView) -> Vec<NodeOffEvidence> {
+    let bmc = verified_power_state(&outage.node, view).and_then(|power| match power {
+        OnOff::Off => Ok("the power is off, and the serial number fits".to_owned()),
+        OnOff::On => Err("the power is on".to_owned()),
+    });
+    let all = [
+        ("the cluster", Err("a node that is only cut off is offline, too, and its guests go on writing".to_owned())),
+        ("HA's watchdog", watchdog_evidence(outage, view)),
+        ("the BMC", bmc),
+        ("a person", operator_evidence(outage, view)),
+    ];
+    all.map(|(name, said)| NodeOffEvidence {
+        witness: name.to_owned(),
+        proves: said.is_ok(),
+        says: said.unwrap_or_else(|why| why),
+    })
+    .into()
+}
+
+/// Returns the name of the first source that proves that the node is off.
+pub fn power_off_proof(outage: &Outage, view: &DecisionView) -> Option<String> {
+    view.cluster().ok().filter(|cluster| outage.is_node_offline() && !cluster.is_online(&outage.node))?;
+    collect_evidence(outage, view).into_iter().find(|witness| witness.proves).map(|witness| witness.witness)
+}
+
+/// Whether the recovery commands may be run. If the node is still up, an operator must have begun the recovery, and the
+/// commands stop each guest themselves.
+pub fn may_run_commands(outage: &Outage, view: &DecisionView) -> bool {
+    match outage.is_node_offline() {
+        true => power_off_proof(outage, view).is_some(),
+        false => outage.is_cause_present() && outage.begun_by.is_some() && view.cluster().is_ok(),
+    }
+}
+
+fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
+    let ha = view.ha_status().map_err(|wait| wait.to_string())?;
+    let in_service = ha.nodes.get(&outage.node).is_some_and(|node| node.lrm == Some(LrmMode::Active));
+    // If the node was back between two observations, its local resource manager has written a newer timestamp.
+    let since = outage.offline_since.max(ha.nodes.get(&outage.node).and_then(|node| node.lrm_at)).unwrap_or(view.now);
+    if !ha.armed {
+        Err("HA is disarmed".to_owned())
+    } else if !in_service || !ha.watchdogs.contains(&outage.node) {
+        Err("it was not active on that node, even if HA says \"fencing acknowledged\"".to_owned())
+    } else if age_at(view.now, since) < WATCHDOG_RESET_TIME {
+        Err("it was active, and is proof after two minutes".to_owned())
+    } else {
+        Ok("it was active, so it has reset the machine".to_owned())
+    }
+}
+
+/// Returns the power state, provided that the BMC's serial number shows it to be this machine's.
+pub fn verified_power_state(node: &NodeName, view: &DecisionView) -> Result<OnOff, String> {
+    let seen = view.seen.bmc.get(node).ok_or("it is not configured, or not read yet")?;
+    let power = seen
+        .fresh_value(view.now, POWER_STATE_MAX_AGE)
+        .map_err(|why| why.to_string())?
+        .power
+        .ok_or("it does not tell the power")?;
+    let says = if power == OnOff::Off { "it says off" } else { "it says on" };
+    let known = view.rules.recovery.machines.get(node).and_then(|machine| machine.serial.as_deref());
+    let known =
+        known.ok_or_else(|| format!("{says}, but jobs.machines has no serial number to show that it is {node}'s"))?;
+    let listed = view.seen.inventory.get(node).and_then(|seen| seen.bmc.last_value());
+    let serials: Vec<_> = listed.into_iter().flat_map(|listed| listed.machine_serials()).collect();
+    match serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
+        true => Ok(power),
+        false if serials.is_empty() => Err(format!("{says}, but has not told its serial number")),
+        false => Err(format!("{says}, but its serial number {} is not {node}'s", format_list(serials))),
+    }
+}
+
+fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
+    let by = outage.seen_off_by.as_ref().ok_or("no person has said that it is off")?;
+    let compared =
+        view.rules.recovery.machines.get(&outage.node).is_some_and(|machine| machine.split_serial().is_some());
+    Ok(format!(
+        "{by} has seen it off; {}",
+        if compared { "the serial number fits" } else { "jobs.machines has no serial number to compare" }
+    ))
+}

@@ -1,0 +1,244 @@
+//! Tracks an outage through the cluster's resource list: what is broken, which guests are affected, and how far each
+//! recovery has come.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::ids::GuestId;
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreResult};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::{Period, Time, age_at};
+
+use super::catalog::inactive_storages;
+use super::facts::RecoveryFacts;
+use super::rates::restore_time_at_rate;
+use super::restore_planner::set_restore_time;
+
+/// How long a guest must be listed as running to count as recovered. A moved guest keeps its last status from the dead
+/// node until its new node reports, and nodes report every 10 s.
+const MIN_RUNNING_TIME: Duration = Duration::from_secs(20);
+/// Turns are 10 s apart, so a shorter restore cannot be timed.
+const MIN_MEASURED_RESTORE: Duration = Duration::from_secs(60);
+/// If the node was not observed for longer than this, it may have been back in between.
+pub const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(600);
+
+pub fn update_outage(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts, out: &mut TurnDecision) {
+    let now = facts.view.now;
+    let unseen = age_at(now, outage.seen_at);
+    if unseen > MAX_OBSERVATION_GAP {
+        (outage.seen_off_by, outage.offline_since) = (None, outage.offline_since.and(Some(now)));
+    }
+    if unseen > MAX_OBSERVATION_GAP / 5 {
+        outage.seen_at = now;
+    }
+    update_outage_cause(outage, cluster, facts);
+    for n in 0..outage.lines.len() {
+        let hit = outage.affects_guest(&outage.lines[n].recovery_info);
+        let restore = &mut outage.lines[n];
+        let Some(row) = track_guest_recovery(restore, hit, cluster, facts) else { continue };
+        let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+        let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
+        let what = Noted::GuestRecovered { guest, name, node: row.node.clone(), down };
+        out.notes.extend(outage.announced.then_some(Note { at: now, case: outage.case, what }));
+        update_restore_estimates(outage, n, facts);
+    }
+}
+
+pub fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+    let (node, before) = (outage.node.clone(), (outage.is_node_offline(), outage.storages.clone()));
+    if cluster.is_online(&node) {
+        // The node was off, so a storage that was declared lost may have been repaired. From here on, Proxmox's status
+        // counts.
+        if outage.is_node_offline() {
+            outage.declared.clear();
+        }
+        (outage.offline_since, outage.seen_off_by) = (None, None);
+        if cluster.nodes.get(&node).is_some_and(|row| row.capacity.is_some()) {
+            let on_node = cluster.guests_on(&node).filter_map(|(id, _)| facts.guests.get(id));
+            let used: BTreeSet<_> = on_node
+                .chain(outage.lines.iter().map(|restore| &restore.recovery_info))
+                .flat_map(|recovery_info| recovery_info.setup.disk_storages())
+                .collect();
+            outage.storages = &inactive_storages(&node, cluster) & &used;
+        } else if !outage.announced {
+            // The node's status daemon hangs: the storages only looked inactive because their rows expired first.
+            outage.storages.clear();
+        }
+    } else {
+        outage.offline_since.get_or_insert(facts.view.now);
+    }
+    outage.storages.extend(outage.declared.clone());
+    if before != (outage.is_node_offline(), outage.storages.clone()) && outage.is_cause_present() {
+        reset_unstarted_plans(outage);
+        outage.backups_requested_at = Some(facts.view.now);
+        if !before.0 && (outage.is_node_offline() || !outage.storages.is_subset(&before.1)) {
+            outage.unpaged_since.get_or_insert(facts.view.now);
+        }
+    }
+    // A storage that only an operator declared lost may have been repaired since.
+    if outage.over_at.is_none()
+        || outage.is_node_offline()
+        || outage.storages != before.1
+        || outage.storages != outage.declared
+    {
+        add_affected_guests(outage, cluster, facts);
+    }
+}
+
+/// Adds a `GuestRestore` for each affected guest. A guest that had recovered and is affected again gets a new one.
+fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+    let node = outage.node.clone();
+    for (id, row) in cluster.guests_on(&node) {
+        let recovery_info = guest_info_at_fault(*id, row, facts);
+        let known = outage
+            .find_restore(*id)
+            .is_some_and(|restore| !matches!(restore.end, Some((RestoreResult::AtHome | RestoreResult::Elsewhere, _))));
+        if !known && !recovery_info.template && outage.affects_guest(&recovery_info) {
+            outage.closed &= !recovery_info.runs;
+            outage.lines.retain(|restore| restore.recovery_info.guest != *id);
+            outage.lines.push(GuestRestore::new(recovery_info));
+        }
+    }
+}
+
+pub fn reset_unstarted_plans(outage: &mut Outage) {
+    outage
+        .lines
+        .iter_mut()
+        .filter(|restore| restore.end.is_none() && restore.started_at.is_none())
+        .for_each(GuestRestore::reset_restore_plan);
+}
+
+/// Combines the saved recovery info with the resource list. The list is newer, but a node that is shutting down lists
+/// its guests as stopped.
+fn guest_info_at_fault(id: GuestId, row: &Guest, facts: &RecoveryFacts) -> GuestRecoveryInfo {
+    // Nothing is known about the guests of a spare node that has always been off.
+    let is_spare = facts.view.rules.budgets.spare_nodes.contains(&row.node);
+    let listed = || GuestRecoveryInfo {
+        runs: !is_spare && row.power != PowerState::Stopped,
+        ..GuestRecoveryInfo::from_listed_guest(id, row)
+    };
+    let recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
+    let meant_off = facts.view.state.cases.iter().filter(|case| case.node == row.node).any(|case| {
+        let shut_down =
+            |at: &GuestLocation| matches!(at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
+        matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. })
+            || case.owed.guests.get(&id).is_some_and(|debt| shut_down(&debt.at))
+    });
+    GuestRecoveryInfo {
+        node: row.node.clone(),
+        ha: row.ha,
+        runs: row.power == PowerState::Running || (recovery_info.runs && !meant_off),
+        ..recovery_info
+    }
+}
+
+/// Updates one guest's progress. Returns its row only in the turn in which it is confirmed as recovered.
+fn track_guest_recovery<'c>(
+    restore: &mut GuestRestore,
+    hit: bool,
+    cluster: &'c ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Option<&'c Guest> {
+    let (id, now) = (restore.recovery_info.guest, facts.view.now);
+    let row = cluster.guests.get(&id);
+    if let Some((end, _)) = &mut restore.end {
+        let runs_at_home =
+            !hit && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
+        if runs_at_home && restore.started_at.is_none() && *end != RestoreResult::Elsewhere {
+            *end = RestoreResult::AtHome;
+        }
+        return None;
+    }
+    let restoring = row.is_some_and(|row| row.lock.as_deref() == Some("create"));
+    if restoring && !restore.is_from_backup() {
+        restore.restore_plan.data = DataState::Unknown;
+    }
+    if let Some(row) = row.filter(|row| row.ha || row.node == restore.recovery_info.node) {
+        restore.folder = row.node.clone();
+    }
+    let moved = restoring || row.is_none_or(|row| row.node != restore.folder);
+    restore.started_at = restore.started_at.or(Some(now)).filter(|_| moved);
+    if !moved {
+        reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
+    }
+    let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
+    let works = |row: &&Guest| match restore.recovery_info.runs {
+        true => {
+            row.power == PowerState::Running && !(at_home && hit) && (!row.ha || ha_state(id, facts) == Some("started"))
+        }
+        // A failed restore also leaves a stopped guest, so an operator has to mark a restore as done.
+        false => !at_home && !restore.is_from_backup(),
+    };
+    let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
+    restore.running_since = row.and(restore.running_since.or(Some(now)));
+    let since = restore.running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
+    restore.end = Some((if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since));
+    restore.restore_plan.target = row.map(|row| row.node.clone());
+    row
+}
+
+/// Discards the plan of a recovery that has not begun if HA gives up on the guest or its backups change.
+fn reset_plan_if_stale(restore: &mut GuestRestore, managed: bool, facts: &RecoveryFacts) {
+    if restore.recovery_info.ha && (!managed || ha_state(restore.recovery_info.guest, facts) == Some("error")) {
+        restore.recovery_info.ha = false;
+        restore.reset_restore_plan();
+    }
+    if let Some(newer) =
+        facts.guests.get(&restore.recovery_info.guest).filter(|newer| newer.backups != restore.recovery_info.backups)
+    {
+        restore.recovery_info.backups.clone_from(&newer.backups);
+        if restore.is_from_backup() {
+            restore.reset_restore_plan();
+        }
+    }
+}
+
+pub fn ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
+    facts.view.ha_status().ok()?.services.get(&guest).map(|service| service.state.as_str())
+}
+
+/// Re-estimates the open restores from the measured rate of finished ones between the same storages. Time in which
+/// several restores ran counts once.
+pub fn update_restore_estimates(outage: &mut Outage, ended: usize, facts: &RecoveryFacts) {
+    let pair = |restore: &GuestRestore| match &restore.restore_plan.way {
+        RestoreMethod::Restore { from, to, .. } => Some((from.clone(), to.clone())),
+        _ => None,
+    };
+    let Some(storages) = pair(&outage.lines[ended]) else { return };
+    let (over, open): (Vec<_>, Vec<_>) = outage
+        .lines
+        .iter_mut()
+        .filter(|restore| pair(restore).as_ref() == Some(&storages))
+        .partition(|restore| restore.end.is_some());
+    let spans = over.iter().filter_map(|restore| {
+        Some((
+            restore.started_at.filter(|at| facts.view.is_watched_since(*at))?,
+            restore.recovered_at()?,
+            restore.recovery_info.setup.backup_bytes(),
+        ))
+    });
+    let (mut until, mut took, mut bytes) = (Time::MIN, Duration::ZERO, 0_u64);
+    let mut spans: Vec<_> = spans.collect();
+    spans.sort();
+    for (began, ended, size) in spans {
+        took += age_at(ended, began.max(until));
+        (until, bytes) = (until.max(ended), bytes.saturating_add(size));
+    }
+    if took >= MIN_MEASURED_RESTORE && bytes > 0 {
+        for restore in open {
+            set_restore_time(
+                &mut restore.restore_plan,
+                restore_time_at_rate(
+                    restore.recovery_info.setup.backup_bytes(),
+                    bytes / took.as_secs(),
+                    "as measured in this outage",
+                ),
+            );
+        }
+    }
+}

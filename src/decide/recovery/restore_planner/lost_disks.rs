@@ -1,0 +1,123 @@
+//! Plans the recovery of a guest that has lost disks. A restore rolls every disk back, so it is chosen only if the
+//! backup has data that neither a replica nor a surviving disk has.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::GuestDisk;
+use pitlane_model::recovery::{DataState, FindingKind, GuestRecoveryInfo, RecoveryFinding, RestoreMethod, RestorePlan};
+use pitlane_model::time::{age_at, format_timestamp};
+use pitlane_model::words::{format_list, it_or_them};
+
+use super::{MANUAL_START_TIME, RestorePlanner};
+use crate::placement::ArrivalMethod;
+
+/// The key of a container's root disk, which Proxmox refuses to remove.
+const ROOT_DISK: &str = "rootfs";
+
+impl RestorePlanner<'_> {
+    /// Plans the recovery of a guest without a usable replica.
+    pub(super) fn plan_move_or_restore(&self, lost: &[&GuestDisk]) -> RestorePlan {
+        let without = disk_keys(lost);
+        let reduced = self.will.without_disks(&without);
+        let is_worth_moving = reduced.setup.disks.iter().any(|disk| !disk.is_firmware_state())
+            && !lost.iter().any(|disk| disk.key == ROOT_DISK || is_worth_a_restore(disk))
+            && !without.iter().any(|key| self.failed.contains(key));
+        let moved = is_worth_moving.then(|| RestorePlanner { will: &reduced, ..*self }.plan_config_move());
+        let Some(mut moved) = moved.filter(|way| way.target.is_some()) else { return self.plan_restore() };
+        moved.notes.extend(lost.iter().map(|disk| describe_disk_loss(disk, "is in no backup")));
+        if lost.iter().any(|disk| disk.is_firmware_state()) && self.plan_restore().target.is_some() {
+            moved.notes.push(format!(
+                "if it does not boot, stop it; pitlane recovery failed {} --reason WHY then plans a restore of the whole guest",
+                self.will.guest
+            ));
+        }
+        RestorePlan { without, ..moved }
+    }
+
+    /// Prefers a current replica on a node that can run the guest; otherwise takes the newest, however old. Replication
+    /// jobs also omit shared disks.
+    pub(super) fn plan_replica_start(&self, lost: &[&GuestDisk]) -> Option<RestorePlan> {
+        let (copied, left_out): (Vec<&GuestDisk>, Vec<_>) =
+            lost.iter().partition(|disk| disk.replicated && !self.facts.cluster.is_shared(disk.storage_name()));
+        if copied.is_empty() || left_out.iter().any(|disk| disk.key == ROOT_DISK) {
+            return None;
+        }
+        let usable = |node: &NodeName| {
+            *node != self.loss.node
+                && self.capacity.is_in_service(node)
+                && copied.iter().all(|disk| self.capacity.free_space(node, disk.storage_name()).is_some())
+        };
+        let jobs = self.will.replicas.iter().filter(|job| !self.failed.contains(&job.job));
+        let without = disk_keys(&left_out);
+        let reduced = self.will.without_disks(&without);
+        let needs = self.capacity.guest_needs(&reduced, ArrivalMethod::StartByHand);
+        let max_lag = self.facts.view.rules.limits.recovery.replication_max_lag.0;
+        let (synced, node, job) = jobs
+            .filter_map(|job| Some((job.synced?, job.target.as_ref().filter(|node| usable(node))?, &job.job)))
+            .max_by_key(|(synced, node, job)| {
+                let can_start = self.capacity.start_obstacle(&reduced, &needs, node).is_none();
+                (can_start && age_at(self.at, *synced) <= max_lag, *synced, *node, *job)
+            })?;
+        let way = RestorePlan {
+            without,
+            notes: left_out.iter().map(|disk| describe_disk_loss(disk, "was never replicated")).collect(),
+            ..RestorePlan::new(
+                RestoreMethod::Replica { job: job.clone() },
+                Some(MANUAL_START_TIME),
+                DataState::AsOf(synced),
+            )
+        };
+        Some(self.with_start_target(node, &needs, way))
+    }
+
+    /// Chooses the replica, unless a backup has disks that the replica lacks, or the replica is late and the backup is
+    /// newer.
+    pub(super) fn choose_replica_or_restore(&self, replica: RestorePlan, lost: &[&GuestDisk]) -> RestorePlan {
+        let DataState::AsOf(synced) = replica.data else { return replica };
+        let (mut restore, limits, behind) =
+            (self.plan_restore(), &self.facts.view.rules.limits.recovery, age_at(self.at, synced));
+        let outdated = match restore.data {
+            DataState::AsOf(backup) => backup > synced && behind > limits.replication_max_lag.0,
+            _ => behind > limits.backup_max_age.0,
+        };
+        let restorable: Vec<_> = lost.iter().filter(|disk| is_worth_a_restore(disk)).collect();
+        let why = match restorable.iter().find(|disk| replica.without.contains(&disk.key)) {
+            _ if restore.target.is_none() || restorable.is_empty() => return replica,
+            Some(disk) => format!("{} was never replicated", disk.key),
+            None if outdated => format!("it is from {}", format_timestamp(synced)),
+            None => return replica,
+        };
+        restore.notes.insert(0, format!("not the replica on {}: {why}", format_list(&replica.target)));
+        restore
+    }
+}
+
+/// Returns the finding for a guest that would be recovered with new EFI variables or a new TPM.
+pub fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, way: &RestorePlan) -> Option<RecoveryFinding> {
+    let lost = |disk: &&GuestDisk| disk.is_firmware_state() && way.without.contains(&disk.key);
+    let lost: Vec<_> = recovery_info.setup.disks.iter().filter(lost).map(|disk| &disk.key).collect();
+    (!lost.is_empty()).then(|| RecoveryFinding {
+        kind: FindingKind::FirmwareStateLocal,
+        text: format!("its disks would survive its node, but {} would not", format_list(&lost)),
+        remedy: format!("move {} to shared storage (qm disk move)", it_or_them(&lost)),
+    })
+}
+
+fn is_worth_a_restore(disk: &GuestDisk) -> bool {
+    disk.backed_up && !disk.is_firmware_state()
+}
+
+fn disk_keys(disks: &[&GuestDisk]) -> Vec<String> {
+    disks.iter().map(|disk| disk.key.clone()).collect()
+}
+
+fn describe_disk_loss(GuestDisk { key, .. }: &GuestDisk, reason: &str) -> String {
+    if key.starts_with("tpmstate") {
+        format!(
+            "it gets a new, empty {key}: the keys in its TPM are lost, so a disk encrypted with them (BitLocker) needs its recovery key"
+        )
+    } else if key.starts_with("efidisk") {
+        format!("it gets a new {key}: its boot entries and its own Secure Boot keys are lost")
+    } else {
+        format!("it comes back without {key}, which {reason}")
+    }
+}

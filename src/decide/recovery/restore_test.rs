@@ -1,0 +1,113 @@
+//! Plans a restore test: a copy under a new ID and without network, which shows whether a backup boots and how fast it
+//! restores.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::{
+    GuestRecoveryInfo, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
+};
+use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::age_at;
+
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use super::find_backup::find_backup_commands;
+use super::restore_planner::RestorePlanner;
+use super::{adjustments, commands};
+use crate::notices;
+use crate::view::DecisionView;
+
+/// Added to the guest's ID to get the copy's ID. The IDs that Proxmox assigns automatically are below a million.
+const COPY_ID_OFFSET: u32 = 9_000_000;
+/// A command that prints the configuration keys through which a copy could affect production: network cards, devices,
+/// scripts and host paths.
+const LIST_UNSAFE_KEYS: &str = r"sed -nE 's/^((net|hostpci|usb|parallel|virtiofs|dev)[0-9]+|hookscript|cicustom|args):.*/\1/p; s/^((mp|serial)[0-9]+): \/.*/\1/p'";
+
+/// Plans a test of `guest`, or else of the guest that has gone longest without one. Ties go to guests that depend on a
+/// restore, then to the smallest.
+pub fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -> Option<RestoreTestPlan> {
+    let wanted = |recovery_info: &&GuestRecoveryInfo| {
+        guest.map_or(recovery_info.runs && !facts.rules.accept.contains(&recovery_info.guest), |guest| {
+            guest == recovery_info.guest
+        })
+    };
+    let mut catalog: Vec<_> = facts.guests.values().filter(wanted).collect();
+    catalog.sort_by_cached_key(|recovery_info| {
+        let tried = facts
+            .view
+            .state
+            .trials
+            .iter()
+            .filter(|trial| trial.guest == recovery_info.guest)
+            .map(|trial| trial.at)
+            .max();
+        (
+            tried,
+            recovery_info.setup.disks.iter().all(|disk| facts.cluster.is_shared(disk.storage_name())),
+            recovery_info.setup.backup_bytes(),
+        )
+    });
+    let rooms = RecoveryCapacity::new(facts);
+    catalog.into_iter().find_map(|recovery_info| plan_restore_test(recovery_info, &rooms, facts))
+}
+
+fn plan_restore_test(
+    recovery_info: &GuestRecoveryInfo,
+    capacity: &RecoveryCapacity,
+    facts: &RecoveryFacts,
+) -> Option<RestoreTestPlan> {
+    let loss = facts.loss_of_node(&recovery_info.node, Default::default());
+    let way = RestorePlanner { will: recovery_info, loss: &loss, at: facts.view.now, failed: &[], capacity, facts }
+        .plan_restore();
+    let (RestoreMethod::Restore { from, volume, to }, Some(node), None) = (way.way, way.target, way.obstacle) else {
+        return None;
+    };
+    let (guest, program) = (recovery_info.guest, recovery_info.kind.cli_command());
+    let copy =
+        (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).find(|id| !facts.guests.contains_key(&GuestId(*id)))?.to_string();
+    let mut block = find_backup_commands(recovery_info, &from, volume.as_ref());
+    block.extend([
+        format!("time {} --unique 1", commands::restore_command(recovery_info.kind, &copy, &to)),
+        format!("{program} set {copy} --onboot 0 --protection 0"),
+        format!("config=$({program} config {copy})"),
+        format!("for key in $(echo \"$config\" | {LIST_UNSAFE_KEYS}); do {program} set {copy} --delete \"$key\"; done"),
+        // `pct` cannot remove raw `lxc.*` mounts, network cards and hooks, so a copy that has any is not started.
+        r#"test -z "$(echo "$config" | grep -E '^lxc\.(mount|net|hook)')""#.to_owned(),
+    ]);
+    block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::eject_images_command(&copy, [])));
+    block.push(format!("{program} start {copy}"));
+    let tried = format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", word(&from), word(&to));
+    let steps = vec![
+        RecoveryInstruction::new(
+            format!(
+                "As root on {node}, at a quiet hour. The copy has no network, and the guest itself is not touched:"
+            ),
+            commands::shell_block(&node, block),
+        ),
+        RecoveryInstruction::new(
+            "See in its console that it boots. Then note the \"real\" time, such as 12m30s, or write --failed:",
+            [tried],
+        ),
+        RecoveryInstruction::new(
+            format!("Remove the copy, on {node}:"),
+            [format!("{program} stop {copy}; {program} destroy {copy}")],
+        ),
+    ];
+    Some(RestoreTestPlan { guest, name: recovery_info.name.clone(), from, to, steps })
+}
+
+pub fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, out: &mut TurnDecision) {
+    let (every, reminded) = (view.rules.recovery.trial_every.0, *catalog.cluster.reminded_at.get_or_insert(view.now));
+    let last = view.state.trials.iter().fold(reminded, |last, trial| last.max(trial.at));
+    if every.is_zero()
+        || age_at(view.now, last) < every
+        || view.state.outages.iter().any(|outage| outage.over_at.is_none())
+    {
+        return;
+    }
+    catalog.cluster.reminded_at = Some(view.now);
+    if let Some(trial) = next_restore_test(None, &RecoveryFacts::new(catalog, view)) {
+        notices::recovery::notify_restore_test_due(&trial, view, out);
+    }
+}

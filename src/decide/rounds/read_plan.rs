@@ -1,0 +1,75 @@
+//! Decides what the next observation must read for a round. Reading a node's software runs apt on it, so results are
+//! reused where possible.
+
+use pitlane_model::case::Phase;
+use pitlane_model::observed::ReadPlan;
+use pitlane_model::round::WorkStage;
+use pitlane_model::state::StoredState;
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
+
+use super::planning::NODES_PER_READ;
+
+/// Longer than it takes to read the software of a hundred nodes.
+const MAX_AGE_PLANNING: Period = Period::mins(10);
+const MAX_AGE_WAITING: Period = Period::mins(2);
+const MAX_AGE_CASE_OPEN: Period = Period::mins(1);
+const MAX_AGE_WORKING: Period = Period::secs(0);
+
+pub fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
+    let Some(round) = &state.round else { return };
+    if round.latest_plan().is_none() {
+        read_plan.software.extend(round.remaining_nodes().map(|entry| (entry.node.clone(), MAX_AGE_PLANNING)));
+        // On a slow cluster, an observation of several nodes is already stale when it ends.
+        let at_once = if round.wait.as_ref().is_some_and(Wait::is_stale) { 1 } else { NODES_PER_READ };
+        let unplanned = round.remaining_nodes().filter(|entry| entry.plan.is_none()).take(at_once);
+        read_plan.nodes.extend(unplanned.map(|entry| entry.node.clone()));
+        // Any one survey includes the versions of all members.
+        read_plan.surveys.extend(
+            read_plan.nodes.iter().cloned().chain(round.remaining_nodes().take(1).map(|entry| entry.node.clone())),
+        );
+        return;
+    }
+    let Some((case, work)) = state.cases.iter().find_map(|case| Some((case, case.work.as_ref()?))) else {
+        let next = round.remaining_nodes().next().filter(|_| round.approved.is_some() && round.halt.is_none());
+        return read_plan.software.extend(next.map(|entry| (entry.node.clone(), MAX_AGE_WAITING)));
+    };
+    let failed = matches!(work.stage, WorkStage::Failed { .. }) && state.requests.is_empty();
+    let older = !work.newer.is_empty() && !work.newer.contains(&case.node);
+    let age_max = match case.phase {
+        Phase::HandedOver { .. } if !failed && work.stage != WorkStage::Over => MAX_AGE_WORKING,
+        Phase::Preparing { .. } | Phase::HandedOver { .. } => MAX_AGE_CASE_OPEN,
+        Phase::Proving { .. } | Phase::GivingBack { .. } if older => MAX_AGE_CASE_OPEN,
+        _ => return,
+    };
+    read_plan.software.insert(case.node.clone(), age_max);
+    read_plan.running_tasks = true;
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::round::{RoundNodeState, WorkResult};
+    use pitlane_model::seen::UnseenReason;
+    use pitlane_model::wait::Source;
+    use serde_json::json;
+
+    use super::*;
+
+    fn nodes_read_after(wait: Option<&Wait>) -> usize {
+        let nodes = ["pve1", "pve2", "pve3"].map(|node| json!({"node": node, "state": RoundNodeState::Waiting, "cases": [], "result": WorkResult::default()}));
+        let round = json!({
+            "file": {"round": "december", "work": "upgrade"}, "by": "operator", "started_at": "2026-03-01T10:00:00Z",
+            "yes": false, "nodes": nodes, "wait": wait, "known_faults": [], "story": [],
+        });
+        let state = StoredState { round: serde_json::from_value(round).expect("a round"), ..StoredState::default() };
+        let mut reads = ReadPlan::default();
+        plan_round_reads(&state, &mut reads);
+        reads.nodes.len()
+    }
+
+    #[test]
+    fn after_a_stale_observation_only_one_node_is_read() {
+        let stale = Wait::CannotSee { source: Source::Cluster, why: UnseenReason::Stale { age: Period::secs(20) } };
+        assert_eq!((nodes_read_after(None), nodes_read_after(Some(&stale))), (3, 1));
+    }
+}

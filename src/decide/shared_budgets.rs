@@ -1,0 +1,86 @@
+//! Budgets shared with other clusters: whether one more node may go out of service, and which budget slots this cluster
+//! should hold.
+//!
+//! A slot counts whichever cluster holds it. If the slots cannot be read, the node is refused. A cluster that cannot
+//! observe its own nodes keeps its slots as they were.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::case::Case;
+use pitlane_model::ids::{ClusterName, NodeName};
+use pitlane_model::shared_budget::{BudgetSlot, SharedBudget};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::wait::{Source, Wait};
+
+use super::nodes_out::observed_nodes_out;
+use super::view::DecisionView;
+
+/// Returns one reason for each shared budget that has no slot left for this node.
+///
+/// # Errors
+/// The slots cannot be read.
+pub(super) fn exhausted_budgets(
+    node: &NodeName,
+    out_here: &BTreeSet<NodeName>,
+    view: &DecisionView,
+) -> Result<Vec<Wait>, Wait> {
+    let Some(shared) = &view.rules.shared else { return Ok(Vec::new()) };
+    let slots = view.require_fresh(Source::Places, &view.seen.places)?;
+    let mut full = Vec::new();
+    for budget in shared.budgets.iter().filter(|budget| budget.includes_node(node)) {
+        let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, out_here);
+        if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budget.nodes_out_max {
+            let (budget, max) = (budget.name.clone(), budget.nodes_out_max);
+            full.push(Wait::SharedBudgetSpent { budget, out: out.into_iter().collect(), max });
+        }
+    }
+    Ok(full)
+}
+
+/// Returns the other nodes that count against the budget, each with its cluster: those that hold a slot, and our own
+/// that are out and hold none yet.
+fn other_nodes_in_budget(
+    node: &NodeName,
+    cluster: &ClusterName,
+    budget: &SharedBudget,
+    slots: &[BudgetSlot],
+    out_here: &BTreeSet<NodeName>,
+) -> BTreeSet<(ClusterName, NodeName)> {
+    let taken = slots.iter().filter(|place| place.budget == budget.name);
+    let taken = taken.map(|place| (place.cluster.clone(), place.node.clone()));
+    let here = out_here.iter().filter(|node| budget.includes_node(node));
+    let here = here.map(|node| (cluster.clone(), node.clone()));
+    let ours = (cluster.clone(), node.clone());
+    taken.chain(here).filter(|one| *one != ours).collect()
+}
+
+/// Returns the slots that this cluster should hold once the decision is saved: for nodes that a case holds, and for
+/// nodes observed to be out.
+pub(super) fn wanted_budget_slots(decision: &TurnDecision, view: &DecisionView) -> Vec<BudgetSlot> {
+    let Some(shared) = &view.rules.shared else { return Vec::new() };
+    let old = view.seen.places.last_value().map(Vec::as_slice).unwrap_or_default();
+    let ours: Vec<&BudgetSlot> = old.iter().filter(|place| place.cluster == shared.cluster).collect();
+    let out_cases: Vec<&Case> = cases_after_decision(decision, view).filter(|case| case.is_holding_node()).collect();
+    let out = observed_nodes_out(view).unwrap_or_else(|_| {
+        // The nodes cannot be observed, so they keep their slots.
+        ours.iter().filter(|place| place.case.is_none()).map(|place| place.node.clone()).collect()
+    });
+    let nodes: BTreeSet<&NodeName> = out_cases.iter().map(|case| &case.node).chain(&out).collect();
+    let mut wanted = Vec::new();
+    for budget in &shared.budgets {
+        for node in nodes.iter().filter(|node| budget.includes_node(node)) {
+            let case = out_cases.iter().find(|case| &case.node == *node).map(|case| case.id);
+            let (name, cluster) = (budget.name.clone(), shared.cluster.clone());
+            let place = BudgetSlot { budget: name, cluster, node: (*node).clone(), case, since: view.now };
+            let since = ours.iter().find(|old| old.is_same_slot(&place)).map_or(view.now, |old| old.since);
+            wanted.push(BudgetSlot { since, ..place });
+        }
+    }
+    wanted
+}
+
+/// Returns the cases as they will be once the decision is saved.
+fn cases_after_decision<'a>(decision: &'a TurnDecision, view: &'a DecisionView) -> impl Iterator<Item = &'a Case> {
+    let changed = |case: &&Case| decision.cases.iter().any(|new| new.id == case.id);
+    view.state.cases.iter().filter(move |case| !changed(case)).chain(&decision.cases)
+}

@@ -1,0 +1,44 @@
+//! Failed migrations and unhealthy guests. They are stored with the debts, so they survive a restart of pitlane.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::NodeName;
+use crate::time::Time;
+
+/// The failed migrations of one guest within one phase.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedMigrations {
+    /// The start of the phase in which the failures were counted. They are ignored in any other phase.
+    pub phase: Time,
+    pub failed: u32,
+    /// When the last migration failed. `why` holds its error.
+    pub last: Time,
+    pub why: String,
+    /// One attempt only cleaned up after a broken migration and is not counted.
+    #[serde(default)]
+    pub cleared: bool,
+    /// The migration is not retried unless an operator asks for it.
+    #[serde(default)]
+    pub given_up: bool,
+}
+
+/// A guest that was running before the case and is not running now.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnhealthyGuest {
+    pub since: Time,
+    pub node: NodeName,
+    pub how: GuestProblem,
+    /// A notice about this guest was sent.
+    #[serde(default)]
+    pub told: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum GuestProblem {
+    /// The migration aborted at the last moment: QEMU still exists but does not run the guest.
+    Frozen,
+    Down,
+    /// The guest is off, as far as is known because its owner or the guest itself shut it down.
+    Off,
+}

@@ -1,0 +1,224 @@
+//! Recovery info, saved while the cluster is healthy because Proxmox returns no details about the guests of a failed
+//! node.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::{FindingKind, GuestHistory, KnownGuest};
+use crate::customers::CustomerId;
+use crate::ids::{GuestId, NodeName, Person};
+use crate::observed::{
+    AddressSet, BackupJob, CephView, CorosyncVotes, Guest, GuestBackup, GuestKind, GuestSetup, HaRules,
+    NodeCapabilities, NodeStatus, PowerState, ReplicationJob, StorageDefinition, TokenPrivileges,
+};
+use crate::record::Record;
+use crate::sanitize::sanitize_name;
+use crate::time::{Period, Time};
+
+/// The recovery info of all guests. It is too large for the state of each turn and is read on demand.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct RecoveryCatalog {
+    pub cluster: ClusterSetup,
+    pub guests: BTreeMap<GuestId, GuestRecoveryInfo>,
+}
+
+/// What is needed to recover one guest. The leader writes it in a background task.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct GuestRecoveryInfo {
+    pub guest: GuestId,
+    pub name: String,
+    pub kind: GuestKind,
+    pub node: NodeName,
+    pub runs: bool,
+    /// When the guest was seen to stop.
+    pub stopped_at: Option<Time>,
+    pub ha: bool,
+    pub template: bool,
+    pub memory: u64,
+    pub pool: Option<String>,
+    pub owner: Option<CustomerId>,
+    pub setup: GuestSetup,
+    pub replicas: Vec<ReplicationJob>,
+    /// The newest few backups on each storage.
+    pub backups: Vec<BackupCopy>,
+    /// When the guest appeared, if that was after the first reading.
+    pub created_at: Option<Time>,
+    #[serde(default, skip_serializing_if = "GuestHistory::is_empty")]
+    pub history: GuestHistory,
+    /// The red findings about which operators were paged, each with the time at which it was fixed, if it was.
+    pub paged: BTreeMap<FindingKind, Option<Time>>,
+    pub red_since: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupCopy {
+    /// The storage, such as `pbs`, or `local@pve2` for a node-local one.
+    pub store: String,
+    pub backup: GuestBackup,
+}
+
+/// The cluster-wide part of the recovery info, written together with that of the guests.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClusterSetup {
+    /// When backups, jobs and replication were read last.
+    pub read_at: Option<Time>,
+    /// When the configurations of all guests were last read.
+    pub setups_read_at: Option<Time>,
+    pub nodes: BTreeMap<NodeName, NodeStatus>,
+    /// Processor, packages and bridges of each node, as they were last seen.
+    #[serde(alias = "bridges", deserialize_with = "machines_or_bridges")]
+    pub machines: BTreeMap<NodeName, NodeCapabilities>,
+    /// The HA rules; `None` if they could never be read.
+    #[serde(default)]
+    pub ha_rules: Option<HaRules>,
+    /// The configured storages. Their backup lists are empty, because backups are stored in each guest's recovery info.
+    pub stores: BTreeMap<String, StorageDefinition>,
+    /// When each storage last listed its backups.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub listed_at: BTreeMap<String, Time>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub destroyed_guests: BTreeMap<GuestId, KnownGuest>,
+    /// Guests that were listed at the first reading and have no recovery info yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unread_guests: BTreeSet<GuestId>,
+    /// The backup jobs; `None` if they could never be read.
+    pub jobs: Option<Vec<BackupJob>>,
+    pub privileges: TokenPrivileges,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub votes: Option<CorosyncVotes>,
+    /// The addresses of the members' corosync links and network interfaces.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub addresses: BTreeMap<NodeName, AddressSet>,
+    /// The last observed state of Ceph, used while Ceph does not answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ceph: Option<CephView>,
+    /// The time of the last reminder to test a restore, or of the first reading.
+    pub reminded_at: Option<Time>,
+    /// Whether operators are paged, which requires a channel and a mode other than `observe`.
+    pub pages: bool,
+}
+
+/// A restore test that an operator ran. `decide` stores the newest one for each guest and pair of storages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreTest {
+    pub guest: GuestId,
+    pub from: String,
+    pub to: String,
+    pub bytes: u64,
+    /// The duration; `None` if the test failed.
+    pub took: Option<Period>,
+    pub at: Time,
+    pub by: Person,
+}
+
+impl GuestRecoveryInfo {
+    /// Creates recovery info from the guest's row in the cluster's list alone.
+    pub fn from_listed_guest(guest: GuestId, row: &Guest) -> Self {
+        Self {
+            guest,
+            name: sanitize_name(&row.name),
+            kind: row.kind,
+            node: row.node.clone(),
+            runs: row.power != PowerState::Stopped,
+            stopped_at: None,
+            ha: row.ha,
+            template: row.template,
+            memory: row.memory,
+            pool: row.pool.clone(),
+            owner: None,
+            setup: GuestSetup::default(),
+            replicas: Vec::new(),
+            backups: Vec::new(),
+            created_at: None,
+            history: GuestHistory::default(),
+            paged: BTreeMap::new(),
+            red_since: None,
+        }
+    }
+
+    /// The guest's ID and name: `101 (shop)`.
+    pub fn id_and_name(&self) -> String {
+        format!("{} ({})", self.guest, self.name)
+    }
+
+    /// The storage space that a restore needs. A container's mount points that are not backed up are also created,
+    /// empty and at full size.
+    pub fn restore_bytes(&self) -> u64 {
+        let created = self.setup.disks.iter().filter(|disk| disk.backed_up || self.kind == GuestKind::Lxc);
+        created.fold(0, |sum, disk| sum.saturating_add(disk.bytes))
+    }
+
+    /// Returns a copy without the disks that have these keys.
+    pub fn without_disks(&self, keys: &[String]) -> Self {
+        let mut recovery_info = self.clone();
+        recovery_info.setup.disks.retain(|disk| !keys.contains(&disk.key));
+        recovery_info
+    }
+
+    pub fn has_disk_on(&self, storages: &BTreeSet<String>) -> bool {
+        self.setup.disks.iter().any(|disk| storages.contains(disk.storage_name()))
+    }
+}
+
+/// Records of store format 7 have only the bridges of each node.
+fn machines_or_bridges<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<NodeName, NodeCapabilities>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum StoredMachine {
+        Bridges(BTreeSet<String>),
+        Machine(NodeCapabilities),
+    }
+    let stored = BTreeMap::<NodeName, StoredMachine>::deserialize(from)?.into_iter();
+    let convert = |stored| match stored {
+        StoredMachine::Bridges(bridges) => NodeCapabilities { bridges, ..NodeCapabilities::default() },
+        StoredMachine::Machine(machine) => machine,
+    };
+    Ok(stored.map(|(node, stored)| (node, convert(stored))).collect())
+}
+
+impl ClusterSetup {
+    /// Stores a node's capabilities. A list that could not be read keeps its previous value. The state of storages is
+    /// dropped, because it would be stale when it is used.
+    pub fn update_machine(&mut self, node: NodeName, seen: &NodeCapabilities) {
+        let known = self.machines.entry(node).or_default();
+        let newest =
+            |seen: &BTreeSet<String>, known: &BTreeSet<String>| if seen.is_empty() { known } else { seen }.clone();
+        *known = NodeCapabilities {
+            bridges: newest(&seen.bridges, &known.bridges),
+            revisions: newest(&seen.revisions, &known.revisions),
+            storages_down: BTreeSet::new(),
+            storages_hang: false,
+            ..seen.clone()
+        };
+    }
+
+    /// A storage that the token cannot see counts as local.
+    pub fn is_shared(&self, storage: &str) -> bool {
+        self.stores.get(storage).is_some_and(|store| store.shared)
+    }
+}
+
+impl Record for GuestRecoveryInfo {
+    const KIND: &'static str = "will";
+
+    fn key(&self) -> String {
+        self.guest.to_string()
+    }
+}
+
+impl Record for ClusterSetup {
+    const KIND: &'static str = "cluster-setup";
+
+    fn key(&self) -> String {
+        Self::KIND.to_owned()
+    }
+}
+
+impl Record for RestoreTest {
+    const KIND: &'static str = "restore-trial";
+
+    fn key(&self) -> String {
+        format!("{}/{}/{}", self.guest, self.from, self.to)
+    }
+}

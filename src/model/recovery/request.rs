@@ -1,0 +1,59 @@
+//! Operators' requests about a recovery. None of them changes the cluster.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{GuestId, NodeName};
+use crate::time::Period;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "recovery")]
+pub enum RecoveryRequest {
+    /// Confirms the outage, which opens its case and informs the customers. `storages` are treated as lost, whatever
+    /// Proxmox lists.
+    Begin {
+        node: NodeName,
+        #[serde(default)]
+        storages: Vec<String>,
+    },
+    /// The operator has verified that the machine with this serial number is off.
+    Off {
+        node: NodeName,
+        serial: String,
+    },
+    Done {
+        guest: GuestId,
+    },
+    /// The guest's backup or replica is unusable, so the next one is chosen.
+    Failed {
+        guest: GuestId,
+        reason: String,
+    },
+    Skip {
+        guest: GuestId,
+        reason: String,
+    },
+    Close {
+        node: NodeName,
+    },
+    /// Reports a restore test. If `took` is `None`, the test failed.
+    Tried {
+        guest: GuestId,
+        from: String,
+        to: String,
+        took: Option<Period>,
+    },
+}
+
+impl RecoveryRequest {
+    /// All free text that the operator entered.
+    pub fn user_texts(&self) -> Vec<&str> {
+        match self {
+            Self::Begin { node, storages } => storages.iter().chain([&node.0]).map(String::as_str).collect(),
+            Self::Off { node, serial } => vec![node.as_str(), serial],
+            Self::Done { .. } => Vec::new(),
+            Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],
+            Self::Close { node } => vec![node.as_str()],
+            Self::Tried { from, to, .. } => vec![from, to],
+        }
+    }
+}

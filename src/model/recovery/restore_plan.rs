@@ -1,0 +1,131 @@
+//! How one guest is recovered: the method, the target node, the duration and the age of its data.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::NodeName;
+use crate::time::{Period, Time, age_at};
+use crate::words::format_list;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestorePlan {
+    #[serde(flatten)]
+    pub way: RestoreMethod,
+    /// The target node; `None` if HA chooses it or no recovery is possible.
+    pub target: Option<NodeName>,
+    /// The duration for this guest alone, without waiting for others.
+    pub takes: Option<Period>,
+    /// The basis of the estimated duration of a restore.
+    pub basis: Option<String>,
+    pub data: DataState,
+    /// The keys of the disks whose data is not recovered at all. Always serialized, because readers of a replica's plan
+    /// expect it.
+    #[serde(default)]
+    pub without: Vec<String>,
+    /// Why the guest cannot start on its target. An operator has to fix that, so the commands do not start the guest.
+    pub obstacle: Option<String>,
+    /// Remarks on copies that were skipped and on disks that are not recovered.
+    pub notes: Vec<String>,
+    /// How to remove the obstacle, if the usual advice does not apply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub doubts: Vec<StartDoubt>,
+}
+
+/// A precondition for starting the guest that pitlane cannot observe or predict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StartDoubt {
+    pub reason: String,
+    pub remedy: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "way")]
+pub enum RestoreMethod {
+    Ha,
+    /// The recovered disks are on shared storage, so only the configuration file is moved.
+    Move,
+    Replica {
+        job: String,
+    },
+    /// Restores a backup. `volume` is `None` if the token may not list backups; the commands then pick the newest.
+    Restore {
+        from: String,
+        volume: Option<String>,
+        to: String,
+    },
+    None {
+        why: String,
+    },
+}
+
+/// How current a recovered guest's data is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DataState {
+    /// The recovered disks have lost no data.
+    Whole,
+    AsOf(Time),
+    Unknown,
+}
+
+impl RestorePlan {
+    pub fn new(way: RestoreMethod, takes: Option<Period>, data: DataState) -> Self {
+        Self {
+            way,
+            target: None,
+            takes,
+            basis: None,
+            data,
+            without: Vec::new(),
+            obstacle: None,
+            notes: Vec::new(),
+            remedy: None,
+            doubts: Vec::new(),
+        }
+    }
+
+    pub fn unrecoverable(why: String) -> Self {
+        Self::new(RestoreMethod::None { why }, None, DataState::Unknown)
+    }
+
+    /// Identifies the backup or replica that the plan uses, if any. A move that drops disks can fail in the same way,
+    /// and is identified by its first dropped disk.
+    pub fn copy_id(&self) -> Option<&String> {
+        match &self.way {
+            RestoreMethod::Replica { job, .. } => Some(job),
+            RestoreMethod::Restore { from, volume, .. } => volume.as_ref().or(Some(from)),
+            RestoreMethod::Move => self.without.first(),
+            RestoreMethod::Ha | RestoreMethod::None { .. } => None,
+        }
+    }
+}
+
+impl DataState {
+    /// Describes the data lost by a failure at `at`, rounded up to minutes. This is an upper bound, because a newer
+    /// copy may have been made since the last reading. `without` lists the disks that are not recovered.
+    pub fn describe_loss(self, at: Time, without: &[String]) -> String {
+        let of_the_rest = match self {
+            Self::Whole if without.is_empty() => "only memory".to_owned(),
+            Self::Whole => "memory".to_owned(),
+            Self::AsOf(copied) => format!("up to {}", Period::rounded_up_to_minutes(age_at(at, copied))),
+            Self::Unknown => "unknown".to_owned(),
+        };
+        if without.is_empty() { of_the_rest } else { format!("{of_the_rest}, and all of {}", format_list(without)) }
+    }
+}
+
+impl fmt::Display for RestorePlan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.way {
+            RestoreMethod::Ha => f.write_str("HA starts it"),
+            RestoreMethod::Move => f.write_str("use its shared disks"),
+            RestoreMethod::Replica { .. } => f.write_str("start its replica"),
+            RestoreMethod::Restore { from, to, .. } => write!(f, "restore from {from} to {to}"),
+            RestoreMethod::None { .. } => f.write_str("no way back"),
+        }?;
+        self.target.as_ref().map_or(Ok(()), |target| write!(f, " on {target}"))
+    }
+}

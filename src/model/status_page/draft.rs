@@ -1,0 +1,173 @@
+//! Turns what a person writes into a post. The console, the API and the offline command line all use this.
+
+use std::time::Duration;
+
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use super::post::length_error;
+use super::{Impact, NAME_MAX, OperatorShift, Progress, Sentence, StatusPageData, StatusPost, TEXT_MAX};
+use crate::ids::Person;
+use crate::sanitize::one_line;
+use crate::time::{Period, Time, time_after};
+use crate::words::format_list;
+
+const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
+/// A time of day further ahead than this is rejected, because it has more likely just passed.
+const CLOCK_AHEAD_MAX: Duration = Duration::from_secs(20 * 3600);
+
+/// A post as a person submits it. Omitted fields keep their values from the incident's last post.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct PostDraft {
+    /// An incident's ID, or `new`. The default is the only open incident, or a new one if none is open.
+    pub incident: Option<String>,
+    pub corrects: Option<String>,
+    pub say: Option<Sentence>,
+    pub text: String,
+    pub title: Option<String>,
+    pub impact: Option<Impact>,
+    pub services: Vec<String>,
+    /// The expected end: `2h`, `16:30` or `unknown`.
+    pub eta: Option<String>,
+    /// When the next update is due: `15m` or `14:20`.
+    pub next: Option<String>,
+    pub lead: Option<String>,
+    /// Publishes the post even if it contains the name of a node, a guest or a customer.
+    pub allow_names: bool,
+}
+
+impl PostDraft {
+    /// # Errors
+    /// Returns all mistakes, each with the field's name and a remedy.
+    pub fn to_post(&self, site: &StatusPageData, id: String, now: Time) -> Result<StatusPost, Vec<String>> {
+        let mut mistakes = Vec::new();
+        let before = self.find_previous_post(site).map_err(|why| mistakes.push(why)).unwrap_or_default();
+        let corrected = before.filter(|_| self.corrects.is_some());
+        let zone = site.settings.provider.zone.time_zone();
+        let mut time = |field: &str, text: &str| {
+            parse_future_time(text, now, zone).map_err(|why| mistakes.push(format!("{field}: {why}"))).ok()
+        };
+        let next = match &self.next {
+            Some(text) => time("next", text),
+            None => corrected.and_then(|post| post.next).or(Some(time_after(now, NEXT_WITHIN))),
+        };
+        let ends = match self.eta.as_deref() {
+            Some("unknown") => None,
+            Some(text) => time("eta", text),
+            None => before.and_then(|post| post.ends).filter(|ends| *ends > now),
+        };
+        let services = match before {
+            Some(post) if self.services.is_empty() => post.services.clone(),
+            _ => self.resolve_services(&site.settings.services, &mut mistakes),
+        };
+        let after_the_last = before.map_or(now, |post| time_after(post.order, Duration::from_millis(1)).max(now));
+        let lead = corrected.map_or_else(|| site.shift_lead(now), |post| post.lead.as_deref());
+        let mut post = StatusPost {
+            incident: before.map_or(&id, |post| &post.incident).clone(),
+            id,
+            at: corrected.map_or(now, |post| post.at),
+            order: corrected.map_or(after_the_last, |post| post.order),
+            title: non_empty_line(self.title.as_deref()).or_else(|| before?.title.clone()),
+            progress: self
+                .say
+                .and_then(Sentence::implied_progress)
+                .or(before.map(|post| post.progress))
+                .unwrap_or(Progress::Investigating),
+            impact: self.impact.or(before.map(|post| post.impact)).unwrap_or(Impact::Partial),
+            services,
+            say: self.say.or(corrected.and_then(|post| post.say)),
+            text: clean_paragraphs(&self.text),
+            ends,
+            next,
+            lead: non_empty_line(self.lead.as_deref()).or_else(|| non_empty_line(lead)),
+            corrects: corrected.map(|post| post.id.clone()),
+            by: None,
+        };
+        if !post.is_open() {
+            (post.ends, post.next) = (None, None);
+        }
+        if post.say.is_none() && post.text.is_empty() {
+            mistakes.push("text: it is empty; write a text, or choose a prepared sentence".to_owned());
+        }
+        mistakes.extend(post.validation_errors());
+        if mistakes.is_empty() { Ok(post) } else { Err(mistakes) }
+    }
+
+    /// The post that this draft follows or corrects, or `None` if it opens a new incident.
+    fn find_previous_post<'a>(&self, site: &'a StatusPageData) -> Result<Option<&'a StatusPost>, String> {
+        let unknown = |field: &str, id: &str| format!("{field}: there is no {id:?}; `pitlane news` shows the ids");
+        let incidents = site.incidents();
+        if let Some(id) = &self.corrects {
+            let post = incidents.iter().flat_map(|incident| &incident.posts).find(|post| post.id == *id);
+            return post.map(|post| Some(*post)).ok_or_else(|| unknown("corrects", id));
+        }
+        let open: Vec<_> = site.open_incidents().collect();
+        match (self.incident.as_deref(), open.as_slice()) {
+            (Some("new"), _) => Ok(None),
+            (Some(id), _) => {
+                let incident = incidents.iter().find(|incident| incident.id() == id);
+                incident.map(|incident| Some(incident.latest)).ok_or_else(|| unknown("incident", id))
+            }
+            (None, []) if matches!(self.say, None | Some(Sentence::Known | Sentence::Found)) => Ok(None),
+            (None, []) => Err("incident: none is open; name one by its id, or write new".to_owned()),
+            (None, [only]) => Ok(Some(only.latest)),
+            (None, several) => {
+                let wording = site.settings.default_wording();
+                let named = several.iter().map(|one| format!("{} ({})", one.id(), wording.post_title(one.latest)));
+                Err(format!("incident: {} are open; name one, or write new", format_list(named)))
+            }
+        }
+    }
+
+    /// The draft's services in the page's spelling and order. Unknown names are added to `mistakes`.
+    fn resolve_services(&self, known: &[String], mistakes: &mut Vec<String>) -> Vec<String> {
+        let among = |all: &[String], name: &str| all.iter().any(|one| one.to_lowercase() == name.to_lowercase());
+        let unknown = self.services.iter().filter(|name| !among(known, name));
+        mistakes
+            .extend(unknown.map(|name| format!("services: there is no {name:?}; the page has {}", format_list(known))));
+        known.iter().filter(|name| among(&self.services, name)).cloned().collect()
+    }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ShiftDraft {
+    pub lead: String,
+    pub note: String,
+}
+
+impl ShiftDraft {
+    /// # Errors
+    /// Returns all mistakes in the draft.
+    pub fn to_shift(&self, id: String, by: Person, at: Time) -> Result<OperatorShift, Vec<String>> {
+        let (lead, note) = (one_line(&self.lead), clean_paragraphs(&self.note));
+        let empty = lead.is_empty().then(|| "lead: it is empty; write the name that customers see".to_owned());
+        let mistakes = [empty, length_error("lead", &lead, NAME_MAX), length_error("note", &note, TEXT_MAX)];
+        let mistakes: Vec<String> = mistakes.into_iter().flatten().collect();
+        if mistakes.is_empty() { Ok(OperatorShift { id, at, lead, note, by }) } else { Err(mistakes) }
+    }
+}
+
+/// Parses a duration from now (`15m`) or the next occurrence of a time of day (`14:20`) in `zone`.
+fn parse_future_time(text: &str, now: Time, zone: &TimeZone) -> Result<Time, String> {
+    if let Some(span) = text.trim().parse::<Period>().ok().filter(|span| !span.0.is_zero()) {
+        return Ok(time_after(now, span.0));
+    }
+    let clock = jiff::civil::Time::strptime("%H:%M", text.trim())
+        .map_err(|_| format!("{text:?} is no time; write a duration such as 15m, or a time of day such as 14:20"))?;
+    let today = zone.to_datetime(now).date();
+    let days = [today].into_iter().chain(today.tomorrow());
+    let next = days.filter_map(|day| zone.to_timestamp(day.to_datetime(clock)).ok()).find(|at| *at > now);
+    next.filter(|at| *at < time_after(now, CLOCK_AHEAD_MAX)).ok_or_else(|| {
+        format!("{text} has passed in the time zone of the page; for tomorrow write a duration such as 23h")
+    })
+}
+
+fn non_empty_line(text: Option<&str>) -> Option<String> {
+    text.map(one_line).filter(|line| !line.is_empty())
+}
+
+fn clean_paragraphs(text: &str) -> String {
+    text.lines().filter_map(|text| non_empty_line(Some(text))).collect::<Vec<_>>().join("\n")
+}

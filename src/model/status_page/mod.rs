@@ -1,0 +1,211 @@
+//! The data of the status page: maintenances, which pitlane writes, and incidents, which people write.
+
+mod draft;
+mod incident;
+mod names;
+mod post;
+mod reminder;
+mod wording;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+pub use draft::{PostDraft, ShiftDraft};
+pub use incident::StatusIncident;
+pub use names::find_names_in;
+pub use post::{ID_BYTES, Impact, Level, NAME_MAX, OperatorShift, Progress, Sentence, StatusPost, TEXT_MAX};
+pub use reminder::{SentReminder, StaticCopyStatus, decide_reminders};
+use serde::{Deserialize, Serialize};
+pub use wording::StatusWording;
+
+use super::maintenance::{GuestHarm, PublicMaintenance};
+use super::provider::HostingProvider;
+use super::time::{Time, age_at, time_after};
+use super::translations::{LanguageTexts, Translations};
+
+/// How long a resolved incident stays on the page. Maintenances stay for the same time.
+const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);
+/// After this long without a post, the shift lead is not shown.
+const SHIFT_MAX: Duration = Duration::from_secs(24 * 3600);
+/// The grace period before a maintenance counts as late: pitlane updates it in the first turn after its promised end.
+const TURN_MAX: Duration = Duration::from_secs(120);
+
+/// The files of the status page, as a map from path to contents.
+pub type StatusPageFiles = BTreeMap<String, String>;
+/// The file that holds the [`StatusPageData`].
+pub const STATE_FILE: &str = "state.json";
+/// The directory in which each post also has its own file, so that two people who push at once cannot overwrite each
+/// other's posts.
+pub const POSTS_DIR: &str = "posts";
+
+/// The state from which every page can be rendered again. All of it is public.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StatusPageData {
+    pub settings: StatusPageSettings,
+    pub maintenances: Vec<PublicMaintenance>,
+    /// Oldest first.
+    pub posts: Vec<StatusPost>,
+    /// The start of the latest shift, and the name of its lead.
+    pub shift: Option<(Time, String)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StatusPageSettings {
+    pub provider: HostingProvider,
+    pub language: LanguageTexts,
+    pub other_languages: Vec<LanguageTexts>,
+    /// The services shown on the page. Maintenances affect the first one.
+    pub services: Vec<String>,
+    /// The URL of the static copy.
+    pub copy_url: Option<String>,
+}
+
+/// The status page as operators see it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StatusPageView {
+    /// The current time by the service's clock.
+    pub now: Time,
+    pub site: StatusPageData,
+    /// Newest first.
+    pub shifts: Vec<OperatorShift>,
+    /// The state of the static copy, or `None` if none is configured.
+    pub copy: Option<StaticCopyStatus>,
+}
+
+impl StatusPageSettings {
+    pub fn new(
+        provider: HostingProvider,
+        texts: &Translations,
+        other_languages: &[String],
+        services: &[String],
+    ) -> Self {
+        let of_the_page = |code: &String| texts.language_or_default(code).status_page_subset();
+        let others = other_languages.iter().filter(|code| **code != provider.language);
+        let (language, other_languages) = (of_the_page(&provider.language), others.map(of_the_page).collect());
+        let services =
+            if services.is_empty() { vec![language.raw_text("status.servers").to_owned()] } else { services.to_vec() };
+        Self { provider, language, other_languages, services, copy_url: None }
+    }
+
+    /// The wording in the page's default language.
+    pub fn default_wording(&self) -> StatusWording<'_> {
+        StatusWording { settings: self, language: &self.language }
+    }
+}
+
+impl StatusPageData {
+    pub fn new(
+        settings: StatusPageSettings,
+        maintenances: Vec<PublicMaintenance>,
+        posts: Vec<StatusPost>,
+        shifts: &[OperatorShift],
+        now: Time,
+    ) -> Self {
+        let shift = shifts.iter().map(|shift| (shift.at, shift.lead.clone())).max();
+        let mut site = Self { settings, maintenances, posts: Vec::new(), shift };
+        site.maintenances.sort_by_key(|work| (work.latest.begins, work.case));
+        site.merge_posts(posts);
+        let recent =
+            |incident: &StatusIncident| incident.latest.is_open() || age_at(now, incident.latest.at) < SHOWN_FOR;
+        let shown: BTreeSet<String> =
+            site.incidents().into_iter().filter(recent).map(|one| one.id().to_owned()).collect();
+        site.posts.retain(|post| shown.contains(&post.incident));
+        site
+    }
+
+    /// Adds the posts that are not yet present, and removes authors, corrected texts and former titles.
+    pub fn merge_posts(&mut self, posts: Vec<StatusPost>) {
+        let mut known: BTreeSet<String> = self.posts.iter().map(|post| post.id.clone()).collect();
+        self.posts.extend(posts.into_iter().filter(|post| known.insert(post.id.clone())));
+        self.posts.sort_by(|a, b| (a.order, &a.id).cmp(&(b.order, &b.id)));
+        let corrected = self.corrected_post_ids();
+        let titles: BTreeMap<_, _> =
+            self.incidents().iter().map(|one| (one.id().to_owned(), one.latest.title.clone())).collect();
+        for post in &mut self.posts {
+            (post.by, post.title) = (None, titles.get(&post.incident).cloned().flatten());
+            if corrected.contains(&post.id) {
+                (post.text, post.lead) = (String::new(), None);
+            }
+        }
+    }
+
+    fn corrected_post_ids(&self) -> BTreeSet<String> {
+        self.posts.iter().filter_map(|post| post.corrects.clone()).collect()
+    }
+
+    /// All incidents, newest first.
+    pub fn incidents(&self) -> Vec<StatusIncident<'_>> {
+        let (corrected, mut posts) = (self.corrected_post_ids(), BTreeMap::<&str, Vec<&StatusPost>>::new());
+        for post in self.posts.iter().filter(|post| !corrected.contains(&post.id)) {
+            posts.entry(&post.incident).or_default().push(post);
+        }
+        let mut all: Vec<_> = posts.into_values().filter_map(StatusIncident::from_posts).collect();
+        all.sort_by_key(|incident| std::cmp::Reverse(incident.began));
+        all
+    }
+
+    pub fn open_incidents(&self) -> impl Iterator<Item = StatusIncident<'_>> {
+        self.incidents().into_iter().filter(|incident| incident.latest.is_open())
+    }
+
+    pub fn running_maintenances(&self) -> impl Iterator<Item = &PublicMaintenance> {
+        self.maintenances.iter().filter(|work| work.latest.stage.is_under_way())
+    }
+
+    pub fn planned_maintenances(&self) -> impl Iterator<Item = &PublicMaintenance> {
+        self.maintenances.iter().filter(|work| !work.latest.stage.is_under_way() && !work.latest.stage.is_over())
+    }
+
+    /// The state of one service, or of all services if `service` is `None`.
+    pub fn service_level(&self, service: Option<&String>) -> Level {
+        let incidents = self.open_incidents().filter(|one| service.is_none_or(|name| one.latest.affects_service(name)));
+        let first = service.is_none() || service == self.settings.services.first();
+        let works = self.running_maintenances().filter(|work| first && work.latest.harm > GuestHarm::Nothing);
+        incidents
+            .map(|one| one.latest.service_level())
+            .chain(works.map(|_| Level::Maintenance))
+            .max()
+            .unwrap_or(Level::Works)
+    }
+
+    /// The lead of the current shift.
+    pub fn shift_lead(&self, now: Time) -> Option<&str> {
+        let of_posts = self.posts.iter().filter_map(|post| Some((post.order, post.lead.as_deref()?)));
+        let of_shift = self.shift.iter().map(|(at, lead)| (*at, lead.as_str()));
+        let (at, lead) = of_posts.chain(of_shift).max_by_key(|(at, _)| *at)?;
+        (age_at(now, at) < SHIFT_MAX).then_some(lead)
+    }
+
+    /// The earliest promised update that a person has to write.
+    pub fn next_promised_post(&self, now: Time) -> Option<PromisedUpdate> {
+        self.open_incidents().filter_map(|incident| incident.promised_update(now)).min_by_key(|promise| promise.by)
+    }
+
+    /// The update that the front page promises. Incidents take precedence: while pitlane is down, people can still
+    /// post, but maintenances are not updated.
+    pub fn next_promised_update(&self, now: Time) -> Option<PromisedUpdate> {
+        self.next_promised_post(now).or_else(|| self.promised_updates(now).into_iter().min_by_key(|promise| promise.by))
+    }
+
+    /// All promised updates of incidents and maintenances.
+    pub fn promised_updates(&self, now: Time) -> Vec<PromisedUpdate> {
+        let of_incidents = self.open_incidents().filter_map(|incident| incident.promised_update(now));
+        of_incidents
+            .chain(self.running_maintenances().filter_map(|work| PromisedUpdate::for_maintenance(work, now)))
+            .collect()
+    }
+}
+
+/// The time by which the next update was promised, and whether it is overdue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PromisedUpdate {
+    pub by: Time,
+    pub late: bool,
+}
+
+impl PromisedUpdate {
+    pub fn for_maintenance(work: &PublicMaintenance, now: Time) -> Option<Self> {
+        let by = work.latest.ends;
+        work.latest.stage.is_under_way().then(|| Self { by, late: now > time_after(by, TURN_MAX) })
+    }
+}

@@ -1,0 +1,134 @@
+//! Reminds the operator when a promised update is due or late, or when the static copy cannot be pushed.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::StatusPageData;
+use crate::notice::{Notice, NoticeId, NoticeUrgency, NotifyRules};
+use crate::record::Record;
+use crate::state::TurnDecision;
+use crate::time::{Time, age_at};
+
+/// The first reminder is sent this long before the promised time, or in the last third of a shorter period.
+const REMIND_AHEAD: Duration = Duration::from_secs(300);
+/// A failure to push the copy is only logged until it has lasted this long.
+const COPY_GRACE_PERIOD: Duration = Duration::from_secs(300);
+const COPY_KEY: &str = "copy";
+
+/// The results of pushing the static copy since this process started.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StaticCopyStatus {
+    /// When the copy was last pushed or found to be up to date.
+    pub good_at: Option<Time>,
+    pub failing_since: Option<Time>,
+    pub error: Option<String>,
+}
+
+/// A reminder that was sent and whose cause persists. The leader stores it together with the notice.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SentReminder {
+    cause: String,
+    notice: NoticeId,
+    title: String,
+}
+
+impl Record for SentReminder {
+    const KIND: &'static str = "status-reminder";
+
+    fn key(&self) -> String {
+        self.cause.clone()
+    }
+}
+
+struct ReminderCause {
+    key: String,
+    /// When the cause began. This is part of the notice's ID.
+    since: Time,
+    /// Whether a reminder should be sent. If not, the cause only keeps an earlier reminder open.
+    due: bool,
+    urgency: NoticeUrgency,
+    title: String,
+    todo: String,
+}
+
+/// Creates one notice for each new cause. Channels that open an alert for a notice are also notified when its cause
+/// ends.
+pub fn decide_reminders(
+    site: &StatusPageData,
+    copy: Option<&StaticCopyStatus>,
+    sent: &[SentReminder],
+    rules: &NotifyRules,
+    now: Time,
+) -> TurnDecision {
+    let mut causes = promised_update_causes(site, now);
+    causes.extend(copy.and_then(|copy| copy_failure_cause(copy, site, now)));
+    let notice = |id, urgency, title: &str, todo: &str| Notice {
+        id,
+        at: now,
+        urgency,
+        title: title.to_owned(),
+        body: format!("{title}\n\nWhat to do: {todo}\n"),
+        node: None,
+        case: None,
+        to: rules.channels_for(urgency, None),
+        ends: Vec::new(),
+    };
+    let mut out = TurnDecision::default();
+    for over in sent.iter().filter(|sent| !causes.iter().any(|cause| cause.key == sent.cause)) {
+        let to = rules.incidents.iter().filter(|name| rules.page.contains(name) || rules.tell.contains(name));
+        let end = notice(
+            NoticeId(format!("{}/over", over.notice)),
+            NoticeUrgency::Tell,
+            &format!("Over: {}", over.title),
+            "nothing",
+        );
+        out.notices.push(Notice { to: to.cloned().collect(), ends: vec![over.notice.clone()], ..end });
+        out.records.push(over.to_removal());
+    }
+    for cause in causes.into_iter().filter(|cause| cause.due && !sent.iter().any(|sent| sent.cause == cause.key)) {
+        let id = NoticeId(format!("status-page/{}/{}", cause.key, cause.since.as_second()));
+        out.notices.push(notice(id.clone(), cause.urgency, &cause.title, &cause.todo));
+        out.records.push(SentReminder { cause: cause.key, notice: id, title: cause.title }.to_write());
+    }
+    out
+}
+
+fn promised_update_causes(site: &StatusPageData, now: Time) -> Vec<ReminderCause> {
+    let wording = site.settings.default_wording();
+    let lead = site.shift_lead(now).map(|lead| format!(" The shift lead is {lead}.")).unwrap_or_default();
+    let mut causes = Vec::new();
+    for incident in site.open_incidents() {
+        let (post, Some(promise)) = (incident.latest, incident.promised_update(now)) else { continue };
+        let near = !promise.late && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);
+        let (title, by) = (wording.post_title(post), wording.format_time(promise.by, now));
+        causes.extend([("near", near, "is due by"), ("late", promise.late, "is late since")].map(
+            |(key, due, words)| ReminderCause {
+                key: format!("{}/{key}", post.id),
+                since: promise.by,
+                due,
+                urgency: NoticeUrgency::Page,
+                title: format!("Status page: the update on \"{title}\" {words} {by}"),
+                todo: format!(
+                    "post an update, even without news: `pitlane post --incident {} --say no-news`.{lead}",
+                    post.incident
+                ),
+            },
+        ));
+    }
+    causes
+}
+
+/// A failing copy pages the operator only while an incident is open.
+fn copy_failure_cause(copy: &StaticCopyStatus, site: &StatusPageData, now: Time) -> Option<ReminderCause> {
+    let (since, error) = (copy.failing_since?, copy.error.as_ref()?);
+    let urgency = if site.open_incidents().next().is_some() { NoticeUrgency::Page } else { NoticeUrgency::Tell };
+    Some(ReminderCause {
+        key: format!("{COPY_KEY}/{}", urgency.name()),
+        since,
+        due: age_at(now, since) >= COPY_GRACE_PERIOD,
+        urgency,
+        title: "Status page: its copy cannot be updated".to_owned(),
+        todo: format!("check the commands of public.copy; pitlane tries again every minute. The last error: {error}"),
+    })
+}

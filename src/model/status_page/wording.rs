@@ -1,0 +1,173 @@
+//! Describes incidents and maintenances in one language, so that pages, feeds and the command line use the same text.
+
+use jiff::tz::TimeZone;
+
+use super::{Level, Progress, PromisedUpdate, Sentence, StatusPageSettings, StatusPost};
+use crate::maintenance::{
+    EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate, PublicMaintenance,
+};
+use crate::time::Time;
+use crate::translations::{LanguageTexts, SERVICE_NAME_PREFIX, format_time_of_day};
+
+#[derive(Clone, Copy)]
+pub struct StatusWording<'a> {
+    pub settings: &'a StatusPageSettings,
+    pub language: &'a LanguageTexts,
+}
+
+impl<'a> StatusWording<'a> {
+    pub fn time_zone(&self) -> &'a TimeZone {
+        self.settings.provider.zone.time_zone()
+    }
+
+    fn status_text(&self, group: &str, name: &str) -> String {
+        self.language.render_text(&format!("status.{group}.{name}"), &[])
+    }
+
+    pub fn headline(&self, level: Level) -> String {
+        self.status_text("all", level.name())
+    }
+
+    pub fn level_label(&self, level: Level) -> String {
+        self.status_text("service", level.name())
+    }
+
+    pub fn progress_label(&self, progress: Progress) -> String {
+        self.status_text("incident", progress.name())
+    }
+
+    /// The service's name in this language, or its configured name if there is no translation.
+    pub fn service_name(&self, name: &'a str) -> &'a str {
+        match self.language.texts.get(&format!("{SERVICE_NAME_PREFIX}{name}")) {
+            Some(translated) => translated,
+            None if name == self.settings.language.raw_text("status.servers") => {
+                self.language.raw_text("status.servers")
+            }
+            None => name,
+        }
+    }
+
+    pub fn service_list(&self, post: &StatusPost) -> String {
+        let names = if post.services.is_empty() { &self.settings.services } else { &post.services };
+        names.iter().map(|name| self.service_name(name)).collect::<Vec<_>>().join(", ")
+    }
+
+    pub fn post_title(&self, post: &StatusPost) -> String {
+        post.title.clone().unwrap_or_else(|| {
+            self.language.render_text("status.incident.title", &[("services", &self.service_list(post))])
+        })
+    }
+
+    pub fn prepared_sentence(&self, sentence: Sentence, services: &str) -> String {
+        self.language.render_text(&format!("status.say.{}", sentence.name()), &[("services", services)])
+    }
+
+    /// The prepared sentence, then the author's own paragraphs.
+    pub fn post_paragraphs(&self, post: &StatusPost) -> Vec<String> {
+        let prepared = post.say.map(|sentence| self.prepared_sentence(sentence, &self.service_list(post)));
+        prepared.into_iter().chain(post.text.lines().map(str::to_owned)).collect()
+    }
+
+    /// The complete text of a post for feeds, where each entry must stand alone.
+    pub fn full_post_text(&self, post: &StatusPost) -> String {
+        let mut all = self.post_paragraphs(post);
+        all.extend(post.ends.map(|ends| self.describe_end(Some(ends), post.at)));
+        all.extend(post.next.map(|by| self.describe_promise(PromisedUpdate { by, late: false }, post.at)));
+        all.extend(post.lead.as_deref().map(|name| self.describe_lead(name)));
+        all.join("\n")
+    }
+
+    pub fn describe_lead(&self, name: &str) -> String {
+        self.language.render_text("status.lead", &[("name", name)])
+    }
+
+    /// Formats a time, with its date unless it falls on the same day as `now`.
+    pub fn format_time(&self, at: Time, now: Time) -> String {
+        let day = |at| self.time_zone().to_datetime(at).date();
+        if day(at) == day(now) {
+            format_time_of_day(at, self.time_zone())
+        } else {
+            self.language.format_date_time(at, self.time_zone())
+        }
+    }
+
+    pub fn describe_promise(&self, promise: PromisedUpdate, now: Time) -> String {
+        let key = if promise.late { "status.next_late" } else { "status.next" };
+        self.language.render_text(key, &[("time", &self.format_time(promise.by, now))])
+    }
+
+    pub fn describe_end(&self, ends: Option<Time>, now: Time) -> String {
+        match ends {
+            Some(ends) => self.language.render_text("status.ends", &[("time", &self.format_time(ends, now))]),
+            None => self.language.render_text("status.ends_unknown", &[]),
+        }
+    }
+
+    pub fn maintenance_title(&self, work: &PublicMaintenance) -> String {
+        self.status_text("work", if work.latest.emergency { "urgent" } else { "title" })
+    }
+
+    pub fn step_label(&self, stage: MaintenanceStage) -> String {
+        self.status_text("step", stage_name(stage))
+    }
+
+    pub fn describe_stage(&self, stage: MaintenanceStage) -> String {
+        self.status_text("work", stage_name(stage))
+    }
+
+    /// Describes what is new in an update.
+    pub fn describe_change(&self, update: &MaintenanceUpdate) -> String {
+        match update.change {
+            MaintenanceChange::Stage => self.describe_stage(update.stage),
+            MaintenanceChange::Moved => self.status_text("work", "moved"),
+            MaintenanceChange::Effect => self.status_text("work", "effect"),
+            MaintenanceChange::Late => self.status_text("work", "late"),
+        }
+    }
+
+    pub fn describe_harm(&self, update: &MaintenanceUpdate) -> String {
+        let name = match update.harm {
+            GuestHarm::Nothing => "nothing",
+            GuestHarm::Restart => "restart",
+            GuestHarm::Off => "off",
+        };
+        match update.stage {
+            MaintenanceStage::Cancelled => self.status_text("harmed", "nothing"),
+            MaintenanceStage::Done => self.status_text("harmed", name),
+            _ => self.status_text("harm", name),
+        }
+    }
+
+    /// Describes the date or expected end of an update; `None` if the work is postponed.
+    pub fn describe_schedule(&self, update: &MaintenanceUpdate) -> Option<String> {
+        match update.stage {
+            MaintenanceStage::Postponed => None,
+            stage if stage.is_under_way() && update.eta == EtaStatus::Unknown => {
+                let promise = self.describe_promise(PromisedUpdate { by: update.ends, late: false }, update.at);
+                Some(format!("{} {promise}", self.describe_end(None, update.at)))
+            }
+            stage if stage.is_under_way() => Some(self.describe_end(Some(update.ends), update.at)),
+            _ => Some(self.language.format_time_range(update.begins, update.ends, self.time_zone())),
+        }
+    }
+
+    /// The complete text of an update, for feeds.
+    pub fn full_update_text(&self, update: &MaintenanceUpdate) -> String {
+        let parts = [self.describe_change(update), self.describe_harm(update)]
+            .into_iter()
+            .chain(self.describe_schedule(update));
+        parts.collect::<Vec<_>>().join("\n")
+    }
+}
+
+fn stage_name(stage: MaintenanceStage) -> &'static str {
+    match stage {
+        MaintenanceStage::Announced => "announced",
+        MaintenanceStage::Postponed => "postponed",
+        MaintenanceStage::Moving => "moving",
+        MaintenanceStage::Working => "working",
+        MaintenanceStage::Checking => "checking",
+        MaintenanceStage::Done => "done",
+        MaintenanceStage::Cancelled => "cancelled",
+    }
+}

@@ -1,0 +1,67 @@
+//! A summary of each cluster in a fleet.
+
+use serde::{Deserialize, Serialize};
+
+use super::TurnSnapshot;
+use crate::ids::{ClusterName, NodeName};
+use crate::rules::AutomationMode;
+use crate::time::{Period, Time, age_at};
+
+/// The status of one cluster according to its last turn.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ClusterSummary {
+    pub name: ClusterName,
+    pub mode: AutomationMode,
+    /// The number of open cases.
+    pub cases: usize,
+    /// The nodes whose cases cannot continue until a person acts.
+    #[serde(default)]
+    pub person_needed: Vec<NodeName>,
+    /// The loop is running, the store works and the cluster can be observed.
+    pub well: bool,
+    pub turn_at: Option<Time>,
+    /// A short description of the status or the problem.
+    pub text: String,
+}
+
+impl TurnSnapshot {
+    /// Whether the loop is running, the store is writable and the cluster can be observed.
+    pub fn is_healthy(&self, now: Time) -> bool {
+        self.is_loop_alive(now) && self.failing.is_none() && self.cluster_read_error().is_none()
+    }
+}
+
+impl ClusterSummary {
+    pub fn from_snapshot(name: ClusterName, mode: AutomationMode, snapshot: &TurnSnapshot, now: Time) -> Self {
+        let turn_at = (snapshot.turn_at != Time::MIN).then_some(snapshot.turn_at);
+        let text = match (turn_at, &snapshot.failing, snapshot.cluster_read_error()) {
+            (Some(_), None, _) if snapshot.led_by.is_some() && snapshot.is_loop_alive(now) => {
+                format!("instance {} looks after it", snapshot.led_by.as_deref().unwrap_or_default())
+            }
+            (_, Some(why), _) if snapshot.led_by.is_some() => format!("who looks after it is not known: {why}"),
+            (None, Some(why), _) => format!("no turn has ended yet: {why}"),
+            (Some(_), Some(why), _) => format!("the last turn failed: {why}"),
+            (None, None, _) => "no turn has ended yet".to_owned(),
+            (Some(at), None, _) if !snapshot.is_loop_alive(now) => {
+                format!("the loop does not turn; the last one ended {} ago", Period::secs(age_at(now, at).as_secs()))
+            }
+            (Some(_), None, Some(why)) => format!("cannot be seen: {why}"),
+            (Some(_), None, None) => match &snapshot.state.paused {
+                Some(pause) => format!("paused by {}: {}", pause.by, pause.reason),
+                None if snapshot.observed.kill_file => "the kill file is there: nothing new is begun".to_owned(),
+                None => "looked after".to_owned(),
+            },
+        };
+        let waiting = snapshot.state.cases.iter().filter(|case| case.needs_a_person());
+        let person_needed = waiting.map(|case| case.node.clone()).collect();
+        Self {
+            name,
+            mode,
+            cases: snapshot.state.cases.len(),
+            person_needed,
+            well: snapshot.is_healthy(now),
+            turn_at,
+            text,
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! A separate, simple model of the cluster that only the check uses. A moving guest counts on both its source and its
+//! target.
+
+use std::collections::BTreeMap;
+
+use super::super::instance::{
+    GuestIndex, NodeIndex, PlannerAffinityKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole,
+};
+use super::super::outcome::UnplacedReason;
+
+pub struct CheckCluster<'a> {
+    inst: &'a PlannerInstance,
+    /// MiB in use on each node. `cpus` is in thousandths of a vCPU.
+    pub memory: Vec<i64>,
+    cpus: Vec<i64>,
+    /// Free MiB by node and storage. `devices` likewise counts free devices.
+    stores: BTreeMap<(NodeIndex, usize), i64>,
+    devices: BTreeMap<(NodeIndex, usize), i64>,
+    /// Each guest's current node. `coming` holds its target while it moves.
+    pub at: Vec<NodeIndex>,
+    pub coming: Vec<Option<NodeIndex>>,
+    pub stopped: Vec<bool>,
+    /// For each guest, its strict anti-affinity rules.
+    apart: BTreeMap<GuestIndex, Vec<usize>>,
+}
+
+impl<'a> CheckCluster<'a> {
+    pub fn new(inst: &'a PlannerInstance) -> Self {
+        let mut world = Self {
+            inst,
+            memory: vec![0; inst.nodes.len()],
+            cpus: vec![0; inst.nodes.len()],
+            stores: BTreeMap::new(),
+            devices: BTreeMap::new(),
+            at: inst.guests.iter().map(|g| g.node).collect(),
+            coming: vec![None; inst.guests.len()],
+            stopped: vec![false; inst.guests.len()],
+            apart: BTreeMap::new(),
+        };
+        for (n, node) in inst.nodes.iter().enumerate() {
+            world.stores.extend(node.storages.iter().map(|(s, free)| ((n, *s), free.unwrap_or(i64::MAX / 4))));
+            world.devices.extend(node.devices.iter().map(|(d, count)| ((n, *d), *count)));
+        }
+        for (i, guest) in inst.guests.iter().enumerate() {
+            world.account_compute(i, guest.node, 1);
+            for (device, count) in &guest.devices {
+                *world.devices.entry((guest.node, *device)).or_insert(0) -= count;
+            }
+        }
+        for (r, rule) in inst.rules.iter().enumerate() {
+            if rule.strict && rule.kind == PlannerAffinityKind::Apart {
+                for guest in &rule.guests {
+                    world.apart.entry(*guest).or_default().push(r);
+                }
+            }
+        }
+        world
+    }
+
+    fn account_compute(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
+        let g = &self.inst.guests[guest];
+        if g.running {
+            self.memory[node] += sign * g.memory;
+            self.cpus[node] += sign * i64::from(g.cpus) * 1000;
+        }
+    }
+
+    fn account_resources(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
+        self.account_compute(guest, node, sign);
+        let g = &self.inst.guests[guest];
+        for (storage, mib) in &g.disks {
+            if !self.inst.storages[*storage].shared {
+                *self.stores.entry((node, *storage)).or_insert(0) -= sign * mib;
+            }
+        }
+        for (device, count) in &g.devices {
+            *self.devices.entry((node, *device)).or_insert(0) -= sign * count;
+        }
+    }
+
+    pub fn begin_move(&mut self, guest: GuestIndex, to: NodeIndex) {
+        self.account_resources(guest, to, 1);
+        self.coming[guest] = Some(to);
+    }
+
+    pub fn end_move(&mut self, guest: GuestIndex) {
+        if let Some(to) = self.coming[guest].take() {
+            self.account_resources(guest, self.at[guest], -1);
+            self.at[guest] = to;
+        }
+    }
+
+    pub fn stop_guest(&mut self, guest: GuestIndex) {
+        if !self.stopped[guest] {
+            self.account_compute(guest, self.at[guest], -1);
+            self.stopped[guest] = true;
+        }
+    }
+
+    /// Why the guest may not start moving to `to` in the current state.
+    pub fn refusal_reason(&self, guest: GuestIndex, to: NodeIndex) -> Option<UnplacedReason> {
+        let (g, node) = (&self.inst.guests[guest], &self.inst.nodes[to]);
+        if g.way == PlannerMoveMethod::No {
+            return Some(UnplacedReason::Immovable);
+        }
+        if node.role != PlannerNodeRole::Open {
+            return Some(UnplacedReason::NodeClosed);
+        }
+        if g.allowed.as_ref().is_some_and(|allowed| !allowed.contains(&to)) {
+            return Some(UnplacedReason::NotAllowed);
+        }
+        for (storage, mib) in &g.disks {
+            let free = self.stores.get(&(to, *storage));
+            let shared = self.inst.storages[*storage].shared;
+            if !node.storages.iter().any(|(has, _)| has == storage) || (!shared && free.is_none_or(|free| free < mib)) {
+                return Some(UnplacedReason::Storage);
+            }
+        }
+        if g.devices.iter().any(|(d, count)| self.devices.get(&(to, *d)).copied().unwrap_or(0) < *count) {
+            return Some(UnplacedReason::Device);
+        }
+        let rules = self.apart.get(&guest).into_iter().flatten();
+        let others = rules.flat_map(|r| &self.inst.rules[*r].guests).filter(|other| **other != guest);
+        for other in others {
+            if self.at[*other] == to || self.coming[*other] == Some(to) {
+                return Some(UnplacedReason::Apart);
+            }
+        }
+        if g.running && self.memory[to] + g.memory > node.memory {
+            return Some(UnplacedReason::Memory);
+        }
+        let cpus = node.cores * self.inst.params.cpu_overcommit * 1000.0;
+        if g.running && (self.cpus[to] + i64::from(g.cpus) * 1000) as f64 > cpus + 1e-6 {
+            return Some(UnplacedReason::Cpu);
+        }
+        None
+    }
+}

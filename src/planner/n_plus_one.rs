@@ -1,0 +1,189 @@
+//! N+1: checks whether the HA guests of any one node could restart elsewhere if that node failed.
+//!
+//! It tries worst fit and best fit, largest guest first. HA itself does no better, so a pass is meaningful; a failure
+//! may be wrong, but errs on the safe side.
+
+use std::cmp::Ordering;
+use std::collections::BinaryHeap;
+
+use super::instance::{GuestIndex, NodeIndex, PlannerInstance};
+use super::load::{AffinityIndex, ClusterLoad};
+
+/// The HA guests of all nodes, sorted once per placement for repeated N+1 checks.
+#[derive(Clone, Debug)]
+pub struct HaGuests {
+    remaining: Vec<NodeIndex>,
+    /// Each node's position in name order, used to break ties.
+    rank: Vec<u32>,
+    /// The guests that HA would restart, largest first, then by name.
+    order: Vec<GuestIndex>,
+}
+
+impl HaGuests {
+    pub fn from_instance(inst: &PlannerInstance) -> Self {
+        let mut names: Vec<NodeIndex> = (0..inst.nodes.len()).collect();
+        names.sort_by(|a, b| inst.nodes[*a].id.cmp(&inst.nodes[*b].id));
+        let mut rank = vec![0; names.len()];
+        for (place, node) in names.iter().enumerate() {
+            rank[*node] = place as u32;
+        }
+        let mut order: Vec<GuestIndex> =
+            (0..inst.guests.len()).filter(|g| inst.guests[*g].ha && inst.guests[*g].running).collect();
+        order.sort_by(|a, b| {
+            let (x, y) = (&inst.guests[*a], &inst.guests[*b]);
+            y.memory.cmp(&x.memory).then_with(|| x.id.cmp(&y.id))
+        });
+        Self { remaining: inst.remaining_nodes().collect(), rank, order }
+    }
+
+    /// Remaining nodes whose loss could not be absorbed.
+    pub fn fragile_nodes(&self, load: &ClusterLoad, ties: &AffinityIndex) -> Vec<NodeIndex> {
+        let mut lost: Vec<Vec<GuestIndex>> = vec![Vec::new(); load.inst.nodes.len()];
+        for guest in &self.order {
+            if let Some(there) = lost.get_mut(load.place[*guest]) {
+                there.push(*guest);
+            }
+        }
+        let free = |node: &NodeIndex| load.memory[*node].max(0);
+        let total: i64 = self.remaining.iter().map(free).sum();
+        let mut found = RestartSearch::new(self, load, ties);
+        let mut fails = Vec::new();
+        for node in &self.remaining {
+            let sum: i64 = lost[*node].iter().map(|g| load.inst.guests[*g].memory).sum();
+            let fits = lost[*node].is_empty()
+                || (sum <= total - free(node)
+                    && (found.try_worst_fit(*node, &lost[*node]) || found.try_best_fit(*node, &lost[*node])));
+            if !fits {
+                fails.push(*node);
+            }
+        }
+        fails
+    }
+
+    /// The guests of the `lost` node that could not restart anywhere, by whichever of the two heuristics leaves fewer.
+    pub fn unrestartable_guests(&self, load: &ClusterLoad, ties: &AffinityIndex, lost: NodeIndex) -> Vec<GuestIndex> {
+        let there: Vec<GuestIndex> = self.order.iter().copied().filter(|g| load.place[*g] == lost).collect();
+        let mut finder = RestartSearch::new(self, load, ties);
+        let mut least = there.clone();
+        for fit in [RestartSearch::try_worst_fit, RestartSearch::try_best_fit] {
+            let (mut tried, mut without) = (there.clone(), Vec::new());
+            // A guest that does not fit is left out, and the others are tried again.
+            while !fit(&mut finder, lost, &tried) {
+                let Some(largest) = (0..tried.len()).find(|n| !fit(&mut finder, lost, &tried[..=*n])) else {
+                    break;
+                };
+                without.push(tried.remove(largest));
+            }
+            if without.len() < least.len() {
+                least = without;
+            }
+        }
+        least.sort_unstable();
+        least
+    }
+}
+
+struct RestartSearch<'a> {
+    ha_guests: &'a HaGuests,
+    load: &'a ClusterLoad<'a>,
+    ties: &'a AffinityIndex,
+    /// Where guests with anti-affinity rules would restart in the current attempt.
+    extra: Vec<(GuestIndex, NodeIndex)>,
+    heap: BinaryHeap<NodeByFreeMemory>,
+    skipped: Vec<NodeByFreeMemory>,
+}
+
+/// A node in worst-fit order: most free memory first, then by name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct NodeByFreeMemory {
+    free: i64,
+    rank: u32,
+    node: NodeIndex,
+}
+
+impl Ord for NodeByFreeMemory {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.free.cmp(&other.free).then(other.rank.cmp(&self.rank))
+    }
+}
+
+impl PartialOrd for NodeByFreeMemory {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl<'a> RestartSearch<'a> {
+    fn new(ha_guests: &'a HaGuests, load: &'a ClusterLoad<'a>, ties: &'a AffinityIndex) -> Self {
+        Self { ha_guests, load, ties, extra: Vec::new(), heap: BinaryHeap::new(), skipped: Vec::new() }
+    }
+
+    fn heap_entry(&self, node: NodeIndex) -> NodeByFreeMemory {
+        NodeByFreeMemory { free: self.load.memory[node], rank: self.ha_guests.rank[node], node }
+    }
+
+    fn surviving_nodes(&self, lost: NodeIndex) -> impl Iterator<Item = NodeIndex> + 'a {
+        let remaining = &self.ha_guests.remaining;
+        remaining.iter().copied().filter(move |node| *node != lost)
+    }
+
+    fn try_worst_fit(&mut self, node: NodeIndex, lost: &[GuestIndex]) -> bool {
+        self.extra.clear();
+        let all: Vec<NodeByFreeMemory> = self.surviving_nodes(node).map(|n| self.heap_entry(n)).collect();
+        self.heap = BinaryHeap::from(all);
+        for guest in lost {
+            let need = self.load.inst.guests[*guest].memory;
+            let mut done = false;
+            self.skipped.clear();
+            while let Some(top) = self.heap.pop() {
+                if top.free < need {
+                    self.skipped.push(top);
+                    break;
+                }
+                if self.may_restart_on(*guest, top.node) {
+                    self.heap.push(NodeByFreeMemory { free: top.free - need, ..top });
+                    self.record_restart(*guest, top.node);
+                    done = true;
+                    break;
+                }
+                self.skipped.push(top);
+            }
+            self.heap.extend(self.skipped.drain(..));
+            if !done {
+                return false;
+            }
+        }
+        true
+    }
+
+    fn try_best_fit(&mut self, node: NodeIndex, lost: &[GuestIndex]) -> bool {
+        self.extra.clear();
+        let mut all: Vec<NodeByFreeMemory> = self.surviving_nodes(node).map(|n| self.heap_entry(n)).collect();
+        for guest in lost {
+            let need = self.load.inst.guests[*guest].memory;
+            let best = (0..all.len())
+                .filter(|i| all[*i].free >= need && self.may_restart_on(*guest, all[*i].node))
+                .min_by_key(|i| (all[*i].free, all[*i].rank));
+            let Some(best) = best else { return false };
+            all[best].free -= need;
+            self.record_restart(*guest, all[best].node);
+        }
+        true
+    }
+
+    fn record_restart(&mut self, guest: GuestIndex, node: NodeIndex) {
+        if self.ties.kept_apart_from(self.load.inst, guest).next().is_some() {
+            self.extra.push((guest, node));
+        }
+    }
+
+    fn may_restart_on(&self, guest: GuestIndex, node: NodeIndex) -> bool {
+        let g = &self.load.inst.guests[guest];
+        g.restarts.as_ref().is_none_or(|nodes| nodes.binary_search(&node).is_ok())
+            && self.load.has_devices_for(guest, node)
+            && !self
+                .ties
+                .kept_apart_from(self.load.inst, guest)
+                .any(|other| self.load.place[other] == node || self.extra.contains(&(other, node)))
+    }
+}

@@ -1,0 +1,217 @@
+//! Finds room for one more unit by moving others elsewhere, in chains where each displaces the next.
+//!
+//! Units that have to move anyway are displaced first. Guests of other nodes are moved only if that is allowed, because
+//! each such move disturbs an uninvolved customer.
+
+use super::super::instance::NodeIndex;
+use super::super::load::NOWHERE;
+use super::board::{PlacementBoard, UnitIndex};
+use super::greedy::{FitStrategy, find_best_node};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DisplaceScope {
+    /// Only units that move anyway may be displaced.
+    MustMove,
+    /// Guests of other nodes may be displaced too.
+    All,
+}
+
+/// The most units per node that are tried as the one to displace.
+const TRIED_MAX: usize = 40;
+
+/// Places an unassigned unit by displacing a chain of at most `depth` others. On failure the board is unchanged.
+pub fn place_by_displacing(board: &mut PlacementBoard, unit: UnitIndex, scope: DisplaceScope, depth: usize) -> bool {
+    if let Some(node) = find_best_node(board, unit, FitStrategy::Tight) {
+        board.assign_unit(unit, node);
+        return true;
+    }
+    if depth == 0 || board.fuel <= 0 {
+        return false;
+    }
+    for node in targets_by_deficit(board, unit) {
+        if board.fuel <= 0 {
+            return false;
+        }
+        let several_first = displaced_size_max(board, unit, node) < i64::MAX;
+        if (several_first && try_displacing_several(board, unit, node, scope))
+            || try_displacing_one(board, unit, node, scope, depth)
+            || (!several_first && try_displacing_several(board, unit, node, scope))
+        {
+            return true;
+        }
+    }
+    false
+}
+
+/// The unit's possible targets, starting with the one that lacks the least memory.
+fn targets_by_deficit(board: &PlacementBoard, unit: UnitIndex) -> Vec<NodeIndex> {
+    let u = &board.units[unit];
+    let mut nodes: Vec<(i64, NodeIndex)> =
+        u.targets.iter().map(|node| (u.memory - board.load.memory[*node] + board.reserved[*node], *node)).collect();
+    nodes.sort_unstable();
+    nodes.into_iter().map(|(_, node)| node).collect()
+}
+
+fn displaceable_units(board: &mut PlacementBoard, node: NodeIndex, scope: DisplaceScope) -> Vec<UnitIndex> {
+    let mut units = board.placed_on(node);
+    if scope == DisplaceScope::All {
+        units.extend(board.residents_on(node));
+    }
+    units
+}
+
+/// Displaces the smallest unit that frees enough room, and places that one in turn, by its own chain if necessary.
+fn try_displacing_one(
+    board: &mut PlacementBoard,
+    unit: UnitIndex,
+    node: NodeIndex,
+    scope: DisplaceScope,
+    depth: usize,
+) -> bool {
+    let mut others = displaceable_units(board, node, scope);
+    others.sort_by_key(|u| (!board.units[*u].must_move, board.units[*u].memory, *u));
+    let missing = board.units[unit].memory - board.load.memory[node] + board.reserved[node];
+    let mut tried = 0;
+    for other in others {
+        if board.units[other].memory < missing && missing > 0 {
+            continue;
+        }
+        tried += 1;
+        if tried > TRIED_MAX || board.fuel <= 0 {
+            break;
+        }
+        let mark = board.checkpoint();
+        board.unassign_unit(other);
+        if board.fits_on(unit, node) {
+            board.assign_unit(unit, node);
+            // A circular chain would only swap the two units forever; continuing with smaller units ends it.
+            let smaller = board.units[other].memory < board.units[unit].memory || depth > 1;
+            let deeper = if smaller { depth - 1 } else { 0 };
+            if place_by_displacing(board, other, scope, deeper) {
+                return true;
+            }
+        }
+        board.roll_back_to(mark);
+    }
+    false
+}
+
+/// Displaces several units until this one fits: a few large ones, or, if time is short, smaller ones that can move in
+/// parallel.
+fn try_displacing_several(board: &mut PlacementBoard, unit: UnitIndex, node: NodeIndex, scope: DisplaceScope) -> bool {
+    let mark = board.checkpoint();
+    let Some(apart) = conflicting_units(board, unit, node, scope) else { return false };
+    for other in apart {
+        if !try_moving_elsewhere(board, other, node) {
+            board.roll_back_to(mark);
+            return false;
+        }
+    }
+    let piece = displaced_size_max(board, unit, node);
+    let mut others = displaceable_units(board, node, scope);
+    others.sort_by_key(|u| (board.units[*u].memory, *u));
+    while !board.fits_on(unit, node) {
+        let missing = board.units[unit].memory - board.load.memory[node] + board.reserved[node];
+        if board.fuel <= 0 || missing <= 0 {
+            break;
+        }
+        // Pick the smallest unit that frees enough; otherwise the largest within the size limit; otherwise the
+        // smallest.
+        let pick = |must_move: bool| {
+            let size = |i: &usize| board.units[others[*i]].memory;
+            let some = || (0..others.len()).filter(|i| board.units[others[*i]].must_move == must_move);
+            let enough = some().filter(|i| size(i) >= missing && size(i) <= piece).min_by_key(size);
+            enough.or_else(|| some().filter(|i| size(i) <= piece).max_by_key(size)).or_else(|| some().min_by_key(size))
+        };
+        let Some(i) = pick(true).or_else(|| pick(false)) else { break };
+        let other = others.remove(i);
+        if board.at[other] == node && other != unit {
+            try_moving_elsewhere(board, other, node);
+        }
+    }
+    if board.fits_on(unit, node) {
+        board.assign_unit(unit, node);
+        return true;
+    }
+    board.roll_back_to(mark);
+    false
+}
+
+/// The units on the node that strict anti-affinity rules separate from this unit. `None` if one of them cannot be
+/// moved.
+fn conflicting_units(
+    board: &mut PlacementBoard,
+    unit: UnitIndex,
+    node: NodeIndex,
+    scope: DisplaceScope,
+) -> Option<Vec<UnitIndex>> {
+    let guests = board.units[unit].guests.clone();
+    let others = guests.iter().flat_map(|g| board.ties.kept_apart_from(board.inst, *g));
+    let there: Vec<_> = others.filter(|o| board.load.place[*o] == node).collect();
+    let units = there.into_iter().map(|guest| board.unit_of_guest(guest));
+    let units: Option<Vec<UnitIndex>> = units.collect();
+    units.filter(|units| units.iter().all(|u| scope == DisplaceScope::All || board.units[*u].must_move))
+}
+
+/// The largest unit that should be displaced for this one, in MiB. If this unit alone takes most of the plan's time, it
+/// must not wait for an equally long move, so smaller units are displaced in parallel.
+fn displaced_size_max(board: &PlacementBoard, unit: UnitIndex, node: NodeIndex) -> i64 {
+    let spare = board.bound - board.min_move_secs(unit);
+    if spare > 0.3 * board.bound {
+        return i64::MAX;
+    }
+    let missing = board.units[unit].memory - board.load.memory[node] + board.reserved[node];
+    let streams = (board.inst.nodes[node].nic / board.inst.params.stream).ceil().max(1.0) as i64;
+    (missing / streams).max(1)
+}
+
+fn try_moving_elsewhere(board: &mut PlacementBoard, unit: UnitIndex, not: NodeIndex) -> bool {
+    let mark = board.checkpoint();
+    board.unassign_unit(unit);
+    match find_best_other_node(board, unit, not) {
+        Some(to) => {
+            board.assign_unit(unit, to);
+            true
+        }
+        None => {
+            board.roll_back_to(mark);
+            false
+        }
+    }
+}
+
+fn find_best_other_node(board: &mut PlacementBoard, unit: UnitIndex, not: NodeIndex) -> Option<NodeIndex> {
+    let keep_before = board.reserved[not];
+    board.reserved[not] = i64::MAX / 4;
+    let memory = board.units[unit].memory;
+    let found = if memory > 0 { find_best_node(board, unit, FitStrategy::Tight) } else { None };
+    board.reserved[not] = keep_before;
+    found.filter(|node| *node != not)
+}
+
+/// Undoes moves that were meant to make room and turned out to be unnecessary.
+pub fn undo_needless_moves(board: &mut PlacementBoard) {
+    for unit in board.to_move..board.units.len() {
+        let home = board.units[unit].home;
+        let at = board.at[unit];
+        if at == home || at == NOWHERE || board.units[unit].pinned {
+            continue;
+        }
+        board.unassign_unit(unit);
+        // A unit's own node is not among its possible targets, so ask the load directly.
+        let guests = board.units[unit].guests.clone();
+        let mut put = 0;
+        for guest in &guests {
+            if board.load.refusal_reason(board.ties, *guest, home).is_some() {
+                break;
+            }
+            board.load.assign_guest(*guest, home);
+            put += 1;
+        }
+        for guest in &guests[..put] {
+            board.load.unassign_guest(*guest);
+        }
+        let room = put == guests.len() && board.load.memory[home] - board.reserved[home] >= board.units[unit].memory;
+        board.assign_unit(unit, if room { home } else { at });
+    }
+}

@@ -1,0 +1,115 @@
+//! Slots in the budgets that several clusters share. They are read in every turn, claimed before a drain is saved, and
+//! released when its case ends.
+//!
+//! If the process ends between claiming a slot and saving the drain, the next turn releases the unused slot. A failure
+//! to record a slot is logged and never delays restoring the cluster.
+
+use pitlane_model::case::Case;
+use pitlane_model::observed::Observed;
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::Seen;
+use pitlane_model::shared_budget::BudgetSlot;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_ports::SlotClaimResult;
+use tracing::{info, warn};
+
+use super::observe::{SOURCE_MAX, timed_out_reading};
+use super::{Ports, TurnError, lease};
+
+/// Attempts to decide in one turn. The decision is made again whenever another cluster claims a needed slot first.
+const DECISIONS_MAX: usize = 4;
+
+/// Reads which clusters hold slots. Nothing is read if this cluster takes part in no shared budget.
+pub(super) async fn read_slots(world: &Ports, rules: &Rules) -> Seen<Vec<BudgetSlot>> {
+    let (Some(fleet), Some(_)) = (&world.fleet, &rules.shared) else { return Seen::NotAsked };
+    // The time is taken before the read, so that the reading never seems fresher than it is.
+    let at = world.clock.now();
+    match tokio::time::timeout(SOURCE_MAX, fleet.list_slots()).await {
+        Ok(Ok(places)) => Seen::known(places, at),
+        Ok(Err(why)) => why.into(),
+        Err(_) => timed_out_reading("the record of shared budgets"),
+    }
+}
+
+/// Makes the turn's decision and claims the budget slots that it needs.
+///
+/// # Errors
+/// [`TurnError::Conflict`] if other clusters claimed the slots first in every attempt.
+pub(super) async fn decide_and_claim(
+    world: &Ports,
+    rules: &Rules,
+    state: &StoredState,
+    observed: &mut Observed,
+) -> Result<TurnDecision, TurnError> {
+    for _ in 0..DECISIONS_MAX {
+        let decision = pitlane_decide::decide(state, observed, rules);
+        match claim_slots(world, rules, state, observed, &decision).await {
+            None => return Ok(decision),
+            Some(now) => observed.places = now,
+        }
+    }
+    Err(TurnError::Conflict)
+}
+
+/// Claims the slots that the decision needs and does not hold yet. If a claim fails, returns the current state of the
+/// slots.
+async fn claim_slots(
+    world: &Ports,
+    rules: &Rules,
+    state: &StoredState,
+    observed: &Observed,
+    decision: &TurnDecision,
+) -> Option<Seen<Vec<BudgetSlot>>> {
+    let fleet = world.fleet.as_ref()?;
+    let places = observed.places.last_value().map(Vec::as_slice).unwrap_or_default();
+    for slot in decision.places.iter().filter(|slot| !places.contains(slot)) {
+        let begins = is_for_new_drain(slot, state);
+        let max = if begins { slot_limit(slot, rules) } else { u32::MAX };
+        match fleet.claim_slot(slot, max).await {
+            Ok(SlotClaimResult::Granted) => {}
+            Ok(SlotClaimResult::Full) => return Some(read_slots(world, rules).await),
+            Err(why) if begins => return Some(why.into()),
+            Err(why) => {
+                warn!(
+                    node.name = %slot.node,
+                    "that {} is out could not be recorded in budget {}: {why}", slot.node, slot.budget
+                );
+            }
+        }
+    }
+    None
+}
+
+/// Whether the slot is for a drain that starts with this decision. A running drain is only recorded: budgets limit
+/// starts only.
+fn is_for_new_drain(slot: &BudgetSlot, state: &StoredState) -> bool {
+    let held_before = |case: &&Case| Some(case.id) == slot.case && case.is_holding_node();
+    slot.case.is_some() && !state.cases.iter().any(|case| held_before(&case))
+}
+
+fn slot_limit(slot: &BudgetSlot, rules: &Rules) -> u32 {
+    let budgets = rules.shared.iter().flat_map(|shared| &shared.budgets);
+    budgets.filter(|budget| budget.name == slot.budget).map(|budget| budget.nodes_out_max).min().unwrap_or(0)
+}
+
+/// Releases this cluster's slots that the committed decision does not need.
+pub(super) async fn release_unused_slots(world: &Ports, rules: &Rules, observed: &Observed, decision: &TurnDecision) {
+    let (Some(fleet), Some(shared)) = (&world.fleet, &rules.shared) else { return };
+    let places = observed.places.last_value().into_iter().flatten();
+    let own = places.filter(|slot| slot.cluster == shared.cluster);
+    for slot in own.filter(|slot| !decision.places.iter().any(|wanted| wanted.is_same_slot(slot))) {
+        if !lease::may_start_action(&*world.lease) {
+            // Without the lease, leave the slot to the instance that leads the cluster.
+            return;
+        }
+        match fleet.release_slot(slot).await {
+            Ok(()) => {
+                info!(node.name = %slot.node, "{} gives its place in budget {} back", slot.node, slot.budget)
+            }
+            Err(why) => warn!(
+                node.name = %slot.node,
+                "the place of {} in budget {} could not be given back yet: {why}", slot.node, slot.budget
+            ),
+        }
+    }
+}

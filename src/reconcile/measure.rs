@@ -1,0 +1,91 @@
+//! Measures finished migrations by reading each task log once, in a background task.
+//!
+//! Nothing waits for this and no decision depends on it. An unreadable log is skipped, which only makes forecasts
+//! slightly worse.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_decide::learning;
+use pitlane_model::ids::Upid;
+use pitlane_model::observed::PveTask;
+use pitlane_model::rates::{MEASURED_MAX, MeasuredMigration};
+use pitlane_model::seen::PortError;
+use pitlane_model::views::TurnSnapshot;
+use tracing::debug;
+
+use super::Ports;
+use super::observe::SOURCE_MAX;
+
+/// The maximum number of logs per batch. They are read sequentially, because a drain needs the node's workers for its
+/// migrations.
+const LOGS_PER_BATCH_MAX: usize = 8;
+/// An unreadable log is retried only once, because its node may just have been switched off.
+const TRIES_MAX: u8 = 2;
+
+/// Reads migration logs, and tracks which ones this process has read or given up on.
+#[derive(Debug, Default)]
+pub(super) struct LogReader {
+    /// The number of attempts per task. [`TRIES_MAX`] means that the task is finished with.
+    tried: BTreeMap<Upid, u8>,
+    /// The stored measurements have been loaded into `tried`.
+    has_loaded_store: bool,
+}
+
+impl LogReader {
+    /// Reads the logs of the migrations that the last turn saw finish.
+    pub(super) async fn read_new_logs(&mut self, ports: &Ports, snapshot: &TurnSnapshot) {
+        let tasks = learning::successful_migrations(&snapshot.observed.pve.nodes);
+        if tasks.iter().all(|task| self.is_done_with(&task.upid)) {
+            return;
+        }
+        if !self.has_loaded_store {
+            // Without the stored measurements every log would be read again, so skip this batch.
+            let Ok(learned) = ports.store.load_measurements().await else { return };
+            self.tried.extend(learned.into_iter().map(|one| (one.task, TRIES_MAX)));
+            self.has_loaded_store = true;
+        }
+        let mut found = Vec::new();
+        let due: Vec<&PveTask> = tasks.iter().filter(|task| !self.is_done_with(&task.upid)).collect();
+        for task in due.into_iter().take(LOGS_PER_BATCH_MAX) {
+            let (done, measured) = measure_task(ports, snapshot, task).await;
+            let tries = self.tried.entry(task.upid.clone()).or_default();
+            *tries = if done { TRIES_MAX } else { *tries + 1 };
+            found.extend(measured);
+            if !done {
+                // The node does not answer, so the remaining logs would only run into the same timeout.
+                break;
+            }
+        }
+        if !found.is_empty()
+            && let Err(why) = ports.store.save_measurements(found).await
+        {
+            debug!("measurements were not kept: {why}");
+        }
+        if self.tried.len() > 2 * MEASURED_MAX {
+            // Tasks that are not listed any more will never be read again.
+            let listed: BTreeSet<&Upid> = tasks.iter().map(|task| &task.upid).collect();
+            self.tried.retain(|task, _| listed.contains(task));
+        }
+    }
+
+    fn is_done_with(&self, task: &Upid) -> bool {
+        self.tried.get(task).is_some_and(|tries| *tries >= TRIES_MAX)
+    }
+}
+
+/// Returns whether the log could be read, and the measurement if it contains one.
+async fn measure_task(ports: &Ports, snapshot: &TurnSnapshot, task: &PveTask) -> (bool, Option<MeasuredMigration>) {
+    let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoid;
+    let log = tokio::time::timeout(SOURCE_MAX, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
+    match log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned()))) {
+        Ok(log) => {
+            let guests = snapshot.observed.pve.first.last_value().map(|cluster| &cluster.guests);
+            let used = guests.and_then(|guests| Some(guests.get(&task.guest?)?.memory_used));
+            (true, learning::measure_migration(task, &log, used.filter(|used| *used > 0)))
+        }
+        Err(why) => {
+            debug!("the log of {} could not be read: {why}", task.upid);
+            (false, None)
+        }
+    }
+}

@@ -1,0 +1,380 @@
+//! Observes all sources concurrently, each with a deadline. A source that fails yields an unknown reading, not an
+//! error.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use pitlane_model::case::Case;
+use pitlane_model::clock::STEP_MIN;
+use pitlane_model::customers::CustomerList;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{HostName, NodeName, OsdId};
+use pitlane_model::observed::{CephView, MemoryUse, Observed, OkToStop, PveView, ReadPlan};
+use pitlane_model::rules::{CephSetup, HelperSetup, Rules};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
+use pitlane_model::step::{StepId, StepOutcome};
+use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::wait::Source;
+
+use super::{
+    Ports, StoreCache, alarms, budget_slots, clock_check, machines, recovery_catalog, rounds, silences,
+    storage_readings, survey,
+};
+
+/// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
+/// within 15 s.
+pub(super) const SOURCE_MAX: Duration = Duration::from_secs(11);
+/// A longer gap between two observations interrupts continuous watching.
+const UNWATCHED_MAX: Duration = Duration::from_secs(120);
+const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
+/// Episodes are loaded at least this far back, or as far as the longest window of any policy.
+const EPISODES_KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// Makes one observation. `before` is the previous one, which is empty in a new process.
+///
+/// # Errors
+/// Fails only if the store cannot be used.
+pub async fn observe_all(
+    ports: &Ports,
+    rules: &Rules,
+    store_cache: &StoreCache,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+    before: &Observed,
+) -> Result<Observed, PortError> {
+    clock_check::check_clock_if_jumped(ports).await;
+    let machine_was_ahead = before.clock.machine_ahead;
+    let (jumped, nothing) = (clock_jump_secs(ports, before), Observed::empty_at(ports.clock.now()));
+    let clock_off = before.clock_off.saturating_add(jumped.unwrap_or(0));
+    // The age of readings from before a clock jump is unknown, so none of them is reused.
+    let before = if jumped.is_some() { &nothing } else { before };
+    let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
+    let since = time_before(ports.clock.now(), window.max(EPISODES_KEPT));
+    let (
+        poll,
+        silences,
+        (pve, storage),
+        ceph,
+        helper,
+        sensors,
+        work_orders,
+        inventory,
+        bmc,
+        surveys,
+        places,
+        customers,
+        software,
+        running_tasks,
+        kill_file,
+    ) = tokio::join!(
+        alarms::read_alerts(ports, rules, store_cache, before, since),
+        silences::read_silences(ports, rules, read_plan, before),
+        storage_readings::read_with_storages(
+            observe_proxmox(ports, read_plan, state),
+            ports,
+            rules,
+            read_plan,
+            &before.storage
+        ),
+        observe_ceph(ports, rules, read_plan, state),
+        observe_helper(ports, rules, read_plan),
+        read_sensors(ports, rules, read_plan, state),
+        read_work_orders(ports, read_plan, state),
+        machines::read_inventories(ports, read_plan, state, before, SOURCE_MAX),
+        machines::read_bmc_views(
+            ports,
+            read_plan,
+            state,
+            |case| case.work.is_some() || uses_locate_led(rules, case),
+            SOURCE_MAX
+        ),
+        survey::read_surveys(ports, read_plan, before, SOURCE_MAX),
+        budget_slots::read_slots(ports, rules),
+        read_customers(ports, state),
+        rounds::read_due_software(ports, read_plan, before),
+        rounds::read_running_tasks(ports, read_plan),
+        has_kill_file(ports),
+    );
+    let (alarms, mut episodes) = poll?;
+    if ports.store.write_counter().await?.is_some() {
+        // Reload if the store was written meanwhile: an alert may have ended while the slowest source was answering.
+        episodes = store_cache.load_episodes(ports, since).await?;
+    }
+    let CephReadings { ceph, ok_to_stop, may_stop } = ceph;
+    clock_check::check_clock_if_jumped(ports).await;
+    let (at, clock) = (ports.clock.now(), ports.clock.as_corrected().map(|clock| clock.status()).unwrap_or_default());
+    let memory_use = pve.first.last_value().map(|cluster| MemoryUse::update_nodes(cluster, &before.memory_use, at));
+    let mut observed = Observed {
+        at,
+        episodes,
+        alarms,
+        silences,
+        pve,
+        memory_use: memory_use.unwrap_or_default(),
+        ceph,
+        ok_to_stop,
+        may_stop,
+        helper,
+        sensors,
+        work_orders,
+        inventory,
+        bmc,
+        surveys,
+        storage,
+        places,
+        customers,
+        software,
+        running_tasks,
+        kill_file,
+        recovery_catalog: Seen::NotAsked,
+        posts: Vec::new(),
+        backup_fails: None,
+        watching_since: watching_since(before, at),
+        blind_since: None,
+        ran: Period(ports.clock.monotonic_elapsed()),
+        jumped,
+        clock_off,
+        clock,
+        machine_clock_changed: (clock.machine_ahead == 0) != (machine_was_ahead == 0),
+    };
+    let mut read = observed.pve.nodes.values().filter_map(|seen| seen.last_value());
+    if read.any(|detail| detail.clock_ahead.unsigned_abs() < JUMP_SECS_MIN) {
+        observed.clock_off = 0;
+    }
+    if observed.cluster_read_error().is_some() {
+        observed.blind_since = before.blind_since.or(Some(at));
+    }
+    recovery_catalog::add_recovery_catalog(ports, rules, state, before, &mut observed).await;
+    record_read_metrics(ports, &observed);
+    Ok(observed)
+}
+
+/// Whether the case has lit, or will light, a locate LED.
+fn uses_locate_led(rules: &Rules, case: &Case) -> bool {
+    !case.owed.locate.is_empty() || rules.find_policy(&case.policy).is_some_and(|policy| policy.respond.locate)
+}
+
+/// The seconds by which pitlane's clock jumped since the previous observation. Jumps of only a few seconds are ignored,
+/// because they affect no timer noticeably.
+fn clock_jump_secs(ports: &Ports, before: &Observed) -> Option<i64> {
+    if before.at == Time::MIN {
+        return None;
+    }
+    let passed =
+        i64::try_from(ports.clock.monotonic_elapsed().saturating_sub(before.ran.0).as_secs()).unwrap_or(i64::MAX);
+    let by_clock = ports.clock.now().as_second().saturating_sub(before.at.as_second());
+    let jumped = by_clock.saturating_sub(passed);
+    (jumped.unsigned_abs() >= JUMP_SECS_MIN).then_some(jumped)
+}
+
+/// Since when the cluster has been observed without a gap. A crash or a hang restarts this period.
+fn watching_since(before: &Observed, now: Time) -> Time {
+    if age_at(now, before.at) <= UNWATCHED_MAX { before.watching_since } else { now }
+}
+
+async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredState) -> PveView {
+    let deadline = tokio::time::Instant::now() + SOURCE_MAX;
+    let usual = ports.pve.observe_cluster(&read_plan.nodes, &read_plan.guests, &read_plan.avoid);
+    let Ok(view) = tokio::time::timeout_at(deadline, usual).await else {
+        return PveView { first: timed_out_reading("Proxmox"), ha: timed_out_reading("Proxmox"), ..PveView::default() };
+    };
+    let only_waits = !read_plan.avoid.is_empty() && !state.cases.iter().any(Case::is_holding_node);
+    if view.first.last_value().is_some() || !only_waits {
+        return view;
+    }
+    tokio::time::timeout_at(deadline, observe_through_last_member(ports, read_plan))
+        .await
+        .ok()
+        .flatten()
+        .unwrap_or(view)
+}
+
+/// Reads the cluster through an avoided node if it is the only one online. Otherwise, scheduled work on one of two
+/// nodes would hide the failure of the other. If another member is online but unreachable, the result is discarded,
+/// because pitlane could not observe a drain.
+async fn observe_through_last_member(ports: &Ports, read_plan: &ReadPlan) -> Option<PveView> {
+    let view = ports.pve.observe_cluster(&read_plan.nodes, &read_plan.guests, &BTreeSet::new()).await;
+    let online = view.first.last_value()?.nodes.values().filter(|row| row.online).count();
+    (online == 1).then_some(view)
+}
+
+async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<CustomerList>> {
+    let plans_a_round = state.round.as_ref().is_some_and(|round| round.latest_plan().is_none());
+    let needed = !state.cases.is_empty() || !state.requests.is_empty() || plans_a_round;
+    let Some(mailing) = ports.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
+    match tokio::time::timeout(SOURCE_MAX, mailing.customers.load_customers()).await {
+        Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, ports.clock.now())),
+        Err(_) => timed_out_reading("the list of customers"),
+    }
+}
+
+/// The state of Ceph, and its answers on which OSDs may stop.
+struct CephReadings {
+    ceph: Seen<CephView>,
+    ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
+    may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
+}
+
+async fn observe_ceph(ports: &Ports, rules: &Rules, read_plan: &ReadPlan, state: &StoredState) -> CephReadings {
+    let (Some(ceph), CephSetup::Hyperconverged) = (&ports.ceph, rules.ceph) else {
+        let why = "no Ceph client is configured; write ceph: with its client, or ceph: {setup: none}".to_owned();
+        let ceph = PortError::NotConfigured(why).into();
+        return CephReadings { ceph, ok_to_stop: BTreeMap::new(), may_stop: BTreeMap::new() };
+    };
+    let deadline = tokio::time::Instant::now() + SOURCE_MAX;
+    let view = match tokio::time::timeout_at(deadline, ceph.observe_ceph()).await {
+        Ok(view) => view,
+        Err(_) => timed_out_reading("Ceph"),
+    };
+    let mut ok_to_stop = BTreeMap::new();
+    let mut may_stop = BTreeMap::new();
+    if let Some(seen) = view.last_value() {
+        for (node, host) in read_plan.nodes.iter().filter_map(|node| Some((node, seen.hosts.get(node)?))) {
+            let mut osds = osds_of_other_cases(state, node, seen);
+            let check = async {
+                if osds.is_empty() {
+                    return ceph.check_host_ok_to_stop(host, seen).await;
+                }
+                osds.extend(seen.osds_on_host(host).map(|(id, _)| *id));
+                ceph.check_osds_ok_to_stop(&osds, seen).await
+            };
+            // `ok-to-stop` hangs without a manager. Its own timeout keeps the monitors' answer from being lost with it.
+            let answer = match tokio::time::timeout_at(deadline, check).await {
+                Ok(answer) => answer,
+                Err(_) => timed_out_reading("Ceph's manager"),
+            };
+            ok_to_stop.insert(host.clone(), answer);
+        }
+        for (node, osds) in &read_plan.osds {
+            let osds = osds.union(&osds_of_other_cases(state, node, seen)).copied().collect();
+            let answer = match tokio::time::timeout_at(deadline, ceph.check_osds_ok_to_stop(&osds, seen)).await {
+                Ok(answer) => answer,
+                Err(_) => timed_out_reading("Ceph's manager"),
+            };
+            may_stop.insert(node.clone(), answer);
+        }
+    }
+    CephReadings { ceph: view, ok_to_stop, may_stop }
+}
+
+/// The OSDs that other cases have handed over or are about to. They are still up, but may stop right after Ceph's
+/// approval.
+fn osds_of_other_cases(state: &StoredState, node: &NodeName, seen: &CephView) -> BTreeSet<OsdId> {
+    let others = state.cases.iter().filter(|case| &case.node != node && case.is_holding_node());
+    let taken = others.flat_map(|case| match (&case.in_place, seen.hosts.get(&case.node)) {
+        (Some(parts), _) => parts.osds.iter().copied().filter(|id| seen.osds.contains_key(id)).collect(),
+        (None, Some(host)) => seen.osds_on_host(host).map(|(id, _)| *id).collect::<Vec<OsdId>>(),
+        (None, None) => Vec::new(),
+    });
+    taken.collect()
+}
+
+async fn observe_helper(
+    ports: &Ports,
+    rules: &Rules,
+    read_plan: &ReadPlan,
+) -> Seen<pitlane_model::observed::HelperView> {
+    match (&ports.helper, rules.helper) {
+        (Some(_), HelperSetup::Installed) if read_plan.nodes.is_empty() => Seen::NotAsked,
+        (Some(helper), HelperSetup::Installed) => {
+            match tokio::time::timeout(SOURCE_MAX, helper.read_helper_status(&read_plan.avoid)).await {
+                Ok(seen) => seen,
+                Err(_) => timed_out_reading("the root helper"),
+            }
+        }
+        _ => PortError::NotConfigured("no root helper is configured".to_owned()).into(),
+    }
+}
+
+async fn read_sensors(
+    ports: &Ports,
+    rules: &Rules,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+) -> BTreeMap<FaultKey, Seen<pitlane_model::observed::SensorReading>> {
+    let Some(sensors) = &ports.sensors else {
+        // Without a source, the reading is "not found" rather than a failed read.
+        let none = || PortError::NotFound("no Prometheus is configured".to_owned()).into();
+        return read_plan.faults.iter().map(|fault| (fault.clone(), none())).collect();
+    };
+    // Each fault is read with the sensor query of its own class's policy, which may differ from the case's policy.
+    let query = |fault: &FaultKey| {
+        let case = state.cases.iter().find(|case| case.node == fault.node)?;
+        rules.policy_for_fault(&case.policy, &fault.class)?.sensor.as_ref()
+    };
+    let reads = read_plan.faults.iter().filter_map(|fault| query(fault).map(|query| (fault, query)));
+    let answers = reads.map(|(fault, query)| async move {
+        let seen = match tokio::time::timeout(SOURCE_MAX, sensors.read_sensor(fault, query)).await {
+            Ok(seen) => seen,
+            Err(_) => timed_out_reading("the sensor"),
+        };
+        (fault.clone(), seen)
+    });
+    join_all(answers).await.into_iter().collect()
+}
+
+async fn read_work_orders(
+    ports: &Ports,
+    read_plan: &ReadPlan,
+    state: &StoredState,
+) -> BTreeMap<pitlane_model::ids::CaseId, Seen<pitlane_model::observed::WorkOrderView>> {
+    let answers = read_plan.work_orders.iter().map(|case| async move {
+        let asked = async {
+            let opened = state.ledger.get(&StepId::new(*case, "work-order")).map(|attempt| &attempt.outcome);
+            if let Some(StepOutcome::Done { ticket: Some(ticket) }) = opened {
+                ports.tickets.register_known_ticket(*case, ticket).await;
+            }
+            ports.tickets.observe_work_order(*case).await
+        };
+        let seen = match tokio::time::timeout(SOURCE_MAX, asked).await {
+            Ok(seen) => seen,
+            Err(_) => timed_out_reading("the ticket system"),
+        };
+        (*case, seen)
+    });
+    join_all(answers).await.into_iter().collect()
+}
+
+/// Whether a kill switch file exists. If that cannot be determined, it counts as present, so that pitlane fails safe.
+pub(super) async fn has_kill_file(ports: &Ports) -> bool {
+    for path in &ports.kill_files {
+        if tokio::fs::try_exists(path).await.unwrap_or(true) {
+            return true;
+        }
+    }
+    false
+}
+
+pub(super) fn timed_out_reading<T>(who: &str) -> Seen<T> {
+    PortError::TooSlow(format!("{who} did not answer within {} s", SOURCE_MAX.as_secs())).into()
+}
+
+fn time_before(now: Time, span: Duration) -> Time {
+    jiff::SignedDuration::try_from(span).ok().and_then(|span| now.saturating_sub(span).ok()).unwrap_or(Time::MIN)
+}
+
+fn record_read_metrics(ports: &Ports, observed: &Observed) {
+    let reads: [(Source, Option<Result<(), &PortError>>); 5] = [
+        (Source::Cluster, read_outcome(&observed.pve.first)),
+        (Source::Ha, read_outcome(&observed.pve.ha)),
+        (Source::Ceph, read_outcome(&observed.ceph)),
+        (Source::Helper, read_outcome(&observed.helper)),
+        (Source::Alarms, read_outcome(&observed.alarms)),
+    ];
+    for (source, seen) in reads {
+        if let Some(seen) = seen {
+            ports.meter.record_read(source, seen);
+        }
+    }
+}
+
+fn read_outcome<T>(seen: &Seen<T>) -> Option<Result<(), &PortError>> {
+    match seen {
+        Seen::Known { .. } => Some(Ok(())),
+        Seen::Unknown { why } => Some(Err(why)),
+        Seen::NotAsked => None,
+    }
+}

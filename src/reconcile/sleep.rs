@@ -1,0 +1,144 @@
+//! How long the loop sleeps between two turns, and what wakes it.
+
+use std::sync::PoisonError;
+use std::time::{Duration, Instant};
+
+use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::views::{SAFE_FOR, TurnSnapshot};
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+use tracing::warn;
+
+use super::heartbeat::{self, Heartbeat};
+use super::{Reconciler, migration_watch};
+
+/// A sleeping loop reports at least this often that it is alive.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Delays the first turn by this cluster's start offset. A wake-up or a shutdown ends the delay at once.
+pub(super) async fn wait_for_first_turn(wait: Duration, wake: &Notify, stop: &CancellationToken) {
+    if wait.is_zero() {
+        return;
+    }
+    tokio::select! {
+        () = tokio::time::sleep(wait) => {}
+        () = wake.notified() => {}
+        () = stop.cancelled() => {}
+    }
+}
+
+/// The longest time between two checks that a node or part is safe to switch off or pull. It is shorter than the time
+/// for which the result is displayed, with a margin for a slow turn.
+const SAFETY_RECHECK_MAX: Duration = SAFE_FOR.saturating_sub(Duration::from_secs(2));
+
+/// An estimate of how long a turn takes. A slow turn raises it for several later turns.
+#[derive(Default)]
+pub(super) struct TurnTimeEstimate(Duration);
+
+impl TurnTimeEstimate {
+    pub(super) fn record_turn(&mut self, turn: Duration) {
+        self.0 = turn.max(self.0.mul_f64(0.9));
+    }
+
+    /// Shortens `pause` so that the next turn ends before a displayed "safe to power off" or "safe to pull" expires.
+    pub(super) fn shorten_pause(&self, pause: Duration, snapshot: &TurnSnapshot, now: Time) -> Duration {
+        let powers = snapshot.display.safe_to_power_off.values();
+        let judged =
+            powers.chain(snapshot.display.safe_to_pull.values()).filter_map(|judgement| judgement.as_ref().ok());
+        let Some(oldest) = judged.min() else { return pause };
+        pause.min(SAFETY_RECHECK_MAX.saturating_sub(age_at(now, *oldest) + self.0))
+    }
+}
+
+impl Reconciler {
+    /// Quiet turns are staggered with those of other clusters; a busy cluster's turns are not.
+    pub(super) fn pause_until_next_turn(&self, pace: Period) -> Duration {
+        let inputs = self.current_inputs();
+        let quiet = pace == inputs.rules.limits.turn_quiet;
+        if quiet { self.spread.quiet_pause(pace.0, inputs.ports.clock.monotonic_elapsed()) } else { pace.0 }
+    }
+
+    /// Whether no migration runs whose end would have to be watched for.
+    pub async fn is_idle(&self) -> bool {
+        self.quick_look.lock().await.is_idle()
+    }
+
+    /// Polls the running migrations between two turns. Returns `true` if one has ended, so that a turn is due.
+    pub async fn poll_migrations(&self) -> bool {
+        let mut quick_look = self.quick_look.lock().await;
+        !quick_look.is_idle() && quick_look.poll_for_ended(self.current_inputs().ports.pve.as_ref()).await
+    }
+
+    fn record_heartbeat(&self, stop_max: Duration) {
+        let now = Instant::now();
+        let mut heartbeat = self.heartbeat.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(what) = heartbeat.get_or_insert_with(|| Heartbeat::starting_at(now)).record_beat(now, stop_max) {
+            warn!("{what}");
+        }
+    }
+
+    /// Sleeps until the next turn, with regular heartbeats that tell a sleeping loop from one that hangs in a turn.
+    pub(super) async fn sleep_until_next_turn(&self, pause: Duration) {
+        // The time that the last turn took does not count as a stall of the process.
+        self.record_heartbeat(Duration::MAX);
+        // Use a fixed deadline, so that polling a node that does not answer cannot lengthen the pause.
+        let end = tokio::time::Instant::now() + pause;
+        loop {
+            let inputs = self.current_inputs();
+            inputs.ports.meter.record_idle_tick();
+            self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
+            let idle = self.is_idle().await;
+            let left = end.saturating_duration_since(tokio::time::Instant::now());
+            tokio::time::sleep(left.min(if idle { HEARTBEAT_INTERVAL } else { migration_watch::POLL_INTERVAL })).await;
+            let left = end.saturating_duration_since(tokio::time::Instant::now());
+            if left.is_zero() || inputs.ports.clock.needs_check() || (!idle && self.poll_migrations().await) {
+                self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
+                return;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::CaseId;
+
+    use super::*;
+
+    /// Long enough that the test hangs if the loop really waits for it.
+    const HOUR: Duration = Duration::from_secs(3600);
+
+    #[test]
+    fn what_is_shown_as_safe_is_judged_again_before_it_is_too_old() {
+        let now: Time = "2026-03-01T10:00:00Z".parse().expect("an instant");
+        let (mut snapshot, pause) = (TurnSnapshot::before_first_turn(), Duration::from_secs(10));
+        let mut estimate = TurnTimeEstimate::default();
+        estimate.record_turn(Duration::from_secs(8));
+        assert_eq!(estimate.shorten_pause(pause, &snapshot, now), pause, "nobody is told anything");
+        snapshot.display.safe_to_power_off.insert(CaseId(1), Err("no".into()));
+        assert_eq!(estimate.shorten_pause(pause, &snapshot, now), pause);
+        snapshot.display.safe_to_power_off.insert(CaseId(2), Ok(now));
+        for secs in [0, 1, 3, 8, 11] {
+            let turn = Duration::from_secs(secs);
+            estimate = TurnTimeEstimate::default();
+            estimate.record_turn(turn);
+            let next = estimate.shorten_pause(pause, &snapshot, now) + turn;
+            assert!(next < SAFE_FOR, "after {next:?} where turns take {turn:?}");
+        }
+        estimate.record_turn(Duration::from_millis(100));
+        assert!(
+            estimate.shorten_pause(pause, &snapshot, now) < Duration::from_secs(4),
+            "one slow turn may be followed by another"
+        );
+    }
+
+    #[tokio::test]
+    async fn wake_up_or_shutdown_ends_the_wait_for_the_first_turn() {
+        let (wake, stop) = (Notify::new(), CancellationToken::new());
+        // The notification arrives before the loop starts to wait.
+        wake.notify_one();
+        wait_for_first_turn(HOUR, &wake, &stop).await;
+        tokio::join!(wait_for_first_turn(HOUR, &wake, &stop), async { wake.notify_one() });
+        tokio::join!(wait_for_first_turn(HOUR, &wake, &stop), async { stop.cancel() });
+    }
+}

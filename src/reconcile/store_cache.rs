@@ -1,0 +1,116 @@
+//! Caches what was read from the store until the next write to it, so that a quiet turn reads nothing.
+//!
+//! The store counts its writes. Each access first fetches that counter and reloads if it has changed. A store without a
+//! counter is read every time. The cache exists only in memory.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
+use pitlane_model::seen::PortError;
+use pitlane_model::state::StoredState;
+use pitlane_model::time::Time;
+use pitlane_ports::{Clock, StorePort};
+
+use super::Ports;
+
+/// The ports that the cache uses.
+#[derive(Clone, Copy)]
+pub(super) struct CachePorts<'a> {
+    pub(super) store: &'a dyn StorePort,
+    pub(super) clock: &'a dyn Clock,
+}
+
+impl<'a> From<&'a Ports> for CachePorts<'a> {
+    fn from(world: &'a Ports) -> Self {
+        Self { store: world.store.as_ref(), clock: world.clock.as_ref() }
+    }
+}
+
+/// The maximum age of the cache. Data that expires by time alone, such as a case from thirty days ago, may linger this
+/// much longer.
+const KEPT_MAX: Duration = Duration::from_secs(600);
+
+#[derive(Default)]
+pub(super) struct StoreCache(Mutex<CachedData>);
+
+#[derive(Default)]
+struct CachedData {
+    /// The store's write counter before the data was read; `None` if nothing is cached.
+    written: Option<u64>,
+    /// When the cache was last reset, by the monotonic clock.
+    at: Duration,
+    state: Option<Arc<StoredState>>,
+    /// The cached episodes, with the time from which they are complete.
+    episodes: Option<(Time, AlertEpisodes)>,
+    /// How many episodes were last read.
+    alerts: usize,
+}
+
+impl StoreCache {
+    /// As [`pitlane_ports::StorePort::load_state`].
+    pub(super) async fn load_state(&self, ports: impl Into<CachePorts<'_>>) -> Result<Arc<StoredState>, PortError> {
+        let ports = ports.into();
+        let written = self.invalidate_if_stale(ports).await?;
+        if let Some(state) = self.lock_cache().state.clone() {
+            return Ok(state);
+        }
+        let state = Arc::new(ports.store.load_state().await?);
+        self.cache_if_current(written, |cache| cache.state = Some(state.clone()));
+        Ok(state)
+    }
+
+    /// As [`pitlane_ports::StorePort::load_episodes`].
+    pub(super) async fn load_episodes(
+        &self,
+        ports: impl Into<CachePorts<'_>>,
+        since: Time,
+    ) -> Result<AlertEpisodes, PortError> {
+        let ports = ports.into();
+        let written = self.invalidate_if_stale(ports).await?;
+        if let Some((from, episodes)) = &self.lock_cache().episodes
+            && *from <= since
+        {
+            let wanted = |episode: &&AlertEpisode| episode.ends_at.is_none_or(|end| end > since);
+            return Ok(match episodes.iter().all(|episode| wanted(&episode)) {
+                true => episodes.clone(),
+                false => episodes.iter().filter(wanted).cloned().collect::<Vec<_>>().into(),
+            });
+        }
+        let episodes = ports.store.load_episodes(since).await?;
+        self.lock_cache().alerts = episodes.len();
+        self.cache_if_current(written, |cache| cache.episodes = Some((since, episodes.clone())));
+        Ok(episodes)
+    }
+
+    pub(super) fn episode_count(&self) -> usize {
+        self.lock_cache().alerts
+    }
+
+    /// Clears the cache if it is too old or the store was written since. Returns the store's write counter.
+    async fn invalidate_if_stale(&self, ports: CachePorts<'_>) -> Result<Option<u64>, PortError> {
+        let written = ports.store.write_counter().await?;
+        let now = ports.clock.monotonic_elapsed();
+        let mut cache = self.lock_cache();
+        if written.is_none() || cache.written != written || now.saturating_sub(cache.at) >= KEPT_MAX {
+            *cache = CachedData { written, at: now, alerts: cache.alerts, ..CachedData::default() };
+        }
+        Ok(written)
+    }
+
+    /// Caches data that was read after the counter was `written`, unless the counter has moved on. A write during the
+    /// read changes the counter and causes a reload.
+    fn cache_if_current(&self, written: Option<u64>, put: impl FnOnce(&mut CachedData)) {
+        let mut cache = self.lock_cache();
+        if written.is_some() && cache.written == written {
+            put(&mut cache);
+        }
+    }
+
+    fn lock_cache(&self) -> MutexGuard<'_, CachedData> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,173 @@
+//! Pages that bypass the outbox because the store cannot be read or written. A second outbox would be on the same disk.
+//!
+//! They only say that pitlane has stopped, that it has resumed, or that it does not serve a cluster. They must never
+//! report anything else, because a decision that is not stored has not been made. A restarted process may send the same
+//! page again.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use pitlane_model::ids::ClusterName;
+use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
+use pitlane_model::time::Time;
+use pitlane_model::views::TurnSnapshot;
+use pitlane_ports::Clock;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::delivery::NoticeDelivery;
+
+/// How long a failure may last before operators are paged. A full disk often has free space again soon.
+const GRACE_PERIOD: Duration = Duration::from_secs(60);
+/// The interval between checks, and the first pause before retrying a channel.
+const CHECK_EVERY: Duration = Duration::from_secs(10);
+/// The pause between retries doubles up to this limit, so that a refusing mail server is not contacted six times a
+/// minute.
+const PAUSE_MAX: Duration = Duration::from_secs(300);
+
+/// A period without a working store, and the channels that have not yet received the page.
+struct StoreOutage {
+    since: Instant,
+    /// The page and its outstanding channels; `None` during the grace period.
+    notice: Option<(Notice, BTreeSet<ChannelName>)>,
+    next: RetrySchedule,
+}
+
+/// When to retry the channels that did not accept the page.
+struct RetrySchedule {
+    at: Instant,
+    pause: Duration,
+}
+
+impl RetrySchedule {
+    fn record_failure(&mut self, now: Instant) {
+        self.at = now + self.pause;
+        self.pause = (self.pause * 2).min(PAUSE_MAX);
+    }
+}
+
+impl StoreOutage {
+    fn starting_at(now: Instant) -> Self {
+        Self { since: now, notice: None, next: RetrySchedule { at: now, pause: CHECK_EVERY } }
+    }
+}
+
+/// Pages the operators about store outages until `stop`. `pages` returns the paging channels of the active
+/// configuration.
+pub async fn watch_store_outages(
+    snapshot: watch::Receiver<Arc<TurnSnapshot>>,
+    pages: impl Fn() -> Vec<ChannelName>,
+    delivery: Arc<NoticeDelivery>,
+    clock: Arc<dyn Clock>,
+    stop: CancellationToken,
+) {
+    let mut outage: Option<StoreOutage> = None;
+    // The time of the last successful turn, which identifies the outage. It is kept here because the snapshot loses it
+    // when the loop ends.
+    let mut known: Option<Time> = None;
+    loop {
+        tokio::select! {
+            () = stop.cancelled() => return,
+            () = tokio::time::sleep(CHECK_EVERY) => {}
+        }
+        let failing = {
+            let snapshot = snapshot.borrow();
+            known = known.max((snapshot.turn_at > Time::MIN).then_some(snapshot.turn_at));
+            snapshot.failing.clone()
+        };
+        let Some(why) = failing else {
+            // The channels that received the page are told of the recovery, again without the outbox.
+            if let Some((page, left)) = outage.take().and_then(|outage| outage.notice) {
+                let channels: Vec<ChannelName> = page.to.iter().filter(|name| !left.contains(name)).cloned().collect();
+                let id = NoticeId(format!("{}/over", page.id));
+                let (title, body) = ("pitlane goes on: its store can be written again", "There is nothing to do.\n");
+                let ends = vec![page.id];
+                let notice = Notice { ends, ..build_page(id, clock.as_ref(), title, body.to_owned(), channels) };
+                delivery.send_directly(&notice, &notice.to.iter().cloned().collect()).await;
+            }
+            continue;
+        };
+        let outage = outage.get_or_insert_with(|| StoreOutage::starting_at(Instant::now()));
+        if outage.since.elapsed() < GRACE_PERIOD {
+            continue;
+        }
+        let (notice, left) = outage.notice.get_or_insert_with(|| {
+            let to = pages();
+            warn!("standing still: {why}; {} channels are told without the outbox", to.len());
+            let id = NoticeId(format!("store/{}", known.unwrap_or_else(|| clock.now())));
+            let title = "pitlane stands still: its own store cannot be read or written";
+            let body = format!(
+                "{why}\n\nNothing new is begun. What is held stays held, and moves that run go on. pitlane goes on by itself \
+                 when the store works again; `pitlane owed --offline` shows what is held, docs/RECOVERY.md what to do.\n"
+            );
+            let left = to.iter().cloned().collect();
+            (build_page(id, clock.as_ref(), title, body, to), left)
+        });
+        if !left.is_empty() && Instant::now() >= outage.next.at {
+            *left = delivery.send_directly(notice, left).await;
+            if left.is_empty() {
+                info!("everybody was told that pitlane stands still");
+            } else {
+                outage.next.record_failure(Instant::now());
+            }
+        }
+    }
+}
+
+/// Pages that this process cannot serve one cluster of a fleet, retrying until every channel has accepted. Only a
+/// restart fixes this, so no recovery notice follows.
+pub async fn page_cluster_not_served(
+    cluster: &ClusterName,
+    why: &str,
+    to: Vec<ChannelName>,
+    delivery: &NoticeDelivery,
+    clock: &dyn Clock,
+) {
+    // Wait first, because a process that is shutting down may still hold the cluster's state. A restart resolves that
+    // quickly.
+    tokio::time::sleep(GRACE_PERIOD).await;
+    let id = NoticeId(format!("not-served/{}", clock.now()));
+    let body = format!(
+        "{why}\n\nNobody looks after cluster {cluster}: its alarms wait, and what is held stays held. pitlane has to be restarted once \
+         this is mended; the other clusters go on. docs/RECOVERY.md says what to do.\n"
+    );
+    let notice = build_page(id, clock, "not served: its state cannot be used", body, to);
+    let mut left: BTreeSet<ChannelName> = notice.to.iter().cloned().collect();
+    let mut next = StoreOutage::starting_at(Instant::now()).next;
+    loop {
+        left = delivery.send_directly(&notice, &left).await;
+        if left.is_empty() {
+            return;
+        }
+        next.record_failure(Instant::now());
+        tokio::time::sleep_until(next.at).await;
+    }
+}
+
+fn build_page(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
+    let (at, urgency, title) = (clock.now(), NoticeUrgency::Page, title.to_owned());
+    Notice { id, at, urgency, title, body, node: None, case: None, to, ends: Vec::new() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failing_channel_is_retried_with_growing_pauses_for_ever() {
+        let begun = Instant::now();
+        let (mut next, mut now) = (StoreOutage::starting_at(begun).next, begun);
+        let pauses: Vec<u64> = (0..8)
+            .map(|_| {
+                next.record_failure(now);
+                let pause = next.at - now;
+                now = next.at;
+                pause.as_secs()
+            })
+            .collect();
+        assert_eq!(pauses, [10, 20, 40, 80, 160, 300, 300, 300]);
+    }
+}

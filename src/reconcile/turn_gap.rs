@@ -1,0 +1,83 @@
+//! Limits the rate of turns. A single alarm is handled at once, and a storm of alarms is handled in batches.
+//!
+//! The gap must stay short, because whatever woke the loop is waiting for the next turn.
+
+use std::time::{Duration, Instant};
+
+/// The sustained minimum time between turns, however often the loop is woken.
+const TURNS_APART: Duration = Duration::from_millis(200);
+/// The gap within a short burst of turns. The alarms of one broken part arrive almost together.
+const BURST_GAP: Duration = Duration::from_millis(10);
+const BURST_TURNS_MAX: f64 = 10.0;
+/// The longest pause after a slow turn. A pause as long as the turn leaves half of the CPU time for receiving alerts.
+const PAUSE_MAX: Duration = Duration::from_secs(1);
+
+/// How long a wake-up is delayed, given the number of known alerts. Each turn after a delivery rereads all of them, so
+/// with thousands it is cheaper to let more deliveries share one turn.
+pub fn wake_delay_for_alerts(known: usize) -> Duration {
+    const PER_ALERT: Duration = Duration::from_micros(200);
+    const MAX: Duration = Duration::from_secs(2);
+    PER_ALERT.saturating_mul(u32::try_from(known).unwrap_or(u32::MAX)).min(MAX)
+}
+
+/// A token bucket for turns: a few may follow each other quickly, and further ones are spaced out.
+pub struct TurnGap {
+    tokens: f64,
+    at: Instant,
+}
+
+impl TurnGap {
+    pub fn starting_at(now: Instant) -> Self {
+        Self { tokens: BURST_TURNS_MAX, at: now }
+    }
+
+    /// How long to wait after a turn that ran from `began` until `now`.
+    pub fn pause_after_turn(&mut self, began: Instant, now: Instant) -> Duration {
+        let since = now.saturating_duration_since(self.at).as_secs_f64();
+        self.tokens = (self.tokens + since / TURNS_APART.as_secs_f64()).min(BURST_TURNS_MAX);
+        self.at = now;
+        let took = now.saturating_duration_since(began);
+        if took > TURNS_APART {
+            return took.min(PAUSE_MAX);
+        }
+        if self.tokens < 1.0 {
+            return TURNS_APART;
+        }
+        self.tokens -= 1.0;
+        BURST_GAP
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_few_turns_follow_at_once_and_many_do_not() {
+        let began = Instant::now();
+        let mut apart = TurnGap::starting_at(began);
+        let rests = |apart: &mut TurnGap, now: Instant| -> Vec<Duration> {
+            (0..12).map(|_| apart.pause_after_turn(now, now)).collect()
+        };
+        let storm = rests(&mut apart, began);
+        assert!(storm[..10].iter().all(|rest| *rest == BURST_GAP), "{storm:?}");
+        assert_eq!(storm[10..], [TURNS_APART; 2]);
+        let later = began + Duration::from_secs(1);
+        assert_eq!(rests(&mut apart, later).iter().filter(|rest| **rest == BURST_GAP).count(), 5);
+    }
+
+    #[test]
+    fn usual_alerts_delay_nothing_and_a_flood_two_seconds_at_most() {
+        assert!(wake_delay_for_alerts(50) <= BURST_GAP);
+        assert_eq!([10_000, usize::MAX].map(wake_delay_for_alerts), [Duration::from_secs(2); 2]);
+    }
+
+    #[test]
+    fn a_long_turn_is_followed_by_an_equal_pause() {
+        let began = Instant::now();
+        let mut apart = TurnGap::starting_at(began);
+        let after = |millis| began + Duration::from_millis(millis);
+        assert_eq!(apart.pause_after_turn(began, after(700)), Duration::from_millis(700));
+        assert_eq!(apart.pause_after_turn(began, after(11_000)), PAUSE_MAX);
+    }
+}

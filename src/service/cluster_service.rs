@@ -1,0 +1,185 @@
+//! One cluster's service: its store, loop, notices and routes. A fleet runs several of them in one process,
+//! independently of each other.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use pitlane_adapters::alertmanager;
+use pitlane_adapters::store::{self, PostgresFleet, SqliteStore};
+use pitlane_cli::CliError;
+use pitlane_config::ClusterConfig;
+use pitlane_model::ids::ClusterName;
+use pitlane_ports::{Clock, ConfigPort, CorrectedClock, SharedBudgetPort};
+use pitlane_reconcile::store_outage_alerts;
+use tokio::sync::{Notify, watch};
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+use tracing::Instrument as _;
+
+use super::leadership::{LeaderTerm, Leadership};
+use super::lease_watch::LeaseWatch;
+use super::store_handles::{SharedClusterStore, StoreHandles, retention_periods};
+use super::{ClusterContext, backups, failure_error, lease_loop, notify, rights, tickets, wiring};
+use crate::service::reload::{ClusterIdentity, ReloadHandle};
+use crate::service::systemd;
+use crate::service::telemetry::ServiceMetrics;
+
+/// What the clusters of one process share.
+#[derive(Clone)]
+pub struct ProcessContext {
+    pub clock: Arc<dyn Clock>,
+    pub rate_limiter: Arc<pitlane_web::RateLimiter>,
+    pub reload: Arc<ReloadHandle>,
+    /// `None` if there is no configuration file to reload.
+    pub configuration: Option<Arc<dyn ConfigPort>>,
+    /// Whether the process serves a fleet of clusters.
+    pub in_fleet: bool,
+    /// The fleet's shared budgets, if it uses SQLite.
+    pub sqlite_budgets: Option<Arc<dyn SharedBudgetPort>>,
+    /// The PostgreSQL database that instances share, and the watch on its leases; `None` with SQLite.
+    pub database: Option<(PostgresFleet, LeaseWatch)>,
+    pub directory: alertmanager::SharedDirectory,
+    pub stop: CancellationToken,
+}
+
+/// The running parts that belong to one cluster.
+pub struct ClusterService {
+    /// The cluster's name in a fleet; `None` if the service manages a single cluster.
+    pub name: Option<ClusterName>,
+    pub context: ClusterContext,
+    pub leadership: Arc<Leadership>,
+    ownership: DecisionAuthority,
+    /// The cluster's identity according to the current configuration.
+    identity: Mutex<ClusterIdentity>,
+    /// Becomes `true` when the first turn has begun.
+    pub begun: watch::Receiver<bool>,
+}
+
+/// What gives this instance the right to decide.
+enum DecisionAuthority {
+    /// The SQLite store's file lock, held until the process ends.
+    File(LeaderTerm),
+    /// A lease in PostgreSQL, whenever this instance holds it.
+    Lease(SharedClusterStore, LeaseWatch),
+}
+
+impl ClusterService {
+    /// Opens the store first, since the service must not even observe without it, and then builds the rest. Also
+    /// returns the router of the ticket webhook.
+    ///
+    /// # Errors
+    /// The state is unusable, or the configuration is invalid.
+    pub fn open(
+        config: &ClusterConfig,
+        metrics: Arc<ServiceMetrics>,
+        process: &ProcessContext,
+    ) -> Result<(Self, axum::Router), CliError> {
+        let name = process.in_fleet.then(|| config.cluster.as_deref().map(ClusterName::from)).flatten();
+        let of = |what: &str| name.as_ref().map_or_else(|| what.to_owned(), |name| format!("{what} of {name}"));
+        // Each cluster has its own clock correction, because it is measured against that cluster's members.
+        let process =
+            &ProcessContext { clock: Arc::new(CorrectedClock::new(process.clock.clone())), ..process.clone() };
+        let shared = process.database.clone().map(|(database, leases)| {
+            let identity = ClusterName(config.cluster.clone().unwrap_or_default());
+            let (clock, retention, in_fleet) = (process.clock.clone(), retention_periods(config), process.in_fleet);
+            (SharedClusterStore { database, cluster: identity, clock, retention, in_fleet }, leases)
+        });
+        let stored = match &shared {
+            Some((shared, _)) => {
+                store::ensure_no_unmoved_store(&config.state).map_err(|e| failure_error(&of("the state"), e))?;
+                shared.handles_without_lease()?
+            }
+            None => StoreHandles::from_sqlite(
+                &open_sqlite_store(config, process, &of("the state"))?,
+                process.sqlite_budgets.clone(),
+            ),
+        };
+        let (loop_metrics, begun) = systemd::metrics_with_watchdog(metrics.clone());
+        let context = ClusterContext {
+            cluster: name.clone(),
+            stored,
+            directory: process.directory.clone(),
+            clock: process.clock.clone(),
+            metrics,
+            loop_metrics,
+            wake: Arc::new(Notify::new()),
+            alerts_missed: Arc::default(),
+            rate_limiter: process.rate_limiter.clone(),
+            status_page: Arc::default(),
+            configuration: process.configuration.clone(),
+        };
+        let adapters = wiring::build_adapters(config, &context)?;
+        if let Some(ticket_system) = adapters.ticket_system() {
+            let (reload, since) = (process.reload.clone(), process.reload.in_force_since());
+            tokio::spawn(async move {
+                reload.record_ticket_problems(since, tickets::check_ticket_configuration(&ticket_system).await)
+            });
+        }
+        let (hook, channels) = (adapters.ticket_webhook_router(), notify::build_channels(config, name.as_ref())?);
+        let leadership = Leadership::new(context.clone(), adapters, config.rules.clone(), channels);
+        let ownership = match shared {
+            Some((shared, leases)) => DecisionAuthority::Lease(shared, leases),
+            None => {
+                let term = leadership.start_term(context.stored.clone(), 0);
+                backups::start_backup_task(config, &context, &term.reconciler, &process.stop)?;
+                DecisionAuthority::File(term)
+            }
+        };
+        let identity = ClusterIdentity::from_config(config).into();
+        Ok((Self { name, context, leadership: Arc::new(leadership), ownership, identity, begun }, hook))
+    }
+
+    /// The cluster's PostgreSQL store; `None` with SQLite.
+    pub fn shared_store(&self) -> Option<&SharedClusterStore> {
+        match &self.ownership {
+            DecisionAuthority::Lease(shared, _) => Some(shared),
+            DecisionAuthority::File(_) => None,
+        }
+    }
+
+    /// Locks the cluster's identity according to the current configuration.
+    pub fn lock_identity(&self) -> MutexGuard<'_, ClusterIdentity> {
+        // Ignore poisoning: a panic in another thread leaves the identity valid.
+        self.identity.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Spawns the cluster's loop and its background tasks.
+    pub fn spawn_tasks(&self, stop: &CancellationToken) -> JoinSet<()> {
+        let leadership = self.leadership.clone();
+        let span = self.context.tracing_span();
+        tokio::spawn(
+            rights::log_privilege_and_pin_warnings(leadership.subscribe_snapshot(), stop.clone())
+                .instrument(span.clone()),
+        );
+        let (snapshot, direct_delivery, pages) =
+            (leadership.subscribe_snapshot(), leadership.direct_delivery.clone(), {
+                let leadership = leadership.clone();
+                move || leadership.paging_channels()
+            });
+        let outage_alerts = store_outage_alerts::watch_store_outages(
+            snapshot,
+            pages,
+            direct_delivery,
+            self.context.clock.clone(),
+            stop.clone(),
+        );
+        tokio::spawn(outage_alerts.instrument(span));
+        match &self.ownership {
+            DecisionAuthority::File(term) => term.spawn_tasks(&leadership, stop),
+            DecisionAuthority::Lease(shared, leases) => {
+                let mut tasks = JoinSet::new();
+                let (shared, leases) = (shared.clone(), leases.clone());
+                tasks.spawn(lease_loop::run_lease_loop(shared, leases, leadership, self.context.clone(), stop.clone()));
+                tasks
+            }
+        }
+    }
+}
+
+/// Checks, locks and opens the SQLite store in the state directory.
+fn open_sqlite_store(config: &ClusterConfig, process: &ProcessContext, what: &str) -> Result<SqliteStore, CliError> {
+    store::check_state_dir(&config.state).map_err(|e| failure_error(what, e))?;
+    let store =
+        store::open_store(&config.state, process.clock.clone()).map_err(|e| failure_error(what, e.full_message()))?;
+    store.set_retention(retention_periods(config));
+    Ok(store)
+}

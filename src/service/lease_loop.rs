@@ -1,0 +1,224 @@
+//! Manages a cluster's lease: waits while another instance holds it, renews it while this one does, and releases it at
+//! shutdown. A reconcile loop runs only while the lease is held, and each loop is bound to one lease. The protocol is
+//! in `docs/decisions/leases.md`.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use pitlane_model::case::Case;
+use pitlane_model::seen::PortError;
+use pitlane_model::time::Period;
+use pitlane_model::views::TurnSnapshot;
+use pitlane_ports::{Lease, LeaseCheck, LeasePort as _, LoopMetrics as _, RenewalResult};
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tracing::{error, info, warn};
+
+use super::ClusterContext;
+use super::leadership::Leadership;
+use super::lease_watch::{LeaseState, LeaseWatch};
+use super::store_handles::SharedClusterStore;
+
+/// How often a standby instance reloads the stored state of an idle cluster.
+const LOAD_QUIET_EVERY: Duration = Duration::from_secs(60);
+
+/// How often a standby checks its clock. The members are queried only after startup or after the system clock was set.
+const CLOCK_CHECK_EVERY: Duration = Duration::from_secs(5);
+
+/// Acquires the cluster's lease whenever it is free, and manages the cluster while holding it.
+pub async fn run_lease_loop(
+    shared: SharedClusterStore,
+    mut leases: LeaseWatch,
+    leadership: Arc<Leadership>,
+    context: ClusterContext,
+    stop: CancellationToken,
+) {
+    let clock_checks = stop.clone().run_until_cancelled_owned(check_clock_in_standby(leadership.clone()));
+    tokio::spawn(clock_checks);
+    let mut standby =
+        StandbyState { shared: &shared, leadership: &leadership, context: &context, logged: None, loaded: None };
+    loop {
+        let state = tokio::select! {
+            () = stop.cancelled() => return,
+            state = leases.next_state(&shared.cluster) => state,
+        };
+        match state {
+            Ok(LeaseState { holder: Some(holder), wakes }) => standby.refresh_standby_view(holder, wakes).await,
+            // The watched state may be outdated; the database decides which instance gets the lease.
+            Ok(LeaseState { holder: None, wakes }) => {
+                match shared.database.leases().try_acquire(&shared.cluster).await {
+                    Ok(Some(lease)) => {
+                        (standby.logged, standby.loaded) = (None, None);
+                        lead_under_lease(&shared, &leadership, lease, wakes, &stop).await;
+                    }
+                    Ok(None) => {}
+                    Err(error) => standby.report_database_error(&error),
+                }
+            }
+            Err(error) => standby.report_database_error(&error),
+        }
+        // Signal liveness here, because no reconcile loop is running to do so.
+        context.loop_metrics.record_turn_start();
+    }
+}
+
+/// Runs as a separate task, so that unresponsive members cannot delay taking over the lease.
+async fn check_clock_in_standby(leadership: Arc<Leadership>) {
+    loop {
+        if leadership.subscribe_snapshot().borrow().led_by.is_some() {
+            leadership.check_clock().await;
+        }
+        tokio::time::sleep(CLOCK_CHECK_EVERY).await;
+    }
+}
+
+/// The state of an instance that does not hold the lease, because another does or the database is unreachable.
+struct StandbyState<'a> {
+    shared: &'a SharedClusterStore,
+    leadership: &'a Leadership,
+    context: &'a ClusterContext,
+    /// The last logged lease holder or error, so that it is not logged again.
+    logged: Option<String>,
+    /// `None` if no stored state is being displayed, or it may be outdated.
+    loaded: Option<LoadedStateInfo>,
+}
+
+/// Tracks how current the displayed state is, for a cluster that another instance manages.
+struct LoadedStateInfo {
+    at: Instant,
+    wakes: u64,
+    /// Whether a case is open, in which case the state may change at any time.
+    busy: bool,
+}
+
+impl LoadedStateInfo {
+    fn is_still_current(&self, wakes: u64) -> bool {
+        !self.busy && self.wakes == wakes && self.at.elapsed() < LOAD_QUIET_EVERY
+    }
+}
+
+impl StandbyState<'_> {
+    /// Displays the stored state and the lease holder, reloading the state if it may have changed.
+    async fn refresh_standby_view(&mut self, holder: String, wakes: u64) {
+        if self.logged.as_ref() == Some(&holder)
+            && self.loaded.as_ref().is_some_and(|loaded| loaded.is_still_current(wakes))
+        {
+            return;
+        }
+        let at = Instant::now();
+        let state = match self.context.stored.store.load_state().await {
+            Ok(state) => state,
+            Err(error) => return self.report_database_error(&error),
+        };
+        if self.logged.as_ref() != Some(&holder) {
+            let cluster = &self.shared.cluster;
+            info!("instance {holder} looks after cluster {cluster}; this one waits beside it");
+            self.logged = Some(holder.clone());
+        }
+        self.loaded = Some(LoadedStateInfo { at, wakes, busy: state.cases.iter().any(Case::is_open) });
+        let now = self.context.clock.now();
+        self.leadership.publish_snapshot(TurnSnapshot::from_stored_state(holder, state, now, Period(LOAD_QUIET_EVERY)));
+    }
+
+    fn report_database_error(&mut self, trouble: &PortError) {
+        let cluster = &self.shared.cluster;
+        let why = format!("whether cluster {cluster} is looked after cannot be asked: {trouble}");
+        if self.logged.as_ref() != Some(&why) {
+            error!("{why}");
+            self.logged = Some(why.clone());
+        }
+        self.loaded = None;
+        self.leadership.publish_failure(why);
+    }
+}
+
+/// Why this instance stopped leading the cluster.
+enum TermEnd {
+    Stopping,
+    Lost(String),
+    /// One of the term's tasks ended unexpectedly, which is a bug.
+    Broken,
+}
+
+/// Manages the cluster until shutdown or the loss of the lease. `wakes` is the wake counter from before the lease was
+/// taken; the first turn covers all of those wake-ups.
+async fn lead_under_lease(
+    shared: &SharedClusterStore,
+    leadership: &Leadership,
+    lease: Arc<dyn Lease>,
+    wakes: u64,
+    stop: &CancellationToken,
+) {
+    let cluster = &shared.cluster;
+    let stored = match shared.handles_with_lease(lease.clone() as Arc<dyn LeaseCheck>) {
+        Ok(stored) => stored,
+        Err(why) => return leadership.publish_failure(why),
+    };
+    let term = lease.fencing_token().map(|fence| fence.term).unwrap_or_default();
+    info!("this instance looks after cluster {cluster} now (term {term})");
+    let lasts = shared.database.leases().lease_duration();
+    // Not a child of `stop`: the lease must be renewed until the last turn has ended.
+    let ends = CancellationToken::new();
+    let mut tasks = leadership.start_term(stored, wakes).spawn_tasks(leadership, &ends);
+    let working = async {
+        tokio::select! {
+            () = stop.cancelled() => TermEnd::Stopping,
+            _ = tasks.join_next() => TermEnd::Broken,
+        }
+    };
+    let mut end = renew_lease_during(&*lease, lasts, working).await.unwrap_or_else(TermEnd::Lost);
+    ends.cancel();
+    if matches!(end, TermEnd::Stopping)
+        && let Err(why) = renew_lease_during(&*lease, lasts, join_all_tasks(&mut tasks)).await
+    {
+        end = TermEnd::Lost(why);
+    }
+    // Abort any remaining tasks: without the lease they can neither write nor act.
+    tasks.abort_all();
+    join_all_tasks(&mut tasks).await;
+    leadership.end_term();
+    match end {
+        TermEnd::Stopping => info!("cluster {cluster} is given up"),
+        TermEnd::Lost(why) => return error!("the lease of cluster {cluster} is lost: {why}"),
+        TermEnd::Broken => {
+            error!("the loop of cluster {cluster} ended by itself; the cluster is given up, and asked for again");
+        }
+    }
+    // Releasing is safe here: no turn and no renewal is in progress.
+    if let Err(trouble) = lease.release_lease().await {
+        warn!("cluster {cluster} could not be given up ({trouble}); it is free when its lease is over");
+    }
+    if matches!(end, TermEnd::Broken) {
+        // Wait, so that a standby instance gets the lease first.
+        sleep(lasts).await;
+    }
+}
+
+async fn join_all_tasks(tasks: &mut JoinSet<()>) {
+    while tasks.join_next().await.is_some() {}
+}
+
+/// Renews the lease until `work` completes. A renewal in flight is always awaited.
+///
+/// # Errors
+/// The reason why the lease was lost.
+async fn renew_lease_during<T>(lease: &dyn Lease, lasts: Duration, work: impl Future<Output = T>) -> Result<T, String> {
+    let mut work = std::pin::pin!(work);
+    let mut pause = lasts / 3;
+    loop {
+        tokio::select! {
+            done = &mut work => return Ok(done),
+            () = sleep(pause) => {}
+        }
+        match lease.renew().await {
+            Ok(RenewalResult::Held) => pause = lasts / 3,
+            Ok(RenewalResult::Lost) => return Err("another instance may have it".to_owned()),
+            Err(error) if lease.time_left().is_zero() => return Err(error.to_string()),
+            Err(error) => {
+                warn!("a lease could not be renewed: {error}");
+                pause = lasts / 15;
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! For `doctor`: checks that the systems needed only for alerts and repairs are reachable: every BMC, Alertmanager and
+//! the customer list.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::sync::Arc;
+
+use futures::future::join_all;
+use pitlane_adapters::bmc::BmcAdapter;
+use pitlane_cli::CliError;
+use pitlane_config::ClusterConfig;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_ports::{Clock, CustomerSource as _, random_hex};
+
+use super::customers::CustomerListSource;
+use super::{failure_error, wiring};
+
+/// The result of each check, keyed by its section of the configuration.
+pub type ReachabilityResults = BTreeMap<String, Result<(), PortError>>;
+
+pub async fn check_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
+    let unfit = |error: CliError| Err(PortError::NotConfigured(error.text));
+    let (alertmanager, bmcs) =
+        tokio::join!(check_alertmanager(config, clock.clone()), check_bmcs(config, clock.clone()));
+    let mut answers: ReachabilityResults = bmcs.unwrap_or_else(|error| [("bmc".to_owned(), unfit(error))].into());
+    answers.extend(alertmanager.map(|answer| ("alertmanager".to_owned(), answer)));
+    if let Some(source) = CustomerListSource::from_config(config).transpose() {
+        let answer = match source {
+            Ok(source) => source.load_customers().await.map(drop),
+            Err(error) => unfit(error),
+        };
+        answers.insert("customers".to_owned(), answer);
+    }
+    answers
+}
+
+pub async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<(), PortError>> {
+    let alertmanagers = match wiring::build_alarm_port(config, clock) {
+        Ok(alertmanagers) => alertmanagers?,
+        Err(error) => return Some(Err(PortError::NotConfigured(error.text))),
+    };
+    Some(match alertmanagers.poll_alerts().await {
+        // One Alertmanager of a pair is enough for a poll, but alerts are resolved only when all of them respond.
+        Seen::Known { value, .. } if !value.whole => Err(PortError::Unreachable(value.silent.join("; "))),
+        seen => seen_to_result(seen),
+    })
+}
+
+async fn check_bmcs(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<ReachabilityResults, CliError> {
+    let nodes = wiring::bmc_configs(config)?;
+    if nodes.is_empty() {
+        return Ok(ReachabilityResults::new());
+    }
+    let names: Vec<_> = nodes.keys().cloned().collect();
+    // Use a temporary directory, because the one in the state directory belongs to the running service.
+    let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
+    std::fs::DirBuilder::new().mode(0o700).create(&private).map_err(|why| failure_error("bmc", why))?;
+    let answers = match BmcAdapter::new(nodes, private.clone(), clock) {
+        Ok(bmcs) => {
+            let bmcs = &bmcs;
+            let ask =
+                |node| async move { (format!("bmc.nodes.{node}"), seen_to_result(bmcs.read_status_now(&node).await)) };
+            Ok(join_all(names.into_iter().map(ask)).await.into_iter().collect())
+        }
+        Err(why) => Err(failure_error("bmc", why)),
+    };
+    let _ = std::fs::remove_dir_all(&private);
+    answers
+}
+
+fn seen_to_result<T>(seen: Seen<T>) -> Result<(), PortError> {
+    match seen {
+        Seen::Unknown { why } => Err(why),
+        Seen::Known { .. } | Seen::NotAsked => Ok(()),
+    }
+}

@@ -1,0 +1,50 @@
+//! A local copy of the status page, for example on a laptop. It needs no service, configuration or network.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use pitlane_adapters::status_page_copy::{self, CopyContents};
+use pitlane_cli::{CliError, SiteCopy};
+use pitlane_config::texts;
+use pitlane_model::status_page::StatusPageData;
+use pitlane_model::time::Time;
+use pitlane_web::public::render_site_files;
+
+use crate::service::{failure_error, usage_error};
+
+pub struct LocalStatusPageCopy {
+    dir: PathBuf,
+    _lock: Option<File>,
+}
+
+impl LocalStatusPageCopy {
+    /// Locks the directory, waiting while another command has it locked.
+    pub fn open_and_lock(dir: &Path) -> Self {
+        Self { dir: dir.to_owned(), _lock: status_page_copy::lock_directory(dir) }
+    }
+}
+
+impl SiteCopy for LocalStatusPageCopy {
+    fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError> {
+        let CopyContents { site, posts, skipped } = status_page_copy::read_copy(&self.dir);
+        let mut site = site.map_err(|why| {
+            usage_error(format!("{why}; fetch the copy of the status page into this directory first"))
+        })?;
+        site.merge_posts(posts);
+        // Fill in missing texts from the built-in ones: an older pitlane may have written the copy.
+        let shipped = texts::shipped_texts();
+        for language in [&mut site.settings.language].into_iter().chain(&mut site.settings.other_languages) {
+            let own = std::mem::replace(
+                &mut language.texts,
+                shipped.language_or_default(&language.code).status_page_subset().texts,
+            );
+            language.texts.extend(own);
+        }
+        Ok((site, skipped))
+    }
+
+    fn write_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError> {
+        status_page_copy::write_changed_files(&self.dir, &render_site_files(site, now))
+            .map_err(|why| failure_error(&format!("writing to {}", self.dir.display()), why))
+    }
+}

@@ -1,0 +1,185 @@
+//! One cluster's store behind its ports, together with the lease under which it writes. The store is either a local
+//! SQLite file or a PostgreSQL database that several instances share.
+
+use std::sync::Arc;
+
+use pitlane_adapters::store::{
+    MemoryStore, PostgresFleet, PostgresOptions, PostgresStore, RetentionPeriods, SqliteStore, StoreError,
+};
+use pitlane_cli::CliError;
+use pitlane_config::{ClusterConfig, PostgresSettings};
+use pitlane_model::ids::ClusterName;
+use pitlane_net::tls::TlsTrust;
+use pitlane_ports::{
+    AlertInbox, ArchivePort, Clock, FileLock, LeaseCheck, NoLease, NoticeOutbox, RecordPort, SharedBudgetPort,
+    StorePort, TicketPort, random_hex,
+};
+
+use super::wiring::client_certificate;
+use super::{failure_error, usage_error};
+
+/// The cluster name under which alerts that match no cluster are stored. No real cluster can have it.
+const NO_CLUSTER: &str = "*";
+
+/// One cluster's store, as each of its ports, with the lease that permits writing. Cheap to clone.
+#[derive(Clone)]
+pub struct StoreHandles {
+    pub store: Arc<dyn StorePort>,
+    pub inbox: Arc<dyn AlertInbox>,
+    pub outbox: Arc<dyn NoticeOutbox>,
+    pub archive: Arc<dyn ArchivePort>,
+    pub records: Arc<dyn RecordPort>,
+    /// The built-in ticket system.
+    pub board: Arc<dyn TicketPort>,
+    /// The budgets shared with other clusters; `None` outside a fleet.
+    pub fleet: Option<Arc<dyn SharedBudgetPort>>,
+    pub lease: Arc<dyn LeaseCheck>,
+}
+
+impl StoreHandles {
+    /// Uses one store for all ports.
+    fn from_store<S: StorePort + AlertInbox + NoticeOutbox + ArchivePort + RecordPort + Clone + 'static>(
+        store: &S,
+        board: Arc<dyn TicketPort>,
+        fleet: Option<Arc<dyn SharedBudgetPort>>,
+        lease: Arc<dyn LeaseCheck>,
+    ) -> Self {
+        Self {
+            store: Arc::new(store.clone()),
+            inbox: Arc::new(store.clone()),
+            outbox: Arc::new(store.clone()),
+            archive: Arc::new(store.clone()),
+            records: Arc::new(store.clone()),
+            board,
+            fleet,
+            lease,
+        }
+    }
+
+    /// Wraps an SQLite store, whose file lock serves as the lease.
+    pub fn from_sqlite(store: &SqliteStore, fleet: Option<Arc<dyn SharedBudgetPort>>) -> Self {
+        Self::from_store(store, Arc::new(store.ticket_board()), fleet, Arc::new(FileLock))
+    }
+
+    /// Wraps a PostgreSQL store without a lease, for the command line, which only reads.
+    pub fn from_postgres_without_lease(store: &PostgresStore) -> Self {
+        Self::from_store(store, Arc::new(store.ticket_board()), None, Arc::new(NoLease))
+    }
+
+    /// Wraps an in-memory store, for commands that observe the cluster once.
+    pub fn from_memory_store(store: &MemoryStore) -> Self {
+        Self::from_store(store, Arc::new(store.ticket_board()), None, Arc::new(FileLock))
+    }
+}
+
+/// The configured retention of closed cases and journal entries.
+pub fn retention_periods(config: &ClusterConfig) -> RetentionPeriods {
+    RetentionPeriods {
+        closed_cases: config.store.keep.closed_cases.map(|period| period.0),
+        journal: config.store.keep.journal.map(|period| period.0),
+    }
+}
+
+/// One cluster in a PostgreSQL database that several instances share.
+#[derive(Clone)]
+pub struct SharedClusterStore {
+    pub database: PostgresFleet,
+    pub cluster: ClusterName,
+    pub clock: Arc<dyn Clock>,
+    pub retention: RetentionPeriods,
+    /// Whether the cluster shares budgets with others.
+    pub in_fleet: bool,
+}
+
+impl SharedClusterStore {
+    /// Returns handles that can read and record input, but not save decisions.
+    ///
+    /// # Errors
+    /// The cluster has no name.
+    pub fn handles_without_lease(&self) -> Result<StoreHandles, CliError> {
+        self.handles_with_lease(Arc::new(NoLease)).map_err(usage_error)
+    }
+
+    /// Returns handles that are bound to this lease; they never write under a later one.
+    ///
+    /// # Errors
+    /// The cluster has no name.
+    pub fn handles_with_lease(&self, lease: Arc<dyn LeaseCheck>) -> Result<StoreHandles, String> {
+        let store = self.database.cluster_store(&self.cluster, lease.clone(), self.clock.clone());
+        let store = store.map_err(|e| e.full_message())?;
+        store.set_retention(self.retention);
+        let fleet =
+            self.in_fleet.then(|| Arc::new(self.database.shared_budgets(lease.clone())) as Arc<dyn SharedBudgetPort>);
+        Ok(StoreHandles::from_store(&store, Arc::new(store.ticket_board()), fleet, lease))
+    }
+}
+
+/// Returns the store for alerts that match no cluster. Any instance may write to it.
+///
+/// # Errors
+/// Never in practice, since the cluster name is a valid constant.
+pub fn unmatched_alert_store(database: &PostgresFleet, clock: &Arc<dyn Clock>) -> Result<StoreHandles, CliError> {
+    let (cluster, clock) = (ClusterName::from(NO_CLUSTER), clock.clone());
+    SharedClusterStore {
+        database: database.clone(),
+        cluster,
+        clock,
+        retention: RetentionPeriods::default(),
+        in_fleet: true,
+    }
+    .handles_without_lease()
+}
+
+/// Connects to PostgreSQL, if the configuration names a database.
+///
+/// # Errors
+/// The database is unreachable or unusable.
+pub async fn connect_configured_database(config: &ClusterConfig) -> Result<Option<PostgresFleet>, CliError> {
+    let Some(database) = &config.store.postgres else { return Ok(None) };
+    let connected = connect_postgres(database).await;
+    connected.map(Some).map_err(|e| match e {
+        StoreError::Address(_) => usage_error(e.full_message()),
+        e => failure_error("the database", e.full_message()),
+    })
+}
+
+/// Connects to PostgreSQL with a new lease holder id.
+///
+/// # Errors
+/// The database is unreachable or unusable.
+pub async fn connect_postgres(database: &PostgresSettings) -> Result<PostgresFleet, StoreError> {
+    PostgresFleet::connect(&postgres_settings(database)?).await
+}
+
+fn postgres_settings(database: &PostgresSettings) -> Result<PostgresOptions, StoreError> {
+    let PostgresSettings { url, password, ca_pem, fingerprint, cert, key, lease } = database.clone();
+    let named = ca_pem.is_some() || fingerprint.is_some();
+    let trust = TlsTrust::from_config(ca_pem.map(Into::into), fingerprint.as_slice());
+    let trust = trust.map_err(|why| StoreError::Address(why.to_string()))?;
+    Ok(PostgresOptions {
+        url,
+        password: password.map(|password| password.0),
+        trust: named.then_some(trust),
+        certificate: client_certificate(cert, key),
+        holder: new_holder_id(),
+        lease: lease.0,
+    })
+}
+
+/// A lease holder id for this run: the host name and process id for operators, and a random part that makes it unique.
+fn new_holder_id() -> String {
+    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let host = host.trim().split('.').next().filter(|host| !host.is_empty()).unwrap_or("pitlane").to_owned();
+    format!("{host}-{}-{}", std::process::id(), random_hex::<6>())
+}
+
+/// Opens a cluster's PostgreSQL store without a lease, for the command line to read.
+///
+/// # Errors
+/// The database is unreachable or unusable.
+pub async fn open_postgres_reader(
+    database: &PostgresSettings,
+    cluster: &ClusterName,
+) -> Result<PostgresStore, StoreError> {
+    connect_postgres(database).await?.cluster_store(cluster, Arc::new(NoLease), Arc::new(super::SystemClock))
+}

@@ -1,0 +1,260 @@
+//! Builds the adapter for each port from the configuration.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use pitlane_adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
+use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, RedfishConfig};
+use pitlane_adapters::ceph::{self, CephClient, CephProgram};
+use pitlane_adapters::helper::{self, HelperConfig, SshHelper};
+use pitlane_adapters::pve::{self, ApiToken, DiscoveryTrust, ProxmoxAdapter, TlsTrust};
+use pitlane_adapters::sensors::{PrometheusClient, PrometheusConfig};
+use pitlane_adapters::tickets::{JobLinkTickets, TeamTickets};
+use pitlane_cli::CliError;
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, Pem, ProxmoxSettings, Secret};
+use pitlane_model::ids::NodeName;
+use pitlane_model::jobs::JobSheetSettings;
+use pitlane_net::http::HttpAuth;
+use pitlane_net::tls::ClientCertificate;
+use pitlane_ports::{AlarmPort, BmcPort, CephPort, Clock, HelperPort, LetterPorts, SensorPort};
+use pitlane_reconcile::Ports;
+
+use super::store_handles::StoreHandles;
+use super::tickets::{self, TicketSetup};
+use super::{ClusterContext, failure_error, usage_error};
+
+/// The timeout of one call to a member's helper; a healthy one responds within two seconds.
+const HELPER_CALL_TIMEOUT: Duration = Duration::from_secs(20);
+/// The timeout of one helper request across all members that it tries. Shorter than the loop's deadline for a step.
+const HELPER_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The adapters for all external systems. They last until the configuration is reloaded, and are shared by the
+/// cluster's successive loops.
+pub struct Adapters {
+    /// The ports, with the store handles that need no lease.
+    ports: Ports,
+    tickets: TicketSetup,
+    jobs: JobSheetSettings,
+}
+
+impl Adapters {
+    /// The ports for a loop that writes through `stored` and its lease.
+    pub fn ports_for(&self, stored: &StoreHandles) -> Ports {
+        Ports {
+            tickets: Arc::new(JobLinkTickets {
+                tickets: self.tickets.port_with_board(stored.board.clone()),
+                jobs: self.jobs.clone(),
+            }),
+            store: stored.store.clone(),
+            fleet: stored.fleet.clone(),
+            lease: stored.lease.clone(),
+            ..self.ports.clone()
+        }
+    }
+
+    pub fn mailing(&self) -> Option<Arc<LetterPorts>> {
+        self.ports.mailing.clone()
+    }
+
+    /// The router of the ticket system's webhook; empty if none is configured.
+    pub fn ticket_webhook_router(&self) -> axum::Router {
+        self.tickets.hook.clone()
+    }
+
+    /// The external ticket system, if it is one whose configuration can be checked.
+    pub fn ticket_system(&self) -> Option<Arc<TeamTickets>> {
+        self.tickets.ticket_system.clone()
+    }
+}
+
+/// # Errors
+/// The configuration is invalid. The external systems need not be reachable.
+pub fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -> Result<Adapters, CliError> {
+    let (stored, clock) = (&context.stored, context.clock.clone());
+    let board = stored.board.clone();
+    let tickets = tickets::build_ticket_setup(config, board.clone(), clock.clone(), context.wake.clone())?;
+    let proxmox = config.proxmox.as_ref().ok_or_else(|| {
+        usage_error("there is no cluster to look at; add proxmox: {endpoints: …, token_file: …} to the configuration")
+    })?;
+    let pve = ProxmoxAdapter::with_https(proxmox_settings(proxmox)?, clock.clone())
+        .map_err(|e| failure_error("proxmox", e))?;
+    let ports = Ports {
+        pve: Arc::new(pve),
+        helper: build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
+        ceph: build_ceph_client(config, &clock).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
+        sensors: build_sensor_port(config, &clock)?,
+        alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),
+        alerts_missed: context.alerts_missed.clone(),
+        lease: stored.lease.clone(),
+        bmc: build_bmc_port(config, &clock)?,
+        tickets: tickets.port_with_board(board),
+        store: stored.store.clone(),
+        clock,
+        meter: context.loop_metrics.clone(),
+        fleet: stored.fleet.clone(),
+        records: stored.records.clone(),
+        mailing: super::customers::build_mailing(config, stored.records.clone())?,
+        kill_files: config.kill_files.clone(),
+    };
+    Ok(Adapters { ports, tickets, jobs: super::job_sheet_settings(config, context.cluster.as_ref()) })
+}
+
+/// In a fleet, filters the alerts down to this cluster's, because clusters may share an Alertmanager.
+fn filter_alarms_by_cluster(unfiltered: Arc<dyn AlarmPort>, context: &ClusterContext) -> Arc<dyn AlarmPort> {
+    let Some(cluster) = context.cluster.clone() else { return unfiltered };
+    Arc::new(alertmanager::ClusterAlarms { cluster, unfiltered, directory: context.directory.clone() })
+}
+
+pub(super) fn build_ssh_helper(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<SshHelper> {
+    let settings = config.helper.as_ref()?;
+    let member = |m: &HelperMemberSettings| helper::HelperMember {
+        node: m.node.clone(),
+        address: m.address.clone(),
+        port: m.port,
+    };
+    let settings = HelperConfig {
+        ssh: "/usr/bin/ssh".into(),
+        key: settings.key.clone(),
+        work_key: settings.work_key.clone(),
+        known_hosts: settings.known_hosts.clone(),
+        user: settings.user.clone(),
+        members: settings.members.iter().map(member).collect(),
+        call_timeout: HELPER_CALL_TIMEOUT,
+        total_timeout: HELPER_REQUEST_TIMEOUT,
+    };
+    Some(SshHelper::new(settings, clock.clone()))
+}
+
+pub(super) fn build_ceph_client(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<CephClient> {
+    let client = config.ceph.client.as_ref()?;
+    let program = CephProgram {
+        program: client.program.clone(),
+        conf: client.conf.clone(),
+        keyring: client.keyring.clone(),
+        name: client.name.clone(),
+    };
+    Some(CephClient::new(Arc::new(program), clock.clone(), ceph::CephTimeouts::default()))
+}
+
+fn build_sensor_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<dyn SensorPort>>, CliError> {
+    Ok(build_prometheus_client(config, clock)?.map(|prometheus| Arc::new(prometheus) as Arc<dyn SensorPort>))
+}
+
+pub(super) fn build_prometheus_client(
+    config: &ClusterConfig,
+    clock: &Arc<dyn Clock>,
+) -> Result<Option<PrometheusClient>, CliError> {
+    let Some(settings) = config.prometheus.clone() else { return Ok(None) };
+    let url = settings.url.parse().map_err(|e| usage_error(format!("prometheus.url: {e}")))?;
+    let settings = PrometheusConfig {
+        url,
+        login: build_http_auth(settings.token, settings.user, settings.password),
+        headers: settings.headers,
+        trust: build_tls_trust("prometheus", settings.ca_pem, settings.fingerprint.as_slice())?,
+        certificate: client_certificate(settings.cert, settings.key),
+    };
+    let prometheus = PrometheusClient::new(settings, clock.clone()).map_err(|e| failure_error("prometheus", e))?;
+    Ok(Some(prometheus.with_node_mapping(&config.rules.mapping)))
+}
+
+fn build_bmc_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<dyn BmcPort>>, CliError> {
+    let nodes = bmc_configs(config)?;
+    if nodes.is_empty() {
+        return Ok(None);
+    }
+    let bmcs = BmcAdapter::new(nodes, config.state.join("bmc"), clock.clone()).map_err(|e| failure_error("bmc", e))?;
+    Ok(Some(Arc::new(bmcs)))
+}
+
+fn build_http_auth(token: Option<Secret>, user: Option<String>, password: Option<Secret>) -> HttpAuth {
+    match (token, user.zip(password)) {
+        (Some(token), _) => HttpAuth::Bearer(token.0),
+        (None, Some((user, password))) => HttpAuth::Basic { user, password: password.0 },
+        (None, None) => HttpAuth::None,
+    }
+}
+
+/// The server certificates that a section of the configuration trusts.
+pub(super) fn build_tls_trust(section: &str, ca: Option<Pem>, fingerprints: &[String]) -> Result<TlsTrust, CliError> {
+    TlsTrust::from_config(ca.map(Into::into), fingerprints).map_err(|e| usage_error(format!("{section}: {e}")))
+}
+
+/// The client certificate, if both the certificate and its key are configured.
+pub(super) fn client_certificate(cert: Option<Pem>, key: Option<Secret>) -> Option<ClientCertificate> {
+    cert.zip(key).map(|(cert, key)| ClientCertificate { chain: cert.into(), key: key.0.into_bytes() })
+}
+
+/// Builds the client that polls Alertmanager for firing alerts; `None` if it is not configured.
+pub(super) fn build_alarm_port(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Result<Option<Arc<dyn AlarmPort>>, CliError> {
+    let Some(settings) = config.alertmanager.clone() else { return Ok(None) };
+    let urls = settings.urls.iter().map(|url| url.parse());
+    let urls = urls.collect::<Result<_, _>>().map_err(|e| usage_error(format!("alertmanager.urls: {e}")))?;
+    let policies = config.rules.policies.clone();
+    let settings = AlertmanagersConfig {
+        urls,
+        receiver: settings.receiver,
+        login: build_http_auth(settings.token, settings.user, settings.password),
+        trust: build_tls_trust("alertmanager", settings.ca_pem, &settings.fingerprints)?,
+        certificate: client_certificate(settings.cert, settings.key),
+        filter: Arc::new(move |labels| policies.iter().any(|policy| policy.matches_alert(labels))),
+    };
+    let alertmanagers = Alertmanagers::new(settings, clock).map_err(|e| failure_error("alertmanager", e))?;
+    Ok(Some(Arc::new(alertmanagers)))
+}
+
+pub(super) fn bmc_configs(config: &ClusterConfig) -> Result<BTreeMap<NodeName, BmcConfig>, CliError> {
+    let mut nodes = BTreeMap::new();
+    for (node, settings) in &config.bmc.nodes {
+        let BmcNode { redfish, ipmi, user, password, ca_pem, fingerprint, system, workarounds, cipher_suite } =
+            settings.clone();
+        let password = password.0;
+        let config = if let Some(address) = ipmi {
+            BmcConfig::Ipmi(IpmiConfig { address, user, password, cipher_suite, workarounds, programs: None })
+        } else {
+            let wrong = |key: &str, why: &dyn std::fmt::Display| usage_error(format!("bmc.nodes.{node}.{key}: {why}"));
+            let url = redfish.unwrap_or_default().parse().map_err(|e| wrong("redfish", &e))?;
+            let trust = build_tls_trust(&format!("bmc.nodes.{node}"), ca_pem, fingerprint.as_slice())?;
+            BmcConfig::Redfish(RedfishConfig { url, user, password, trust, system })
+        };
+        nodes.insert(node.clone(), config);
+    }
+    Ok(nodes)
+}
+
+pub(super) fn proxmox_settings(proxmox: &ProxmoxSettings) -> Result<pve::ProxmoxOptions, CliError> {
+    let mut members = Vec::new();
+    for endpoint in &proxmox.endpoints {
+        let trust = match (&proxmox.ca_file, proxmox.fingerprints.get(&endpoint.node)) {
+            (Some(file), _) => TlsTrust::File(file.clone()),
+            (None, Some(pins)) => {
+                let pins: Result<Vec<pve::CertificateFingerprint>, _> = pins.iter().map(|pin| pin.parse()).collect();
+                TlsTrust::Pinned(pins.map_err(|e| usage_error(format!("proxmox.fingerprints: {e}")))?)
+            }
+            (None, None) => TlsTrust::System,
+        };
+        members.push(pve::ProxmoxMember { node: endpoint.node.clone(), url: endpoint.url.clone(), trust });
+    }
+    let (id, secret) =
+        proxmox.api_token().split_once('=').ok_or_else(|| usage_error("the API token must be USER@REALM!NAME=UUID"))?;
+    let mut settings = pve::ProxmoxOptions::new(members, ApiToken::new(id, secret));
+    settings.discovery_trust = trust_for_discovered_members(proxmox)?;
+    Ok(settings)
+}
+
+/// How members that are discovered at runtime are trusted: by the configured CA file or pins. The system's authorities
+/// are never enough, because they do not prove that a machine belongs to this cluster.
+fn trust_for_discovered_members(proxmox: &ProxmoxSettings) -> Result<DiscoveryTrust, CliError> {
+    if let Some(file) = &proxmox.ca_file {
+        return Ok(DiscoveryTrust::CaFile(file.clone()));
+    }
+    let mut pinned = std::collections::BTreeMap::new();
+    for (node, pins) in &proxmox.fingerprints {
+        let pins: Result<Vec<pve::CertificateFingerprint>, _> = pins.iter().map(|pin| pin.parse()).collect();
+        pinned.insert(node.clone(), pins.map_err(|e| usage_error(format!("proxmox.fingerprints: {e}")))?);
+    }
+    Ok(if pinned.is_empty() { DiscoveryTrust::Nobody } else { DiscoveryTrust::Pinned(pinned) })
+}

@@ -1,0 +1,214 @@
+//! Handlers that migrate, start and stop guests, and cancel tasks. Most errors appear later, in the task's result; the
+//! simulation decides which ones are returned at once.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::GuestKind;
+use serde_json::{Map, Value, json};
+
+use super::json_object;
+use crate::http::call::{CallResult, SimApiCall};
+use crate::http::response::SimResponse;
+use crate::http::tokens::PITLANE_TOKEN_ID;
+use crate::world::migrate::{SimMigrateCall, SimPreconditions, SimTargetObstacle};
+use crate::world::task::{TaskEndAction, TimedTask};
+use crate::world::{SimActor, SimRefusal, SimRunState};
+
+/// Cancelling a running task blocks until its worker has ended. The longest wait recorded was 4 s.
+const CANCEL_DELAY: Duration = Duration::from_secs(4);
+
+impl SimApiCall<'_> {
+    /// Returns who makes the call: pitlane for its own token, and a human for any other.
+    pub(super) fn calling_actor(&self) -> SimActor {
+        if self.token.id == PITLANE_TOKEN_ID { SimActor::Pitlane } else { SimActor::Human }
+    }
+
+    /// Returns whether the executing member runs Proxmox VE 8.
+    pub(super) fn is_version_8(&self) -> bool {
+        self.world.nodes.get(self.executing_node).is_some_and(|node| node.is_version_8())
+    }
+
+    /// Refuses the named options, such as `force` and `skiplock`. Only root's own login may use them, never a token.
+    fn refuse_root_only_options(&self, names: &[&'static str]) -> Result<(), SimRefusal> {
+        match names.iter().find(|name| self.params.0.contains_key(**name)) {
+            Some(name) => Err(SimRefusal::invalid_param(name, "Only root may use this option.")),
+            None => Ok(()),
+        }
+    }
+
+    pub fn get_migration_preconditions(&self, kind: GuestKind) -> CallResult {
+        let id = self.guest_id();
+        if kind == GuestKind::Lxc && self.is_version_8() {
+            return Ok(SimResponse::from_error(
+                501,
+                format!("Method 'GET /nodes/{}/lxc/{id}/migrate' not implemented", self.executing_node),
+            ));
+        }
+        self.named_guest(kind)?;
+        let found = self.world.migration_preconditions(self.via, self.executing_node, id)?;
+        Ok(SimResponse::from_data(match kind {
+            GuestKind::Qemu => self.qemu_preconditions(id, &found),
+            GuestKind::Lxc => self.lxc_preconditions(&found),
+        }))
+    }
+
+    fn qemu_preconditions(&self, id: GuestId, found: &SimPreconditions) -> Value {
+        let guest = self.world.guests.get(&id);
+        // Proxmox also lists every allowed node in `not_allowed_nodes`, with an empty object.
+        let mut obstacles: Map<String, Value> =
+            found.allowed.iter().map(|node| (node.to_string(), json!({}))).collect();
+        obstacles.extend(found.not_allowed.iter().map(|(node, why)| {
+            let why = match why {
+                SimTargetObstacle::Storage(storage) => json!({ "unavailable_storages": [storage] }),
+                SimTargetObstacle::Unmapped(keys) => json!({ "unavailable-resources": keys }),
+                SimTargetObstacle::Apart(conflicting) => self.blocking_resource_json(*conflicting),
+            };
+            (node.to_string(), why)
+        }));
+        let disks = guest.map(|guest| self.local_disk_rows(guest)).unwrap_or_default();
+        let devices = guest.iter().flat_map(|guest| {
+            let passed_through = guest.devices.iter().map(|device| device_key(device).to_owned());
+            passed_through.chain(self.world.local_resources(id, guest))
+        });
+        let mapped = guest.iter().flat_map(|guest| &guest.hardware.mapped).map(|(key, name)| {
+            let live = self.world.is_mapping_live(name).then(|| json!(1));
+            (key.clone(), json_object([("name", Some(json!(name))), ("live-migration", live)]))
+        });
+        let mapped: Map<String, Value> = mapped.collect();
+        let mut preconditions = json!({
+            "running": u8::from(found.running),
+            "allowed_nodes": found.allowed, "not_allowed_nodes": obstacles,
+            "local_disks": disks, "local_resources": devices.collect::<Vec<_>>(),
+            "mapped-resources": mapped.keys().collect::<Vec<_>>(), "mapped-resource-info": mapped,
+        });
+        if self.is_version_8() {
+            return preconditions;
+        }
+        preconditions["has-dbus-vmstate"] = json!(1);
+        if self.world.ha.is_managed(id) {
+            preconditions["dependent-ha-resources"] = json!([]);
+        }
+        preconditions
+    }
+
+    fn lxc_preconditions(&self, found: &SimPreconditions) -> Value {
+        // For containers, Proxmox does not check storages, and lists only the nodes that are really blocked.
+        let blocked = found.not_allowed.iter().filter_map(|(node, why)| match why {
+            SimTargetObstacle::Apart(conflicting) => {
+                Some((node.to_string(), self.blocking_resource_json(*conflicting)))
+            }
+            SimTargetObstacle::Storage(_) | SimTargetObstacle::Unmapped(_) => None,
+        });
+        json!({
+            "running": u8::from(found.running), "allowed-nodes": found.allowed,
+            "not-allowed-nodes": blocked.collect::<Map<String, Value>>(),
+        })
+    }
+
+    fn blocking_resource_json(&self, conflicting: GuestId) -> Value {
+        json!({ "blocking-ha-resources": [{ "sid": self.world.service_id(conflicting), "cause": "resource-affinity" }] })
+    }
+
+    pub fn migrate_guest(&mut self, kind: GuestKind) -> CallResult {
+        self.refuse_root_only_options(&["force", "migration_type", "migration_network"])?;
+        if self.is_version_8() && self.params.0.contains_key("with-conntrack-state") {
+            let text = "property is not defined in schema and the schema does not allow additional properties";
+            return Err(SimRefusal::invalid_param("with-conntrack-state", text));
+        }
+        let order = SimMigrateCall {
+            guest: self.guest_id(),
+            kind,
+            node: self.executing_node.clone(),
+            target: NodeName(self.params.get_text("target").unwrap_or_default()),
+            online: self.params.is_true("online"),
+            with_local_disks: self.params.is_true("with-local-disks"),
+            restart: self.params.is_true("restart"),
+        };
+        let by = self.calling_actor();
+        let guest = self.world.find_guest_on(self.executing_node, order.guest, Some(order.kind))?;
+        // Proxmox checks for a lock before it checks whether the guest runs, so a locked guest is left for the
+        // simulation to refuse.
+        let live = guest.run == SimRunState::Running && guest.lock.is_none();
+        match kind {
+            GuestKind::Qemu if live && !order.online => {
+                return Err(SimRefusal::server_error("can't migrate running VM without --online"));
+            }
+            GuestKind::Lxc if live && !order.online && !order.restart => {
+                let text = "can't migrate running container without --online or --restart";
+                return Err(SimRefusal::server_error(text));
+            }
+            _ => {}
+        }
+        upid_response(self.world.request_migration(by, self.via, &order)?)
+    }
+
+    pub fn start_guest(&mut self, kind: GuestKind) -> CallResult {
+        self.refuse_root_only_options(&[
+            "skiplock",
+            "migratedfrom",
+            "stateuri",
+            "migration_type",
+            "migration_network",
+        ])?;
+        self.named_guest(kind)?;
+        let (by, id) = (self.calling_actor(), self.guest_id());
+        upid_response(self.world.start_guest(by, self.via, self.executing_node, id)?)
+    }
+
+    /// Resumes a paused guest, including one that a failed migration left paused.
+    pub fn resume_guest(&mut self, kind: GuestKind) -> CallResult {
+        self.refuse_root_only_options(&["skiplock"])?;
+        let run = self.named_guest(kind)?.run;
+        let (by, id) = (self.calling_actor(), self.guest_id());
+        if matches!(run, SimRunState::Postmigrate | SimRunState::Paused) {
+            return upid_response(self.world.start_guest(by, self.via, self.executing_node, id)?);
+        }
+        let kind = if kind == GuestKind::Qemu { "qmresume" } else { "vzresume" };
+        let status = if run == SimRunState::Running {
+            "OK".to_owned()
+        } else {
+            format!("VM {id} qmp command 'cont' failed - VM {id} not running")
+        };
+        upid_response(self.start_short_task(by, id, kind, &status, TaskEndAction::Nothing))
+    }
+
+    pub fn shut_down_guest(&mut self, kind: GuestKind) -> CallResult {
+        self.refuse_root_only_options(&["skiplock"])?;
+        self.named_guest(kind)?;
+        let (by, id) = (self.calling_actor(), self.guest_id());
+        upid_response(self.world.shut_down_guest(by, self.via, self.executing_node, id)?)
+    }
+
+    /// Starts a task that takes one second.
+    fn start_short_task(
+        &mut self,
+        by: SimActor,
+        id: GuestId,
+        kind: &'static str,
+        status: &str,
+        then: TaskEndAction,
+    ) -> Upid {
+        self.world.start_timed_task(by, self.executing_node, Some(id), TimedTask { kind, secs: 1, status, then })
+    }
+
+    /// Handles `DELETE …/tasks/UPID`.
+    pub fn cancel_task(&mut self) -> CallResult {
+        let upid = self.parse_upid()?;
+        let task = self.world.find_task(self.via, self.executing_node, &upid)?;
+        self.check_task_access(task, "Sys.Modify")?;
+        let runs = task.is_running();
+        let by = self.calling_actor();
+        self.world.cancel_task(by, self.via, self.executing_node, &upid)?;
+        Ok(SimResponse::from_data(Value::Null).with_delay(if runs { CANCEL_DELAY } else { Duration::ZERO }))
+    }
+}
+
+fn upid_response(task: Upid) -> CallResult {
+    Ok(SimResponse::from_data(json!(task)))
+}
+
+/// Returns a device's configuration key: `hostpci0` for `hostpci0 (a description)`.
+fn device_key(device: &str) -> &str {
+    device.split_whitespace().next().unwrap_or(device)
+}

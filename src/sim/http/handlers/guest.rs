@@ -1,0 +1,258 @@
+//! Handlers for guests as their own node reports them: without lag, but with a 500 error if the guest's configuration
+//! is on another node.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::GuestKind;
+use serde_json::{Map, Value, json};
+
+use super::cluster::GUEST_DISK;
+use super::{config_digest, json_object};
+use crate::http::call::{CallResult, SimApiCall};
+use crate::http::response::SimResponse;
+use crate::world::backups::guest_mac;
+use crate::world::build::{CD_DRIVE, DEFAULT_BRIDGE, DEFAULT_CPU};
+use crate::world::{SimCluster, SimGuest, SimRefusal};
+
+/// The slot of a VM's cloud-init drive.
+const CLOUDINIT_DRIVE: &str = "ide3";
+
+impl SimApiCall<'_> {
+    /// Returns the guest named in the path, or an error if it is not on the node named in the path.
+    pub fn named_guest(&self, kind: GuestKind) -> Result<&SimGuest, SimRefusal> {
+        self.world.find_guest_on(self.executing_node, self.guest_id(), Some(kind))
+    }
+
+    pub fn get_guest_list(&self, kind: GuestKind) -> CallResult {
+        let full = self.params.is_true("full");
+        let here =
+            self.world.guests.iter().filter(|(id, guest)| {
+                &guest.node == self.executing_node && guest.kind == kind && self.may_see_guest(**id)
+            });
+        let rows = here.map(|(id, guest)| {
+            let mut row = self.guest_status_fields(*id, guest);
+            if kind == GuestKind::Qemu && !full {
+                row.remove("qmpstatus");
+            }
+            Value::Object(row)
+        });
+        Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
+    }
+
+    pub fn get_guest_status(&self, kind: GuestKind) -> CallResult {
+        let id = self.guest_id();
+        let guest = self.named_guest(kind)?;
+        let mut current = self.guest_status_fields(id, guest);
+        let state = self.guest_hastate(id);
+        let ha = json_object([
+            ("managed", Some(json!(u8::from(state.is_some())))),
+            ("state", state.map(|word| json!(word))),
+        ]);
+        current.insert("ha".to_owned(), ha);
+        Ok(SimResponse::from_data(Value::Object(current)))
+    }
+
+    /// Returns the fields that the guest list and `status/current` share.
+    fn guest_status_fields(&self, id: GuestId, guest: &SimGuest) -> Map<String, Value> {
+        let up = guest.is_active();
+        let used = if up { guest.memory_used.min(guest.memory) } else { 0 };
+        let mut state = json!({
+            "vmid": id, "name": guest.name, "status": if up { "running" } else { "stopped" },
+            "cpus": guest.cpus, "cpu": if up { 0.1 } else { 0.0 }, "maxmem": guest.memory, "mem": used,
+            "maxdisk": GUEST_DISK, "disk": 0, "netin": 0, "netout": 0,
+            "uptime": guest.uptime_secs(self.world.now),
+        });
+        match guest.kind {
+            GuestKind::Lxc => {
+                state["type"] = json!("lxc");
+                for zero in ["swap", "maxswap", "diskread", "diskwrite"] {
+                    state[zero] = json!(0);
+                }
+            }
+            GuestKind::Qemu => {
+                state["memhost"] = json!(used);
+                state["qmpstatus"] = json!(guest.run.qemu_status());
+            }
+        }
+        if up {
+            state["pid"] = json!(1000 + id.0);
+            for kind in ["cpusome", "cpufull", "iosome", "iofull", "memorysome", "memoryfull"] {
+                state[format!("pressure{kind}")] = json!(0.0);
+            }
+        }
+        if let Some(lock) = &guest.lock {
+            state["lock"] = json!(lock);
+        }
+        if let Some(machine) = guest.machine.as_ref().filter(|_| up) {
+            state["running-machine"] = json!(machine);
+        }
+        if guest.template {
+            state["template"] = json!(1);
+        }
+        match state {
+            Value::Object(map) => map,
+            _ => Map::new(),
+        }
+    }
+
+    pub fn get_guest_config(&self, kind: GuestKind) -> CallResult {
+        let id = self.guest_id();
+        let guest = self.named_guest(kind)?;
+        let mut config = match kind {
+            GuestKind::Qemu => qemu_config(id, guest, self.volume_config_values(id, guest)),
+            GuestKind::Lxc => lxc_config(id, guest, self.volume_config_values(id, guest)),
+        };
+        add_hardware(&mut config, guest, self.world);
+        self.add_address_and_image(id, &mut config);
+        let identity = self.world.guest_identity(id, guest);
+        if let Some((uuid, ctime)) = identity.uuid.zip(identity.ctime) {
+            config["smbios1"] = json!(format!("uuid={uuid}"));
+            config["meta"] = json!(format!("creation-qemu=10.1.2,ctime={}", ctime.as_second()));
+        }
+        if let Some((card, address)) = config["net0"].as_str().zip(identity.macs.first()) {
+            config["net0"] = json!(card.replace(&guest_mac(id, kind).to_uppercase(), &address.to_uppercase()));
+        }
+        if !guest.tags.is_empty() {
+            config["tags"] = json!(guest.tags.join(";"));
+        }
+        if let Some(notes) = &guest.notes {
+            config["description"] = json!(notes);
+        }
+        if let Some(order) = guest.start_order {
+            config["startup"] = json!(format!("order={order}"));
+        }
+        if guest.onboot {
+            config["onboot"] = json!(1);
+        }
+        if guest.template {
+            config["template"] = json!(1);
+        }
+        if let Some(lock) = &guest.lock {
+            config["lock"] = json!(lock);
+        }
+        if let Some((script, _)) = &guest.hookscript {
+            config["hookscript"] = json!(script);
+        }
+        if let Some(last) = guest.snapshots.last() {
+            config["parent"] = json!(last);
+        }
+        config["digest"] = json!(config_digest(&config.to_string()));
+        Ok(SimResponse::from_data(config))
+    }
+
+    /// Returns the `local_disks` rows of the guest's migration preconditions.
+    pub fn local_disk_rows(&self, guest: &SimGuest) -> Vec<Value> {
+        let row = |volume: &str, drive: &str| {
+            json!({
+                "volid": volume, "drivename": drive, "cdrom": 0, "is_cloudinit": 0, "is_attached": 1,
+                "is_unused": 0, "is_vmstate": 0, "is_tpmstate": 0, "replicate": 1, "shared": 0,
+            })
+        };
+        let mut rows = Vec::new();
+        for (number, (volume, size)) in guest.local_disks.iter().enumerate() {
+            let mut disk = row(volume, &format!("scsi{number}"));
+            disk["size"] = json!(size);
+            if !guest.snapshots.is_empty() {
+                let snapshots: Map<String, Value> =
+                    guest.snapshots.iter().map(|name| (name.clone(), json!(1))).collect();
+                disk["referenced_in_snapshot"] = Value::Object(snapshots);
+            }
+            rows.push(disk);
+        }
+        if let Some(image) = &guest.local_cdrom {
+            let mut disc = row(image, CD_DRIVE);
+            (disc["cdrom"], disc["size"]) = (json!(1), json!(0));
+            rows.push(disc);
+        }
+        if let Some(volume) = &guest.cloudinit {
+            let mut disc = row(volume, CLOUDINIT_DRIVE);
+            (disc["cdrom"], disc["is_cloudinit"]) = (json!(1), json!(1));
+            rows.push(disc);
+        }
+        rows
+    }
+
+    /// Returns the guest's volumes as they are written in its configuration.
+    fn volume_config_values(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
+        let disks = self.world.guest_setup(id, guest).disks.into_iter();
+        disks
+            .map(|disk| {
+                format!(
+                    "{}{},size={}M",
+                    disk.volume,
+                    if disk.replicated { "" } else { ",replicate=0" },
+                    disk.bytes >> 20
+                )
+            })
+            .collect()
+    }
+}
+
+fn guest_bridge(guest: &SimGuest) -> &str {
+    guest.bridge.as_deref().unwrap_or(DEFAULT_BRIDGE)
+}
+
+fn qemu_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
+    let seed = config_digest(&format!("{id}"));
+    let mut config = json!({
+        "name": guest.name, "memory": (guest.memory >> 20).to_string(), "cores": guest.cpus,
+        "cpu": guest.cpu.as_deref().unwrap_or(DEFAULT_CPU), "ostype": "l26", "scsihw": "virtio-scsi-pci", "boot": "order=scsi0",
+        "net0": format!("virtio={},bridge={}", guest_mac(id, guest.kind).to_uppercase(), guest_bridge(guest)),
+        "vmgenid": format!("{}-{}-4000-8000-{}", &seed[24..32], &seed[32..36], &seed[..12]),
+    });
+    for (number, volume) in volumes.into_iter().enumerate() {
+        config[format!("scsi{number}")] = json!(volume);
+    }
+    if let Some(image) = &guest.local_cdrom {
+        config[CD_DRIVE] = json!(format!("{image},media=cdrom"));
+    }
+    if let Some(volume) = &guest.cloudinit {
+        config[CLOUDINIT_DRIVE] = json!(format!("{volume},media=cdrom"));
+    }
+    for device in &guest.devices {
+        // The device is a key such as `hostpci0`, optionally followed by a description.
+        let key = device.split_whitespace().next().unwrap_or(device);
+        config[key] = json!(if key.starts_with("usb") { "host=0951:1666" } else { "0000:01:00.0" });
+    }
+    config
+}
+
+/// Adds the guest's hardware settings to `config`. A mapped device that can be migrated live is written as a mediated
+/// device, like a vGPU.
+fn add_hardware(config: &mut Value, guest: &SimGuest, world: &SimCluster) {
+    let hardware = &guest.hardware;
+    if let Some((sockets, cores)) = hardware.topology {
+        (config["sockets"], config["cores"]) = (json!(sockets), json!(cores));
+    }
+    if guest.cpus < guest.max_cpus() {
+        config["vcpus"] = json!(guest.cpus);
+    }
+    if let Some((snippet, _)) = &hardware.cicustom {
+        config["cicustom"] = json!(format!("user={snippet}"));
+    }
+    if hardware.vnc_clipboard {
+        config["vga"] = json!("std,clipboard=vnc");
+    }
+    for (key, name) in &hardware.mapped {
+        let mediated = if world.is_mapping_live(name) { ",mdev=nvidia-660" } else { "" };
+        config[key] =
+            json!(if key.starts_with("virtiofs") { name.clone() } else { format!("mapping={name}{mediated}") });
+    }
+}
+
+fn lxc_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
+    let mut config = json!({
+        "hostname": guest.name, "memory": guest.memory >> 20, "cores": guest.cpus, "swap": 0,
+        "arch": "amd64", "ostype": "debian", "unprivileged": 1,
+        "net0": format!("name=eth0,bridge={},hwaddr={}", guest_bridge(guest), guest_mac(id, guest.kind).to_uppercase()),
+    });
+    let mut volumes = volumes.into_iter();
+    config["rootfs"] = json!(volumes.next());
+    for (number, volume) in volumes.enumerate() {
+        config[format!("mp{}", number + 10)] = json!(format!("{volume},mp=/srv/{number}"));
+    }
+    for device in &guest.devices {
+        let key = device.split_whitespace().next().unwrap_or(device);
+        config[key] = json!(if key.starts_with("mp") { "/mnt/host,mp=/mnt/host" } else { "/dev/ttyUSB0" });
+    }
+    config
+}

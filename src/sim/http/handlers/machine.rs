@@ -1,0 +1,40 @@
+//! Handlers for a node's disks and network interfaces, as its operating system lists them.
+
+use pitlane_model::observed::{HardwarePart, PartKind};
+use serde_json::json;
+
+use crate::http::call::{CallResult, SimApiCall};
+use crate::http::response::SimResponse;
+
+impl SimApiCall<'_> {
+    fn parts_of_kind(&self, kind: PartKind) -> impl Iterator<Item = (&str, &HardwarePart)> {
+        let machine = self.world.machines.get(self.executing_node);
+        let parts = machine.into_iter().flat_map(|machine| &machine.os_inventory.parts);
+        parts.filter(move |(key, _)| key.kind == kind).map(|(key, part)| (key.slot.as_str(), part))
+    }
+
+    pub fn get_node_disks(&self) -> CallResult {
+        let rows = self.parts_of_kind(PartKind::Disk).map(|(_, part)| {
+            let osds: Vec<u32> = part.osds.iter().map(|osd| osd.0).collect();
+            let first = osds.first().map_or(-1, |id| i64::from(*id));
+            let path = part.path.as_deref().unwrap_or_default();
+            json!({
+                "devpath": path, "serial": part.serial, "model": part.model, "vendor": "ATA", "wwn": "unknown",
+                "type": "ssd", "rpm": 0, "gpt": 0, "mounted": 0, "health": part.text, "wearout": 99,
+                "size": part.size, "used": "LVM",
+                "osdid": first, "osdid-list": (!osds.is_empty()).then_some(osds),
+            })
+        });
+        Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
+    }
+
+    pub fn get_node_network(&self) -> CallResult {
+        let cards = self.parts_of_kind(PartKind::Nic).map(|(name, _)| {
+            json!({
+                "iface": name, "type": "eth", "active": 1, "method": "manual", "method6": "manual",
+                "families": ["inet"], "priority": 3,
+            })
+        });
+        Ok(SimResponse::from_data(self.interface_rows(cards.chain(self.storage_interface()).collect())))
+    }
+}

@@ -1,0 +1,31 @@
+//! The route handlers, which render the simulated cluster as Proxmox's JSON. Field names and types follow the
+//! recordings, or the schema where there is no recording.
+//!
+//! Most handlers only read. Those that change something leave it to the simulation whether the change happens.
+
+mod actions;
+mod backup;
+mod ceph;
+mod cluster;
+mod guest;
+mod ha;
+mod machine;
+mod node;
+mod served_storage;
+mod storage;
+mod task;
+
+pub(super) use ha::render_manager_status;
+use pitlane_model::hex;
+use serde_json::Value;
+
+/// Builds a JSON object without the absent values, because Proxmox omits unknown fields instead of writing `null`.
+pub(super) fn json_object<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
+    members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+}
+
+/// Returns a digest of 40 hex digits, like Proxmox's SHA-1 of a configuration file. It is a truncated SHA-256.
+pub(super) fn config_digest(of: &str) -> String {
+    use sha2::{Digest, Sha256};
+    hex::encode(&Sha256::digest(of)[..20])
+}

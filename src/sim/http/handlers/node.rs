@@ -1,0 +1,121 @@
+//! Handlers for one node: its status, clock, services and power.
+
+use serde_json::{Value, json};
+
+use super::cluster::REPO_ID;
+use crate::http::call::{CallResult, SimApiCall};
+use crate::http::response::SimResponse;
+use crate::world::{SimActor, SimRefusal};
+
+/// Proxmox's description of each service.
+const SERVICE_DESCRIPTIONS: [(&str, &str); 8] = [
+    ("corosync", "Corosync Cluster Engine"),
+    ("pve-cluster", "The Proxmox VE cluster filesystem"),
+    ("pvestatd", "PVE Status Daemon"),
+    ("pveproxy", "PVE API Proxy Server"),
+    ("pvedaemon", "PVE API Daemon"),
+    ("pve-ha-lrm", "PVE Local HA Resource Manager Daemon"),
+    ("pve-ha-crm", "PVE Cluster HA Resource Manager Daemon"),
+    ("chrony", "chrony, an NTP client/server"),
+];
+
+impl SimApiCall<'_> {
+    fn sim_node(&self) -> Result<&crate::world::SimNode, SimRefusal> {
+        let missing = || SimRefusal::server_error(format!("no such cluster node '{}'", self.executing_node));
+        self.world.nodes.get(self.executing_node).ok_or_else(missing)
+    }
+
+    pub fn get_node_status(&self) -> CallResult {
+        let node = self.sim_node()?;
+        let used = self.world.reported_memory_used(self.executing_node, node);
+        let free = node.memory - used;
+        let load = self.cpu_load(self.executing_node, node);
+        let average = format!("{:.2}", load * f64::from(node.cores));
+        Ok(SimResponse::from_data(json!({
+            "uptime": node.uptime_secs(self.world.now),
+            "pveversion": format!("pve-manager/{}/{REPO_ID}", node.version),
+            "kversion": "Linux 6.17.2-1-pve #1 SMP PREEMPT_DYNAMIC",
+            "current-kernel": {
+                "sysname": "Linux", "release": "6.17.2-1-pve", "machine": "x86_64",
+                "version": "#1 SMP PREEMPT_DYNAMIC",
+            },
+            "boot-info": { "mode": "legacy-bios" },
+            "cpu": load, "idle": 0, "wait": 0,
+            "loadavg": [average, average, average],
+            "memory": { "total": node.memory, "used": used, "free": free, "available": free },
+            "swap": { "total": 0, "used": 0, "free": 0 },
+            "ksm": { "shared": 0 },
+            "rootfs": { "total": 256_u64 << 30, "used": 32_u64 << 30, "free": 224_u64 << 30, "avail": 224_u64 << 30 },
+            "cpuinfo": {
+                "cpus": node.cores, "cores": node.cores, "sockets": 1, "user_hz": 100, "hvm": "1",
+                "family": "25", "mhz": "2600.000", "vendor": "AuthenticAMD", "model": node.machine.model,
+                "flags": node.machine.flags.iter().map(String::as_str).collect::<Vec<_>>().join(" "),
+            },
+        })))
+    }
+
+    /// Shuts the node down. The call returns null at once and starts no task; the machine is off a few seconds later.
+    pub fn shut_down_node(&mut self) -> CallResult {
+        match self.params.get_text("command").as_deref() {
+            Some("shutdown") => {
+                self.world.shut_down_node(SimActor::Pitlane, self.via, self.executing_node)?;
+                Ok(SimResponse::from_data(Value::Null))
+            }
+            // In the simulation a person would have to switch the machine on again, and pitlane never reboots through
+            // the API.
+            _ => Err(SimRefusal::server_error("reboot is not simulated; shut down and boot")),
+        }
+    }
+
+    /// Lists the QEMU machine versions that the node supports.
+    pub fn get_machine_versions(&self) -> CallResult {
+        let rows = self.sim_node()?.machine.revisions.iter().map(|id| {
+            let version = id.rsplit('-').next().unwrap_or(id);
+            json!({ "id": id, "type": if id.contains("q35") { "q35" } else { "i440fx" }, "version": version })
+        });
+        Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
+    }
+
+    /// Returns `cards` and the node's bridges, filtered by the `type` parameter. A bridge is listed only if the token
+    /// has a privilege on it.
+    pub fn interface_rows(&self, cards: Vec<Value>) -> Vec<Value> {
+        let wanted = self.params.get_text("type");
+        let bridges = self.world.nodes.get(self.executing_node).into_iter().flat_map(|node| &node.machine.bridges);
+        let bridges = bridges
+            .filter(|bridge| {
+                self.token.has_privilege(&format!("/sdn/zones/localnetwork/{bridge}"), &["SDN.Audit", "SDN.Use"])
+            })
+            .map(|bridge| {
+                json!({
+                    "iface": bridge, "type": "bridge", "active": 1, "method": "static", "method6": "manual",
+                    "families": ["inet"], "priority": 4, "autostart": 1, "bridge_ports": "eth0",
+                    "bridge_stp": "off", "bridge_fd": "0",
+                })
+            });
+        let fits = |row: &Value| match wanted.as_deref() {
+            None | Some("include_sdn") => true,
+            Some("any_bridge" | "any_local_bridge") => row["type"] == "bridge",
+            Some(kind) => row["type"] == kind,
+        };
+        cards.into_iter().chain(bridges).filter(fits).collect()
+    }
+
+    pub fn get_node_time(&self) -> CallResult {
+        let time = self.world.now.as_second() + self.sim_node()?.clock_ahead;
+        Ok(SimResponse::from_data(json!({ "time": time, "localtime": time, "timezone": "Etc/UTC" })))
+    }
+
+    pub fn get_node_services(&self) -> CallResult {
+        let rows = self.sim_node()?.services.iter().map(|(service, runs)| {
+            let known = SERVICE_DESCRIPTIONS.iter().find(|(name, _)| name == service);
+            json!({
+                "service": service, "name": service,
+                "desc": known.map_or(service.as_str(), |(_, text)| text),
+                "state": if *runs { "running" } else { "dead" },
+                "active-state": if *runs { "active" } else { "inactive" },
+                "unit-state": "enabled",
+            })
+        });
+        Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
+    }
+}

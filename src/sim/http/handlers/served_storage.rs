@@ -1,0 +1,48 @@
+//! The API fields for storages that have a server, and for the node and guest addresses that identify that server.
+
+use pitlane_model::ids::GuestId;
+use serde_json::{Value, json};
+
+use crate::http::call::SimApiCall;
+use crate::world::served_storage::SHARED_CD_DRIVE;
+
+impl SimApiCall<'_> {
+    /// Adds the storage's server fields to its row of `/storage`.
+    pub fn with_server_fields(&self, name: &str, mut row: Value) -> Value {
+        let Some(storage) = self.world.served.storages.get(name) else { return row };
+        let server_key =
+            if matches!(storage.kind.as_str(), "iscsi" | "iscsidirect" | "zfs") { "portal" } else { "server" };
+        let fields = [
+            ("type", Some(storage.kind.clone())),
+            ("content", Some("images,rootdir,iso".to_owned())),
+            (server_key, storage.server.clone()),
+            ("base", storage.base.as_ref().map(|base| format!("{base}:0.0.0.scsi-3600140501"))),
+            ("pool", storage.pool.clone()),
+        ];
+        for (key, value) in fields.into_iter().filter(|(_, value)| value.is_some()) {
+            row[key] = json!(value);
+        }
+        row
+    }
+
+    /// Returns the node's interface on the storage network, if it has one.
+    pub fn storage_interface(&self) -> Option<Value> {
+        let address = self.world.served.node_addresses.get(self.executing_node)?;
+        Some(json!({
+            "iface": "vlan50", "type": "vlan", "active": 1, "method": "static", "method6": "manual",
+            "families": ["inet"], "priority": 5, "address": address, "netmask": "24", "cidr": format!("{address}/24"),
+        }))
+    }
+
+    pub fn add_address_and_image(&self, id: GuestId, config: &mut Value) {
+        if let Some(address) = self.world.served.guest_addresses.get(&id) {
+            match config["net0"].as_str().filter(|card| card.starts_with("name=")) {
+                Some(of_container) => config["net0"] = json!(format!("{of_container},ip={address}/24")),
+                None => config["ipconfig0"] = json!(format!("ip={address}/24")),
+            }
+        }
+        if let Some(image) = self.world.served.cd_images.get(&id) {
+            config[SHARED_CD_DRIVE] = json!(format!("{image},media=cdrom"));
+        }
+    }
+}

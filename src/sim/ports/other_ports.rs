@@ -1,0 +1,210 @@
+//! The simulated ports other than Proxmox: the helper, Ceph, sensors, alarms, BMCs, notices and tickets.
+
+use std::collections::BTreeSet;
+
+use async_trait::async_trait;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
+use pitlane_model::notice::Notice;
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::observed::{
+    AlarmsView, BmcView, CephView, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading, WorkOrderView,
+};
+use pitlane_model::round::HelperJob;
+use pitlane_model::rules::SensorQuery;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::silence::{DesiredSilence, SilencesView};
+use pitlane_model::step::{OnOff, StepId, WorkOrder};
+use pitlane_model::time::Time;
+use pitlane_ports::{AlarmPort, BmcPort, CephPort, HelperPort, Notifier, SensorPort, SilenceSelector, TicketPort};
+
+use super::SimulatedPorts;
+use crate::SimCluster;
+use crate::world::tickets::OrderMessage;
+use crate::world::{PortCall, SimActor};
+
+/// The version that the helper script reports.
+const HELPER_VERSION: &str = "1";
+
+/// Picks a member whose helper responds, preferring one with quorum.
+fn pick_helper_member(world: &SimCluster, avoid: impl Fn(&NodeName) -> bool) -> Result<NodeName, PortError> {
+    if world.helper.is_empty() {
+        return Err(PortError::NotConfigured("the root helper is not installed".into()));
+    }
+    let answering = || world.helper.iter().filter(|n| !avoid(n) && world.require_helper_on(n).is_ok());
+    answering()
+        .find(|n| world.has_quorum(n))
+        .or_else(|| answering().next())
+        .cloned()
+        .ok_or_else(|| PortError::Unreachable("no member's helper answers".into()))
+}
+
+#[async_trait]
+impl HelperPort for SimulatedPorts {
+    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
+        let shown = self.run_query(PortCall::HelperShow, |world| {
+            let member = pick_helper_member(world, |n| avoid.contains(n))?;
+            let quorate = world.has_quorum(&member);
+            let (version, nodes_max) = (HELPER_VERSION.into(), world.helper_max);
+            let votes_expected = Some(world.configured_votes().expected_votes());
+            Ok((HelperView { member, version, quorate, nodes_max, votes_expected }, world.pitlane_now()))
+        });
+        to_seen(shown)
+    }
+
+    async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
+        self.run_query(PortCall::WorkLook, |world| world.read_software(node))
+    }
+
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
+        self.run_action(PortCall::WorkBegin, |world| world.begin_work_job(node, id, job))
+    }
+
+    async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
+        self.run_action(PortCall::HelperMaintenance, |world| {
+            let via = pick_helper_member(world, |n| n == node)?;
+            world.helper_set_maintenance(SimActor::Pitlane, &via, node, to)
+        })
+    }
+
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
+        self.run_action(PortCall::HelperNoout, |world| {
+            let via = pick_helper_member(world, |n| n == avoid)?;
+            world.helper_set_noout(SimActor::Pitlane, &via, host, to)
+        })
+    }
+
+    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
+        self.run_action(PortCall::HelperFailMgr, |world| {
+            let via = pick_helper_member(world, |n| n == avoid)?;
+            world.helper_fail_mgr(SimActor::Pitlane, &via, mgr)
+        })
+    }
+}
+
+#[async_trait]
+impl CephPort for SimulatedPorts {
+    async fn observe_ceph(&self) -> Seen<CephView> {
+        to_seen(self.run_query(PortCall::CephLook, |world| Ok((world.read_ceph()?, world.pitlane_now()))))
+    }
+
+    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
+        to_seen(self.run_query(PortCall::OkToStop, |world| {
+            let osds: BTreeSet<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
+            if osds.is_empty() {
+                return Err(PortError::Refused(format!("the tree has no OSDs under {host}")));
+            }
+            Ok((world.query_ok_to_stop(&osds)?, world.pitlane_now()))
+        }))
+    }
+
+    async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop> {
+        to_seen(self.run_query(PortCall::OkToStop, |world| {
+            if let Some(unknown) = osds.iter().find(|id| !view.osds.contains_key(id)) {
+                return Err(PortError::Refused(format!("the tree has no OSD {unknown}")));
+            }
+            Ok((world.query_ok_to_stop(osds)?, world.pitlane_now()))
+        }))
+    }
+
+    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError> {
+        self.run_action(PortCall::CephNoout, |world| world.set_noout(SimActor::Pitlane, host, to))
+    }
+
+    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError> {
+        self.run_action(PortCall::CephFailMgr, |world| world.fail_mgr(SimActor::Pitlane, mgr))
+    }
+}
+
+#[async_trait]
+impl SensorPort for SimulatedPorts {
+    async fn read_sensor(&self, fault: &FaultKey, _query: &SensorQuery) -> Seen<SensorReading> {
+        self.run_query(PortCall::SensorRead, |world| Ok(world.read_sensor(fault))).unwrap_or_else(Seen::from)
+    }
+}
+
+#[async_trait]
+impl AlarmPort for SimulatedPorts {
+    async fn poll_alerts(&self) -> Seen<AlarmsView> {
+        to_seen(self.run_query(PortCall::AlarmsPoll, |world| Ok((world.poll_alarms()?, world.pitlane_now()))))
+    }
+
+    async fn list_silences(&self) -> Seen<SilencesView> {
+        to_seen(self.run_query(PortCall::SilenceLook, |world| Ok((world.read_silences()?, world.pitlane_now()))))
+    }
+
+    async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
+        self.run_action(PortCall::SilenceSet, |world| world.set_pitlane_silence(silence, until))
+    }
+
+    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError> {
+        self.run_action(PortCall::SilenceEnd, |world| {
+            let ours = world.read_silences()?.silences;
+            let matching = ours.into_iter().filter(|silence| {
+                silence.active
+                    && !silence.edited
+                    && match which {
+                        SilenceSelector::Mark(mark) => silence.mark == *mark,
+                        SilenceSelector::Id(id) => silence.id == *id,
+                    }
+            });
+            matching.into_iter().try_for_each(|silence| world.end_silence(SimActor::Pitlane, &silence.id))
+        })
+    }
+}
+
+#[async_trait]
+impl BmcPort for SimulatedPorts {
+    async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView> {
+        to_seen(self.run_query(PortCall::BmcLook, |world| Ok((world.read_bmc(node)?, world.pitlane_now()))))
+    }
+
+    async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
+        to_seen(self.run_action(PortCall::BmcInventory, |world| world.read_bmc_inventory(node)))
+    }
+
+    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
+        self.run_action(PortCall::BmcLocate, |world| world.set_locate_led(SimActor::Pitlane, node, target, to))
+    }
+}
+
+#[async_trait]
+impl Notifier for SimulatedPorts {
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        self.run_action(PortCall::Notify, |world| {
+            // Notices are the only effect that the kill switch allows, so it is not checked here.
+            *world.delivered_notices.entry(notice.id.clone()).or_default() += 1;
+            Ok(())
+        })
+    }
+}
+
+#[async_trait]
+impl TicketPort for SimulatedPorts {
+    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
+        self.run_action(PortCall::TicketOpen, |world| Ok(world.open_work_order(key, case, order)))
+    }
+
+    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.run_action(PortCall::TicketTell, |world| world.write_to_order(key, case, OrderMessage::Reopen, text))
+    }
+
+    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.run_action(PortCall::TicketTell, |world| world.write_to_order(key, case, OrderMessage::Comment, text))
+    }
+
+    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.run_action(PortCall::TicketTell, |world| world.write_to_order(key, case, OrderMessage::Close, text))
+    }
+
+    async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
+        to_seen(self.run_query(PortCall::TicketLook, |world| Ok((world.read_work_order(case)?, world.pitlane_now()))))
+    }
+}
+
+fn to_seen<T>(answer: Result<(T, pitlane_model::time::Time), PortError>) -> Seen<T> {
+    match answer {
+        Ok((value, at)) => Seen::known(value, at),
+        Err(why) => why.into(),
+    }
+}

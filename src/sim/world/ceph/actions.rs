@@ -1,0 +1,164 @@
+//! Changes to the simulated Ceph: flags, manager failover, operator actions and disk failures.
+
+use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::observed::CephHealthCheck;
+use pitlane_model::seen::PortError;
+use pitlane_model::step::OnOff;
+
+use super::super::{SimActor, SimCluster};
+
+impl SimCluster {
+    /// Simulates `osd set-group noout HOST` and `unset-group`, which are idempotent.
+    ///
+    /// # Errors
+    /// The host bucket is unknown, or the monitors have no quorum and the command times out.
+    pub fn set_noout(&mut self, by: SimActor, host: &HostName, to: OnOff) -> Result<(), PortError> {
+        self.require_ceph_quorum()?;
+        let known = self.ceph.as_ref().is_some_and(|c| c.hosts.contains_key(host));
+        if !known {
+            return Err(PortError::Refused(format!("Error EINVAL: no such bucket {host}")));
+        }
+        self.check_noout_safety(by, host, to);
+        let now = self.now;
+        let Some(ceph) = &mut self.ceph else { return Ok(()) };
+        let kind = match to {
+            OnOff::On => {
+                ceph.host_noout.entry(host.clone()).or_insert((by, now));
+                "noout_on"
+            }
+            OnOff::Off => {
+                ceph.host_noout.remove(host);
+                ceph.noout_gone.insert(host.clone(), now);
+                "noout_off"
+            }
+        };
+        self.record_effect(by, kind, host);
+        Ok(())
+    }
+
+    /// Simulates `mgr fail NAME`, after which a standby takes over. Failing a standby changes nothing.
+    ///
+    /// # Errors
+    /// The monitors have no quorum, so the command times out.
+    pub fn fail_mgr(&mut self, by: SimActor, mgr: &str) -> Result<(), PortError> {
+        self.require_ceph_quorum()?;
+        self.check_kill_switch_for(by, "failing the Ceph manager");
+        self.record_effect(by, "fail_mgr", mgr);
+        let alive: Vec<String> = self.ceph.as_ref().map_or_else(Vec::new, |c| {
+            c.mgrs.iter().filter(|(_, n)| self.is_ceph_reachable_on(n)).map(|(m, _)| m.clone()).collect()
+        });
+        if let Some(ceph) = &mut self.ceph
+            && ceph.active_mgr.as_deref() == Some(mgr)
+            && let Some(next) = alive.into_iter().find(|m| m != mgr)
+        {
+            ceph.active_mgr = Some(next);
+            ceph.mgr_lost = None;
+        }
+        Ok(())
+    }
+
+    fn require_ceph_quorum(&self) -> Result<(), PortError> {
+        let ceph = self.require_ceph()?;
+        if !ceph.has_quorum() || self.now < ceph.electing_until {
+            return Err(PortError::TooSlow("the monitors did not answer in time".into()));
+        }
+        Ok(())
+    }
+
+    /// An operator sets or clears noout on a host.
+    pub fn human_sets_noout(&mut self, host: &HostName, to: OnOff) {
+        // The error is ignored: without quorum, the operator's command times out too.
+        let _ = self.set_noout(SimActor::Human, host, to);
+    }
+
+    /// An operator sets or clears a cluster-wide flag.
+    pub fn human_sets_flag(&mut self, flag: &str, to: OnOff) {
+        let now = self.now;
+        if let Some(ceph) = &mut self.ceph {
+            match to {
+                OnOff::On => {
+                    ceph.flags.insert(flag.to_owned(), (SimActor::Human, now));
+                }
+                OnOff::Off => {
+                    ceph.flags.remove(flag);
+                }
+            }
+        }
+        self.mark_changed();
+    }
+
+    /// Every manager daemon stops, and none comes back.
+    pub fn stop_all_mgrs(&mut self) {
+        if let Some(ceph) = &mut self.ceph {
+            ceph.mgrs.clear();
+        }
+        self.mark_changed();
+    }
+
+    /// Marks an OSD's disk as failed, or as replaced.
+    pub fn set_osd_failed(&mut self, osd: OsdId, failed: bool) {
+        if let Some(osd) = self.ceph.as_mut().and_then(|c| c.osds.get_mut(&osd)) {
+            osd.failed = failed;
+        }
+        self.mark_changed();
+    }
+
+    /// A person runs `osd out`. The OSD keeps running, and its data moves elsewhere if there is room.
+    pub fn human_marks_osd_out(&mut self, osd: OsdId) {
+        let now = self.now;
+        if let Some(ceph) = &mut self.ceph
+            && let Some(osd) = ceph.osds.get_mut(&osd)
+        {
+            (osd.r#in, osd.auto_out) = (false, false);
+            ceph.remap_pgs(now);
+            ceph.changed = now;
+        }
+        self.mark_changed();
+    }
+
+    /// Moves an OSD into a second host bucket of its machine, such as `pve1-ssd`.
+    pub fn move_osd_to_bucket(&mut self, osd: OsdId, bucket: &HostName) {
+        if let Some(ceph) = &mut self.ceph
+            && let Some(node) = ceph.osds.get(&osd).and_then(|osd| ceph.hosts.get(&osd.host)).cloned()
+            && let Some(osd) = ceph.osds.get_mut(&osd)
+        {
+            osd.host = bucket.clone();
+            ceph.hosts.insert(bucket.clone(), node);
+        }
+    }
+
+    /// Renames a monitor or manager, so that it is not named after its node.
+    pub fn rename_daemon(&mut self, old: &str, new: &str) {
+        let Some(ceph) = &mut self.ceph else { return };
+        for daemons in [&mut ceph.mons, &mut ceph.mgrs] {
+            if let Some(node) = daemons.remove(old) {
+                daemons.insert(new.to_owned(), node);
+            }
+        }
+        for name in ceph.active_mgr.iter_mut().chain(&mut ceph.quorum_was).filter(|name| *name == old) {
+            new.clone_into(name);
+        }
+        ceph.quorum_was.sort();
+    }
+
+    /// Stops or restarts a monitor daemon while its host keeps running.
+    pub fn set_mon_stopped(&mut self, mon: &str, stopped: bool) {
+        if let Some(ceph) = &mut self.ceph {
+            match stopped {
+                true => drop(ceph.stopped_mons.insert(mon.to_owned())),
+                false => drop(ceph.stopped_mons.remove(mon)),
+            }
+        }
+        self.mark_changed();
+    }
+
+    /// Raises a health check, or clears it if `check` is `None`.
+    pub fn set_health_check(&mut self, code: &str, check: Option<CephHealthCheck>) {
+        if let Some(ceph) = &mut self.ceph {
+            match check {
+                Some(check) => ceph.checks.insert(code.to_owned(), check),
+                None => ceph.checks.remove(code),
+            };
+        }
+    }
+}

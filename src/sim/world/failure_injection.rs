@@ -1,0 +1,187 @@
+//! Injects failures into pitlane's calls to the simulated cluster: lost responses, unreachable systems and unexpected
+//! refusals.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::Time;
+use serde::{Deserialize, Serialize};
+
+use super::SimCluster;
+
+/// A port call into which a failure can be injected. The variants before `PveMigrate` are the parts of one Proxmox
+/// poll.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum PortCall {
+    PveFirst,
+    PveSecond,
+    PveHa,
+    PveHaRules,
+    PveVotes,
+    PvePrivileges,
+    PveNode,
+    PveGuest,
+    PveMigrate,
+    PveCancel,
+    PveStart,
+    PveShutdown,
+    HelperShow,
+    HelperMaintenance,
+    HelperNoout,
+    HelperFailMgr,
+    CephLook,
+    OkToStop,
+    CephNoout,
+    CephFailMgr,
+    SensorRead,
+    TicketOpen,
+    TicketTell,
+    TicketLook,
+    AlarmsPoll,
+    Notify,
+    PveInventory,
+    BmcLook,
+    BmcInventory,
+    BmcLocate,
+    PveTaskLog,
+    PveQuickLook,
+    PveSurvey,
+    PveLayout,
+    SilenceLook,
+    SilenceSet,
+    SilenceEnd,
+    WorkLook,
+    WorkBegin,
+}
+
+impl PortCall {
+    /// Returns whether the call changes the cluster, so that a lost response differs from a lost request.
+    pub fn is_write(self) -> bool {
+        matches!(
+            self,
+            Self::PveMigrate
+                | Self::PveCancel
+                | Self::PveStart
+                | Self::PveShutdown
+                | Self::HelperMaintenance
+                | Self::HelperNoout
+                | Self::HelperFailMgr
+                | Self::CephNoout
+                | Self::CephFailMgr
+                | Self::TicketOpen
+                | Self::TicketTell
+                | Self::Notify
+                | Self::BmcLocate
+                | Self::SilenceSet
+                | Self::SilenceEnd
+                | Self::WorkBegin
+        )
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum InjectedFailure {
+    /// The request never arrives.
+    Unreachable,
+    Refused(String),
+    #[serde(rename = "Nonsense")]
+    BadResponse,
+    /// The call times out and has no effect.
+    Slow,
+    /// The call times out, but takes effect.
+    AnswerLost,
+    /// The guest left its node between the read of the resource list and the query about the guest.
+    GuestMoved,
+}
+
+impl InjectedFailure {
+    pub fn to_port_error(&self) -> PortError {
+        match self {
+            Self::Unreachable => PortError::Unreachable("no connection".to_owned()),
+            Self::Refused(text) => PortError::Refused(text.clone()),
+            Self::BadResponse => PortError::BadResponse("an answer that is no JSON".to_owned()),
+            Self::GuestMoved => PortError::NotYet("the guest has just left its node".to_owned()),
+            Self::Slow | Self::AnswerLost => PortError::TooSlow("no answer in time".to_owned()),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct FailureInjection {
+    #[serde(rename = "spells")]
+    planned: Vec<PlannedFailure>,
+    /// The probability in percent that any call fails in a random way.
+    #[serde(rename = "by_chance")]
+    pub random_percent: u8,
+    /// Whether ended tasks are omitted from their nodes' task lists.
+    #[serde(default)]
+    pub ended_tasks_missing: bool,
+    /// The pairs of guest and node for which the guest's hook script is missing on that node.
+    #[serde(default)]
+    hooks_missing: BTreeSet<(GuestId, NodeName)>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct PlannedFailure {
+    call: PortCall,
+    #[serde(rename = "mishap")]
+    failure: InjectedFailure,
+    /// How many more calls fail.
+    times: u32,
+    until: Time,
+}
+
+impl SimCluster {
+    /// Makes the next `times` calls of this kind fail.
+    pub fn inject_failure(&mut self, call: PortCall, failure: InjectedFailure, times: u32) {
+        self.injected_failures.planned.push(PlannedFailure { call, failure, times, until: Time::MAX });
+    }
+
+    /// Makes every call of this kind fail until `until`.
+    pub fn inject_failure_until(&mut self, call: PortCall, failure: InjectedFailure, until: Time) {
+        self.injected_failures.planned.push(PlannedFailure { call, failure, times: u32::MAX, until });
+    }
+
+    /// Removes or restores the guest's hook script on `node`. The guest does not start there without it.
+    pub fn set_hook_missing(&mut self, guest: GuestId, node: &NodeName, missing: bool) {
+        let place = (guest, node.clone());
+        if missing {
+            self.injected_failures.hooks_missing.insert(place);
+        } else {
+            self.injected_failures.hooks_missing.remove(&place);
+        }
+    }
+
+    /// Returns the start error if [`SimCluster::set_hook_missing`] has removed the hook script from the guest's node.
+    pub(super) fn hook_failure(&self, guest: GuestId) -> Option<String> {
+        let at = &self.guests.get(&guest)?.node;
+        self.injected_failures.hooks_missing.contains(&(guest, at.clone())).then(|| {
+            format!("hookscript error for {guest} on pre-start: script 'local:snippets/hook.pl' does not exist")
+        })
+    }
+
+    pub fn clear_injected_failures(&mut self) {
+        self.injected_failures = FailureInjection::default();
+    }
+
+    /// Returns the failure to inject into this call, if any, and counts it as used. The ports call this once per call.
+    pub fn take_injected_failure(&mut self, call: PortCall) -> Option<InjectedFailure> {
+        let now = self.now;
+        self.injected_failures.planned.retain(|s| s.times > 0 && now < s.until);
+        if let Some(planned) = self.injected_failures.planned.iter_mut().find(|s| s.call == call) {
+            planned.times = planned.times.saturating_sub(1);
+            return Some(planned.failure.clone());
+        }
+        if self.injected_failures.random_percent == 0 || !self.rng.roll_percent(self.injected_failures.random_percent) {
+            return None;
+        }
+        Some(match self.rng.next_below(if call.is_write() { 5 } else { 3 }) {
+            0 => InjectedFailure::Unreachable,
+            1 => InjectedFailure::Slow,
+            2 => InjectedFailure::BadResponse,
+            3 => InjectedFailure::Refused("try again later".to_owned()),
+            _ => InjectedFailure::AnswerLost,
+        })
+    }
+}

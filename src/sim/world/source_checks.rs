@@ -1,0 +1,84 @@
+//! The checks that Proxmox makes on the source of a migration: mapped devices, the VNC clipboard, and volumes owned by
+//! other guests.
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
+
+use super::moving::SimMigration;
+use super::{SimCluster, SimGuest};
+
+/// The first machine version that carries the VNC clipboard through a live migration.
+const CLIPBOARD_MOVES_SINCE: [u32; 2] = [10, 1];
+
+impl SimCluster {
+    /// Returns the error with which the migration task aborts at once because of mapped devices or the clipboard, if
+    /// any.
+    pub(super) fn device_refusal(&self, id: GuestId, guest: &SimGuest, target: &NodeName) -> Option<String> {
+        if guest.is_active() && guest.has_shared_directory() {
+            return Some("can't migrate VM which uses local devices: virtiofs".to_owned());
+        }
+        let missing = self.missing_mappings(guest, target);
+        if !missing.is_empty() {
+            return Some(format!("can't migrate to '{target}': missing mapped devices {}", missing.join(", ")));
+        }
+        let fixed = guest.hardware.mapped.iter().filter(|(_, name)| !self.is_mapping_live(name));
+        let fixed: Vec<String> = fixed.map(|(key, name)| format!("{key}:{name}")).collect();
+        if guest.is_active() && !fixed.is_empty() {
+            let devices = fixed.join(", ");
+            return Some(format!("can't live migrate running VM which uses following mapped devices: {devices}"));
+        }
+        self.is_blocked_by_clipboard(id, guest).then(|| {
+            "VMs with 'clipboard' set to 'vnc' are not live migratable with QEMU/machine versions older than 10.1!"
+                .to_owned()
+        })
+    }
+
+    /// Returns whether the guest is shut down before the migration aborts. Proxmox checks the owners of a container's
+    /// volumes only after it has stopped the container.
+    pub(super) fn stops_before_refusal(&self, moving: &SimMigration) -> bool {
+        let id = moving.call.guest;
+        let has_foreign_volume = self.guests.get(&id).is_some_and(|guest| find_foreign_volume(id, guest).is_some());
+        moving.was_running && moving.call.kind == GuestKind::Lxc && has_foreign_volume
+    }
+
+    /// Returns the `local_resources` of the migration preconditions, except for devices that are passed through without
+    /// a mapping.
+    pub(crate) fn local_resources(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
+        let directory = (guest.is_active() && guest.has_shared_directory()).then(|| "virtiofs".to_owned());
+        let is_listed = |(key, name): &(&String, &String)| {
+            !key.starts_with("hostpci") || guest.is_active() && !self.is_mapping_live(name)
+        };
+        let mapped = guest.hardware.mapped.iter().filter(is_listed).map(|(key, _)| key.clone());
+        let clipboard = self.is_blocked_by_clipboard(id, guest).then(|| "clipboard=vnc".to_owned());
+        directory.into_iter().chain(mapped).chain(clipboard).collect()
+    }
+
+    pub(crate) fn is_mapping_live(&self, name: &str) -> bool {
+        self.mappings.get(name).is_some_and(|mapping| mapping.live)
+    }
+
+    fn is_blocked_by_clipboard(&self, id: GuestId, guest: &SimGuest) -> bool {
+        let is_old = || match &guest.machine {
+            Some(machine) => {
+                let version = machine.split('+').next().and_then(|name| name.rsplit('-').next());
+                let numbers = version.unwrap_or_default().split('.').map_while(|number| number.parse().ok());
+                numbers.collect::<Vec<u32>>() < CLIPBOARD_MOVES_SINCE.to_vec()
+            }
+            None => self.last_start_node(id).is_some_and(|node| node.is_version_8()),
+        };
+        guest.hardware.vnc_clipboard && guest.is_active() && is_old()
+    }
+}
+
+/// Finds a local volume whose name says that another guest owns it, with Proxmox's reason for not migrating it.
+pub(super) fn find_foreign_volume(id: GuestId, guest: &SimGuest) -> Option<(&str, String)> {
+    guest.local_disks.keys().find_map(|volume| {
+        let name = volume.rsplit([':', '/']).next()?;
+        let owner = name.split('-').nth(1)?.parse().ok().filter(|owner| GuestId(*owner) != id)?;
+        let why = match guest.kind {
+            GuestKind::Qemu => format!("owned by other VM (owner = VM {owner})"),
+            GuestKind::Lxc => format!("owned by other guest (owner = {owner})"),
+        };
+        Some((volume.as_str(), why))
+    })
+}

@@ -1,0 +1,158 @@
+//! The banner at the top of a case page, which says who must act and how. live.js refreshes its texts but not its
+//! forms.
+
+use maud::{Markup, html};
+use pitlane_model::access::AccessRight;
+use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::plan::Plan;
+use pitlane_model::time::Time;
+use pitlane_model::views::CaseView;
+use pitlane_model::wait::Wait;
+use pitlane_model::words::format_count;
+
+use super::case_actions::{may_call_off, render_call_off_form, render_case_form};
+use super::cases::{case_duration_secs, ending_label};
+use super::job_journal::unanswered_call;
+use super::marks::StatusMark;
+use super::{formatting, words};
+use crate::auth::Caller;
+
+pub fn render_case_banner(base: &str, who: &Caller, seen: &CaseView, plan: Option<&Plan>, now: Time) -> Markup {
+    let case = &seen.case;
+    let (mark, title, text) = banner_content(seen, plan, now);
+    // Offer approval only if the plan is shown on this page.
+    let possible = case.approvable_plan().filter(|_| plan.is_some() && may_begin(case));
+    let approves = possible.filter(|_| who.role.has_right(AccessRight::Approve));
+    html! {
+        section class={ "call " (mark.css_class()) @if !case.is_open() { " calm" } } {
+            span data-live="icon" { (mark.render_icon()) }
+            div data-live="call" { h2 { (title) } p { (text) } }
+            @if let Some(hash) = approves {
+                (render_case_form(base, case.id, "approve", "row", html! {
+                    input type="hidden" name="plan" value=(hash);
+                    button.btn.main { @if case.schedule.pending_date().is_some() { "Approve and announce it" } @else if case.needs_approval() { "Approve and begin now" } @else { "Approve; it begins when it may" } }
+                }))
+            } @else if case.pending_cancellation().is_some() && case.active_helper_work().is_none() && who.role.has_right(AccessRight::Report) {
+                @if matches!(case.phase, Phase::HandedOver { claim: None, .. }) {
+                    (render_case_form(base, case.id, "done", "row", html! {
+                        input type="hidden" name="hands_off" value="yes";
+                        button.btn.main { "Nobody works on it any more" }
+                    }))
+                }
+            } @else if case.approvable_plan().is_none() && may_call_off(who, case) {
+                details.kill { summary.btn { "Call it off" } (render_call_off_form(base, case, "card")) }
+            }
+        }
+    }
+}
+
+/// False in mode `observe`, where an approval would do nothing at first and start the work unexpectedly later.
+pub fn may_begin(case: &Case) -> bool {
+    !matches!(case.wait, Some(Wait::ObserveOnly))
+}
+
+/// The question that an approval answers.
+pub fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
+    let node = &case.node;
+    if case.in_place.is_some() {
+        return format!("May a disk of {node} be changed while the node works on?");
+    }
+    match plan.map_or(0, |plan| plan.moves.len() + plan.ha.len()) {
+        0 => format!("May pitlane take {node} out?"),
+        guests => format!("May pitlane move {} away from {node}?", format_count(guests, "guest")),
+    }
+}
+
+/// Describes what is happening while no operator has to act.
+pub fn describe_current_work(case: &Case) -> String {
+    let node = &case.node;
+    let what = match (&case.phase, case.in_place.is_some()) {
+        _ if let Some(work) = case.active_helper_work() => format!("{node} {}", work.describe_activity()),
+        (Phase::Proving { .. }, _) if case.work.is_some() => format!("pitlane looks whether {node} is well"),
+        (Phase::Proving { cancelled: Some(_), .. }, _) => {
+            format!("Called off. pitlane looks whether {node} is well")
+        }
+        (Phase::HandedOver { claim: Some(_), .. }, _) => {
+            format!("The work on {node} is done, and pitlane looks whether it is repaired")
+        }
+        (Phase::HandedOver { .. }, true) => format!("The technician changes a disk of {node}"),
+        (Phase::HandedOver { .. }, false) => format!("The technician has {node}"),
+        (Phase::Proving { .. }, true) => format!("pitlane watches the new disk of {node}"),
+        (Phase::Proving { .. }, false) => format!("pitlane watches the repair of {node}"),
+        (Phase::GivingBack { .. }, _) => format!("What was taken for {node} goes back"),
+        (_, true) => format!("pitlane prepares the change of a disk of {node}"),
+        (_, false) => format!("The guests of {node} are moving"),
+    };
+    format!("{what}. Nothing for you to do.")
+}
+
+fn banner_content(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMark, String, Markup) {
+    let case = &seen.case;
+    let node = &case.node;
+    // Skip routine waits, which are shown elsewhere or pass within a minute.
+    let waits = case.wait.as_ref().filter(|wait| !wait.quiet());
+    let wait = html! { @if let Some(wait) = waits {
+        (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case)))
+    } };
+    // Before the drain begins, every wait is worth showing.
+    let why = html! { @if let Some(wait) = &case.wait { (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case))) } };
+    match &case.phase {
+        Phase::Closed { ending, at, .. } => {
+            let (mark, word) = ending_label(ending);
+            let text = html! {
+                @if let CaseEnding::Aborted { by, reason } | CaseEnding::Retired { by, reason } = ending {
+                    "By " (by) @if !reason.is_empty() { ": “" (words::truncate_line(reason, 400)) "”" } ". "
+                }
+                "Everything was given back. It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
+            };
+            (mark, word.to_owned(), text)
+        }
+        Phase::Stranded { .. } => (StatusMark::Stop, format!("{node} died with guests aboard"), wait),
+        _ if case.needs_approval() => {
+            let second = matches!(case.wait, Some(Wait::SecondPerson { .. }));
+            let forecast = plan.and_then(|plan| plan.forecast.as_ref());
+            let text = html! {
+                @if let Some(forecast) = forecast { "It takes about " (formatting::format_rough_duration(forecast.secs)) "; then the work on it can begin. " }
+                "Asked at " (formatting::render_time_and_age(now, case.phase.since())) ". " @if second { (wait) }
+            };
+            (StatusMark::ActionNeeded, approval_question(case, plan), text)
+        }
+        _ if case.active_helper_work().is_some() => match case.needs_a_person() {
+            true => (StatusMark::ActionNeeded, format!("{node} needs you"), wait),
+            false => (StatusMark::Working, describe_current_work(case), wait),
+        },
+        Phase::HandedOver { cancelled: Some(off), claim: None, .. } => {
+            let text = html! {
+                (off.by) " called it off" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" }
+                ". Everything goes back as soon as nobody has a hand in the machine."
+            };
+            (StatusMark::ActionNeeded, format!("Does somebody still work on {node}?"), text)
+        }
+        Phase::HandedOver { claim: None, .. } if let Some(call) = unanswered_call(&seen.story) => {
+            let text =
+                html! { "“" (words::truncate_line(call, 600)) "” A note here tells everybody that it is answered." };
+            (StatusMark::ActionNeeded, "The technician needs an answer".to_owned(), text)
+        }
+        _ if case.needs_a_person() => (StatusMark::ActionNeeded, format!("{node} needs you"), wait),
+        Phase::Confirming { .. } => {
+            (StatusMark::Idle, "pitlane makes sure that it is true. Nothing for you to do.".to_owned(), why)
+        }
+        Phase::Preparing { .. } if case.schedule.pending_date().is_some() => {
+            (StatusMark::Idle, format!("{node} waits for its date"), why)
+        }
+        Phase::Preparing { .. } => (StatusMark::Idle, format!("{node} waits until it may leave"), why),
+        phase => {
+            let text = html! {
+                @match (phase, seen.progress) {
+                    (Phase::Draining { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests have left. " }
+                    (Phase::GivingBack { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests are home. " }
+                    (Phase::HandedOver { claim: None, .. }, _) => "When the technician says “done”, pitlane watches the repair and gives everything back. ",
+                    _ => "",
+                }
+                @if let Some(empty) = seen.time_box.and_then(|time_box| time_box.empty) { (node) " is free at about " (formatting::render_time(now, empty)) ". " }
+                (wait)
+            };
+            (StatusMark::Working, describe_current_work(case), text)
+        }
+    }
+}

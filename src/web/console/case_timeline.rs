@@ -1,0 +1,120 @@
+//! The timeline of one case: its phases, how long each took, and the journal entries of each.
+
+use maud::{Markup, html};
+use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::report::phase_started_by;
+use pitlane_model::time::{Time, age_at};
+use pitlane_model::views::{self, CaseView, JournalLine};
+use pitlane_model::words::format_count;
+
+use super::lane::case_phase_label;
+use super::marks::StatusMark;
+use super::{formatting, moves, words};
+
+/// The phases that a case goes through if nothing goes wrong.
+const NORMAL_PHASES: [PhaseName; 6] = [
+    PhaseName::Confirming,
+    PhaseName::Preparing,
+    PhaseName::Draining,
+    PhaseName::HandedOver,
+    PhaseName::Proving,
+    PhaseName::GivingBack,
+];
+/// The most journal entries shown for one phase.
+const LINES_MAX: usize = 200;
+/// How many of a phase's newest entries are shown expanded.
+const LINES_OPEN: usize = 8;
+
+struct TimelinePhase<'a> {
+    phase: PhaseName,
+    since: Time,
+    until: Option<Time>,
+    entries: Vec<&'a JournalLine>,
+}
+
+pub fn render_case_timeline(seen: &CaseView, now: Time) -> Markup {
+    let case = &seen.case;
+    let parts = split_into_phases(case, &seen.story);
+    let here = case.phase.name();
+    let after = NORMAL_PHASES.iter().position(|phase| *phase == here).map_or(NORMAL_PHASES.len(), |at| at + 1);
+    html! {
+        div.head { h2 { "The pit stop" } @if case.is_open() { small { (formatting::render_time_with_seconds(now, now)) " now" } } }
+        ol.run {
+            @for part in &parts { (render_timeline_phase(part, case, now)) }
+            @if case.is_open() { @for phase in &NORMAL_PHASES[after..] {
+                li.idle { (StatusMark::NotStarted.render_icon()) div.next.dim { span { b { (case_phase_label(case, *phase)) } } span { small { (render_expected_time(*phase, seen, now)) } } } }
+            } }
+        }
+    }
+}
+
+/// Renders the expected time of a future phase, if the time box gives one.
+fn render_expected_time(phase: PhaseName, seen: &CaseView, now: Time) -> Markup {
+    let at = |at: Option<Time>, words: &str| html! { @if let Some(at) = at { (words) " " (formatting::render_time(now, at)) } };
+    let Some(time_box) = seen.time_box else { return html! {} };
+    match phase {
+        PhaseName::HandedOver => at(time_box.empty, "from about"),
+        PhaseName::Proving => at(time_box.done_by, "“done” by"),
+        PhaseName::GivingBack => at(Some(time_box.ends), "back by"),
+        _ => html! {},
+    }
+}
+
+/// Splits the journal into phases, each with its entries.
+fn split_into_phases<'a>(case: &Case, story: &'a [JournalLine]) -> Vec<TimelinePhase<'a>> {
+    let part = |phase, since| TimelinePhase { phase, since, until: None, entries: Vec::new() };
+    let mut parts: Vec<TimelinePhase<'a>> = Vec::new();
+    for line in story {
+        let phase = phase_started_by(&line.note.what);
+        match (phase, parts.last_mut()) {
+            (Some(phase), Some(last)) if last.phase != phase => {
+                last.until = Some(line.at);
+                parts.push(part(phase, line.at));
+            }
+            (phase, None) => parts.push(part(phase.unwrap_or(PhaseName::Preparing), case.opened_at)),
+            _ => {}
+        }
+        if let Some(last) = parts.last_mut() {
+            last.entries.push(line);
+        }
+    }
+    if let (Some(last), false) = (parts.last_mut(), case.is_open()) {
+        last.until = Some(case.phase.since());
+    }
+    parts
+}
+
+fn render_timeline_phase(part: &TimelinePhase<'_>, case: &Case, now: Time) -> Markup {
+    let runs = part.until.is_none() && case.is_open();
+    let took = age_at(part.until.unwrap_or(now), part.since).as_secs();
+    let mark = match part.phase {
+        PhaseName::Stranded => StatusMark::Stop,
+        _ if runs => StatusMark::Working,
+        _ => StatusMark::Good,
+    };
+    let moves = match part.phase {
+        PhaseName::Draining | PhaseName::GivingBack => {
+            views::collect_guest_moves(case, part.entries.iter().copied(), runs)
+        }
+        _ => Vec::new(),
+    };
+    let drain = case.took.filter(|_| part.phase == PhaseName::Draining);
+    let moved = drain.and_then(|took| Some(age_at(took.until?, took.since).as_secs()));
+    let planned = drain.and_then(|took| took.planned);
+    let cut = part.entries.len().saturating_sub(LINES_MAX);
+    let earlier = (part.entries.len() - cut).saturating_sub(LINES_OPEN);
+    html! {
+        li class=(mark.css_class()) { (mark.render_icon()) details open[runs] {
+            summary { span { b { (case_phase_label(case, part.phase)) } } span { (formatting::format_duration(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
+            (moves::render_moves_chart(&moves, part.since, part.until, now))
+            @if earlier > 0 { details { summary { (format_count(earlier, "earlier line")) }
+                @if cut > 0 { p.dim { "And " (cut) " before these: " code { "pitlane show" } } }
+                (render_journal_entries(&part.entries[cut..cut + earlier], now)) } }
+            (render_journal_entries(&part.entries[cut + earlier..], now))
+        } }
+    }
+}
+
+fn render_journal_entries(lines: &[&JournalLine], now: Time) -> Markup {
+    html! { ol.story { @for line in lines { li { (formatting::render_time_with_seconds(now, line.at)) span { (words::format_journal_entry(line, now)) } } } } }
+}

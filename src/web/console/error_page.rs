@@ -1,0 +1,51 @@
+//! Renders a refusal as a page, with the reason and a link back.
+
+use axum::extract::{Request, State};
+use axum::http::header;
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use maud::{Markup, html};
+
+use super::layout::{self, NavTab, PageMeta, render_page};
+use super::marks::StatusMark;
+use super::words;
+use crate::WebState;
+use crate::access_table::AccessGate;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
+
+/// Renders a refusal inside the normal layout, for a logged-in user.
+pub fn render_refusal_page(shared: &WebState, who: &Caller, refusal: &HttpRefusal) -> Response {
+    let about = PageMeta { title: "Not possible", tab: NavTab::None, shape: None };
+    (refusal.status_code(), render_page(shared, who, &about, render_refusal_body(&shared.base_path(), refusal)))
+        .into_response()
+}
+
+fn render_refusal_body(base: &str, refusal: &HttpRefusal) -> Markup {
+    let missing = matches!(refusal, HttpRefusal::Missing(_));
+    html! {
+        section.call.calm.idle { (StatusMark::Unknown.render_icon()) div {
+            h1 { @if missing { "Nothing is there" } @else { "That was not possible" } }
+            p { (words::to_sentence(&refusal.to_string(), 600)) "." }
+        } }
+        section.card { p.row { a href={ (base) "/" } { "Back to the overview" } @if missing { a href={ (base) "/cases" } { "All cases" } } } }
+    }
+}
+
+/// Middleware that replaces a JSON refusal with an HTML page if the client accepts HTML.
+pub async fn refusals_to_html(State(gate): State<AccessGate>, request: Request, next: Next) -> Response {
+    let accepts = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
+    let browser = accepts.is_some_and(|types| types.contains("text/html"));
+    let mut response = next.run(request).await;
+    let refusal = response.extensions_mut().remove::<HttpRefusal>();
+    let Some(refusal) = refusal.filter(|_| browser) else { return response };
+    let body =
+        layout::render_bare_page(&gate.base_path(), "Not possible", render_refusal_body(&gate.base_path(), &refusal))
+            .into_response();
+    let (mut head, _) = response.into_parts();
+    head.headers.remove(header::CONTENT_LENGTH);
+    if let Some(kind) = body.headers().get(header::CONTENT_TYPE) {
+        head.headers.insert(header::CONTENT_TYPE, kind.clone());
+    }
+    Response::from_parts(head, body.into_body())
+}

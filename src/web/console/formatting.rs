@@ -1,0 +1,140 @@
+//! Formats times and sizes for the console. Times use the zone of pitlane's machine, which each `<time>` element names
+//! in its tooltip.
+
+use std::sync::LazyLock;
+
+use jiff::tz::TimeZone;
+use maud::{Markup, html};
+use pitlane_model::rates::RoundedSeconds;
+use pitlane_model::time::{Period, Time, age_at};
+
+static ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
+
+/// Formats the local time zone, such as `Europe/Berlin (UTC+01:00)`.
+pub fn format_zone(now: Time) -> String {
+    let offset = now.to_zoned(ZONE.clone()).strftime("%:z").to_string();
+    let offset = if offset == "+00:00" { "UTC".to_owned() } else { format!("UTC{offset}") };
+    match ZONE.iana_name() {
+        Some(name) if name != "UTC" && name != "Etc/UTC" => format!("{name} ({offset})"),
+        _ => offset,
+    }
+}
+
+/// Renders a time such as `14:05`, with the date if it is not today.
+pub fn render_time(now: Time, at: Time) -> Markup {
+    render_time_element(now, at, &format_time(now, at))
+}
+
+fn format_time(now: Time, at: Time) -> String {
+    let (here, today) = (at.to_zoned(ZONE.clone()), now.to_zoned(ZONE.clone()).date());
+    let pattern = if here.date() == today { "%H:%M" } else { "%-d %b %H:%M" };
+    here.strftime(pattern).to_string()
+}
+
+/// Renders a time such as `14:05:31`.
+pub fn render_time_with_seconds(now: Time, at: Time) -> Markup {
+    render_time_element(now, at, &at.to_zoned(ZONE.clone()).strftime("%H:%M:%S").to_string())
+}
+
+/// Formats a time such as `14:00`, never with a date.
+pub fn format_time_of_day(at: Time) -> String {
+    at.to_zoned(ZONE.clone()).strftime("%H:%M").to_string()
+}
+
+/// Renders a date such as `9 Dec`.
+pub fn render_short_date(now: Time, at: Time) -> Markup {
+    render_time_element(now, at, &at.to_zoned(ZONE.clone()).strftime("%-d %b").to_string())
+}
+
+/// Renders a time and its age, such as `14:05, 12 min ago`.
+pub fn render_time_and_age(now: Time, at: Time) -> Markup {
+    html! { (render_time(now, at)) ", " (format_time_ago(now, at)) }
+}
+
+/// Formats an age such as `12 min ago`.
+pub fn format_time_ago(now: Time, at: Time) -> String {
+    format!("{} ago", format_rough_duration(age_at(now, at).as_secs()))
+}
+
+/// Formats a date such as `Friday 18 December 2026`.
+pub fn format_long_date(at: Time) -> String {
+    at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y").to_string()
+}
+
+/// Reformats the timestamps and durations inside a text: `2026-12-18T14:05:31Z` becomes `14:05`, and `5m21s` becomes `5
+/// min 21 s`.
+pub fn humanize_times(now: Time, text: &str) -> String {
+    let said = |word: &str| {
+        if let Ok(at) = word.parse::<Time>() {
+            return Some(format_time(now, at));
+        }
+        let span = word.starts_with(|c: char| c.is_ascii_digit()) && word.ends_with(['s', 'm', 'h', 'd']);
+        let period = word.parse::<Period>().ok().filter(|_| span)?;
+        (period.0.subsec_nanos() == 0).then(|| self::format_duration(period.0.as_secs()))
+    };
+    let one = |word: &str| {
+        let bare = word.trim_matches(|c: char| !c.is_ascii_alphanumeric());
+        said(bare).map_or_else(|| word.to_owned(), |said| word.replacen(bare, &said, 1))
+    };
+    text.split(' ').map(one).collect::<Vec<_>>().join(" ")
+}
+
+fn render_time_element(now: Time, at: Time, words: &str) -> Markup {
+    let whole = at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y, %H:%M:%S").to_string();
+    html! { time datetime=(at.strftime("%Y-%m-%dT%H:%M:%SZ")) title={ (whole) ", " (format_zone(now)) } { (words) } }
+}
+
+/// Formats a duration such as `40 s`, `1 min 43 s`, `3 h 20 min` or `9 days`. A no-break space keeps number and unit
+/// together.
+pub fn format_duration(secs: u64) -> String {
+    match (secs / 60, secs % 60) {
+        (minutes @ 1..10, 0) => format!("{minutes}\u{a0}min"),
+        (minutes @ 1..10, secs) => format!("{minutes}\u{a0}min {secs}\u{a0}s"),
+        _ => format_rough_duration(secs),
+    }
+}
+
+/// Like [`format_duration`], but rounded to minutes from two minutes on.
+pub fn format_rough_duration(secs: u64) -> String {
+    const DAY: u64 = 24 * 3600;
+    let words = if secs >= 2 * DAY { format!("{} days", secs / DAY) } else { RoundedSeconds(secs).to_string() };
+    words.replace(' ', "\u{a0}")
+}
+
+/// Formats two byte counts, such as `42 of 128 GiB`.
+pub fn format_memory_usage(used: u64, all: u64) -> String {
+    format!("{} of {}\u{a0}GiB", round_to_gib(used), round_to_gib(all))
+}
+
+pub fn round_to_gib(bytes: u64) -> u64 {
+    (bytes + (1 << 29)) >> 30
+}
+
+/// Formats a fraction as a percentage for SVG positions and widths.
+pub fn format_percent(part: u64, whole: u64) -> String {
+    format!("{:.1}%", 100.0 * part as f64 / whole.max(1) as f64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_and_sizes_are_formatted_for_people() {
+        let said = [40, 60, 103, 720, 12_000, 800_000].map(|secs| format_duration(secs).replace('\u{a0}', " "));
+        assert_eq!(said, ["40 s", "1 min", "1 min 43 s", "12 min", "3 h 20 min", "9 days"]);
+        assert_eq!(format_memory_usage(42 << 30, 128 << 30), "42 of 128\u{a0}GiB");
+        assert_eq!(format_percent(1, 3), "33.3%");
+    }
+
+    #[test]
+    fn timestamps_and_durations_inside_a_text_are_reformatted() {
+        let now: Time = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
+        let at = format_time_of_day(now);
+        let text = humanize_times(now, "held since 2026-01-01T12:00:00Z (5m21s), by vm5s of 10.0.0.5, 300 guests");
+        assert_eq!(
+            text.replace('\u{a0}', " "),
+            format!("held since {at} (5 min 21 s), by vm5s of 10.0.0.5, 300 guests")
+        );
+    }
+}

@@ -1,0 +1,187 @@
+//! The handlers of the job sheet's forms. Each submission becomes a request about the sheet's own case, and can affect
+//! no other.
+
+use axum::Form;
+use axum::extract::{Multipart, State};
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Redirect, Response};
+use maud::{Markup, html};
+use pitlane_model::access::Role;
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{CaseId, Person};
+use pitlane_model::jobs::STEP_DONE_PREFIX;
+use pitlane_model::request::{RequestKind, RequestReply};
+use pitlane_model::views::RequestReceipt;
+
+use super::job::{find_case_by_code, render_job_refusal, render_job_unavailable};
+use super::job_journal::{RIGHT_MACHINE, TECHNICIAN, WRONG_MACHINE, checklist_steps, completed_steps};
+use super::layout;
+use super::login::require_same_site;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
+use crate::extract::Path;
+use crate::requests::{submit_request, wait_for_reply};
+use crate::{WebState, photos};
+
+const SENT_QUERY: &str = "?said=sent";
+
+pub async fn submit_job_form(
+    State(shared): State<WebState>,
+    Path((code, what)): Path<(String, String)>,
+    headers: HeaderMap,
+    Form(fields): Form<Vec<(String, String)>>,
+) -> Response {
+    let said = async {
+        require_same_site(&headers)?;
+        process_job_form(&shared, &code, &what, &JobFormFields(fields)).await
+    };
+    respond_to_submission(&shared, &code, said.await)
+}
+
+pub async fn upload_job_photos(
+    State(shared): State<WebState>,
+    Path(code): Path<String>,
+    headers: HeaderMap,
+    files: Multipart,
+) -> Response {
+    let said = async {
+        require_same_site(&headers)?;
+        let case = find_case_by_code(&shared, &code).await?.case.id;
+        let (names, failed) = photos::store_uploaded_photos(&shared, case, files).await;
+        let mut said = NextPage::Sheet(SENT_QUERY.to_owned());
+        if !names.is_empty() {
+            said = submit_and_await(&shared, note_request(case, format!("Photos: {}", names.join(", ")), false), "")
+                .await?;
+        }
+        failed.map_or(Ok(said), Err)
+    };
+    respond_to_submission(&shared, &code, said.await)
+}
+
+/// Turns the result of a submission into a redirect to the sheet, a confirmation question or an error page.
+fn respond_to_submission(shared: &WebState, code: &str, said: Result<NextPage, HttpRefusal>) -> Response {
+    match said {
+        Ok(NextPage::Sheet(said)) => Redirect::to(&format!("{}/job/{code}{said}", shared.base_path())).into_response(),
+        Ok(NextPage::ConfirmDone(question)) => layout::render_sheet_layout(shared, "Job", "", question).into_response(),
+        Err(refusal @ (HttpRefusal::Malformed(_) | HttpRefusal::TooLarge(_))) => {
+            render_job_refusal(shared, code, &refusal)
+        }
+        Err(refusal) => render_job_unavailable(shared, &refusal),
+    }
+}
+
+/// What the technician sees after a submission.
+enum NextPage {
+    /// The job sheet, with the query string that selects its top message.
+    Sheet(String),
+    /// A confirmation question, because some steps are not ticked.
+    ConfirmDone(Markup),
+}
+
+struct JobFormFields(Vec<(String, String)>);
+
+impl JobFormFields {
+    fn get(&self, name: &str) -> &str {
+        self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim())
+    }
+}
+
+fn note_request(case: CaseId, text: String, call: bool) -> RequestKind {
+    RequestKind::Note { case, text, call }
+}
+
+async fn submit_as_technician(shared: &WebState, kind: RequestKind, key: &str) -> Result<RequestReceipt, HttpRefusal> {
+    let who = Caller { name: Person::from(TECHNICIAN), role: Role::Technician, clusters: None };
+    submit_request(shared, &who, kind, (!key.is_empty()).then_some(key)).await
+}
+
+/// Submits a request, waits for its reply, and returns the page to show next.
+async fn submit_and_await(shared: &WebState, kind: RequestKind, key: &str) -> Result<NextPage, HttpRefusal> {
+    let receipt = submit_as_technician(shared, kind, key).await?;
+    Ok(await_next_page(shared, &receipt).await)
+}
+
+async fn await_next_page(shared: &WebState, receipt: &RequestReceipt) -> NextPage {
+    NextPage::Sheet(match wait_for_reply(shared, receipt).await {
+        Some(RequestReply::Refused { .. }) => format!("?request={}", receipt.request),
+        _ => SENT_QUERY.to_owned(),
+    })
+}
+
+async fn process_job_form(
+    shared: &WebState,
+    code: &str,
+    what: &str,
+    fields: &JobFormFields,
+) -> Result<NextPage, HttpRefusal> {
+    let seen = find_case_by_code(shared, code).await?;
+    let case = &seen.case;
+    let (key, text) = (fields.get("key"), fields.get("text").to_owned());
+    let calls = match what {
+        "serial" => {
+            let machine = shared.jobs.machines.get(&case.node);
+            let typed = fields.get("serial");
+            let said = match machine.and_then(|machine| machine.matches_serial(typed)) {
+                Some(false) => format!("{WRONG_MACHINE}: its serial ends with {typed:?}"),
+                _ => format!("{STEP_DONE_PREFIX}{RIGHT_MACHINE}"),
+            };
+            return submit_and_await(shared, note_request(case.id, said, false), key).await;
+        }
+        "note" => return submit_and_await(shared, note_request(case.id, text, false), key).await,
+        "save" | "done" => {
+            let done = completed_steps(&seen.story);
+            let steps = checklist_steps(shared, &seen);
+            let open = steps.iter().enumerate().filter(|(_, step)| !done.contains(step.as_str()));
+            let (ticked, left): (Vec<_>, Vec<_>) = open.partition(|(n, _)| !fields.get(&format!("step{n}")).is_empty());
+            let mut last = None;
+            for (n, step) in ticked {
+                let ticked = note_request(case.id, format!("{STEP_DONE_PREFIX}{step}"), false);
+                last = Some(submit_as_technician(shared, ticked, &format!("{key}-{n}")).await?);
+            }
+            if what == "done" {
+                let hands_off = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
+                if hands_off && !text.is_empty() {
+                    // The job was called off, and the "done" request then records no text, so store the text as a
+                    // separate note.
+                    submit_as_technician(shared, note_request(case.id, text.clone(), false), &format!("{key}-text"))
+                        .await?;
+                }
+                if !hands_off && !left.is_empty() && fields.get("sure").is_empty() {
+                    return Ok(NextPage::ConfirmDone(render_done_confirmation(
+                        &format!("{}/job/{code}", shared.base_path()),
+                        key,
+                        &left,
+                        &text,
+                    )));
+                }
+                return submit_and_await(shared, RequestKind::Done { case: case.id, note: text, hands_off }, key).await;
+            }
+            return match last {
+                _ if !text.is_empty() => submit_and_await(shared, note_request(case.id, text, false), key).await,
+                Some(last) => Ok(await_next_page(shared, &last).await),
+                None => Ok(NextPage::Sheet(SENT_QUERY.to_owned())),
+            };
+        }
+        "wrong-machine" => WRONG_MACHINE,
+        "cannot-finish" => "Cannot finish",
+        "more-damage" => "More damage",
+        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
+    };
+    submit_and_await(shared, note_request(case.id, format!("{calls}: {text}"), true), key).await
+}
+
+/// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.
+fn render_done_confirmation(address: &str, key: &str, left: &[(usize, &String)], text: &str) -> Markup {
+    html! {
+        section.card { h1 { "Is the work done?" } p { "These steps are not ticked:" }
+            ul.list { @for (_, step) in left { li { (step) } } }
+            form method="post" action={ (address) "/done" } {
+                input type="hidden" name="key" value=(key);
+                input type="hidden" name="sure" value="yes";
+                input type="hidden" name="text" value=(text);
+                button.btn.main.wide { "Yes, the work is done" }
+            }
+            p { a.btn.wide href=(address) { "No, back to the sheet" } }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Derives the state of a job sheet from the journal: the steps done, whether the technician is at the right machine,
+//! and open questions to the operator.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::jobs::STEP_DONE_PREFIX;
+use pitlane_model::note::Noted;
+use pitlane_model::recurring_fault::{RecurringFault, fill_work_order_text};
+use pitlane_model::views::{CaseView, JournalLine};
+
+use super::words;
+use crate::WebState;
+
+/// The name under which the journal records whoever uses the job sheet.
+pub const TECHNICIAN: &str = "technician at the machine";
+pub const RIGHT_MACHINE: &str = "it is the right machine";
+/// A note or call with this prefix means that the technician was at the wrong machine.
+pub const WRONG_MACHINE: &str = "Wrong machine";
+/// The start of a checklist step in the shipped policies. It is left out if the sheet checks the serial number itself.
+const SERIAL_STEP: &str = "Compare the serial number on the sheet";
+
+/// The title of the work order; `None` if the policy sets none or was removed.
+pub fn work_order_title(shared: &WebState, seen: &CaseView) -> Option<String> {
+    let policy = shared.rules.find_policy(&seen.case.policy)?;
+    let title =
+        fill_work_order_text(&policy.work_order.title, &seen.case, &policy.class, &recurring_faults(&seen.story));
+    (!title.is_empty()).then_some(title)
+}
+
+/// The policy's checklist, between the standard steps for switching the machine off and on.
+pub fn checklist_steps(shared: &WebState, seen: &CaseView) -> Vec<String> {
+    let case = &seen.case;
+    let Some(policy) = shared.rules.find_policy(&case.policy) else { return Vec::new() };
+    let returned = recurring_faults(&seen.story);
+    let replace = returned.iter().filter(|one| one.needs_replacement).map(RecurringFault::replacement_instruction);
+    let asked =
+        policy.work_order.checklist.iter().map(|text| fill_work_order_text(text, case, &policy.class, &returned));
+    let asked = replace.chain(asked).map(|text| words::to_sentence(&text, 600));
+    let machine = shared.jobs.machines.get(&case.node);
+    let asks_serial = machine.is_some_and(|machine| machine.split_serial().is_some());
+    let asked = asked.filter(|step| !(asks_serial && step.starts_with(SERIAL_STEP)));
+    let in_place = matches!(case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
+    let around = |text: &str| (!in_place).then(|| text.to_owned());
+    around("If the work needs it, switch the machine off while the job sheet is green")
+        .into_iter()
+        .chain(asked)
+        .chain(around("Put all cables back as they were, and switch the machine on"))
+        .collect()
+}
+
+/// The parts that failed again after an earlier repair, according to the journal.
+fn recurring_faults(story: &[JournalLine]) -> Vec<RecurringFault> {
+    let again = story.iter().filter_map(|line| match line.note.what.clone() {
+        Noted::CameAgain { fault, times, within, cases, enough: needs_replacement } => {
+            Some((fault.clone(), RecurringFault { fault, times, within, cases, needs_replacement }))
+        }
+        _ => None,
+    });
+    again.collect::<BTreeMap<_, _>>().into_values().collect()
+}
+
+/// The steps ticked since the last handover or broken proof.
+pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
+    let mut done = BTreeSet::new();
+    for line in story {
+        match &line.note.what {
+            Noted::HandedOver { .. } | Noted::HandedOverInPlace { .. } | Noted::ProofBroken { .. } => {
+                done.clear();
+            }
+            Noted::Remark { text, .. } => done.extend(text.strip_prefix(STEP_DONE_PREFIX)),
+            _ => {}
+        }
+    }
+    done
+}
+
+/// Whether the technician is at the right machine; `None` if not reported since the handover.
+pub fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
+    story.iter().rev().find_map(|line| match &line.note.what {
+        Noted::HandedOver { .. } | Noted::HandedOverInPlace { .. } => Some(None),
+        Noted::Remark { text, .. } if text.strip_prefix(STEP_DONE_PREFIX) == Some(RIGHT_MACHINE) => Some(Some(true)),
+        Noted::Remark { text, .. } | Noted::Calls { text, .. } if text.starts_with(WRONG_MACHINE) => Some(Some(false)),
+        _ => None,
+    })?
+}
+
+/// The technician's question that still needs an answer. A note by somebody else closes it, and so does the end of the
+/// work.
+pub fn unanswered_call(story: &[JournalLine]) -> Option<&str> {
+    let last = story.iter().rev().find(|line| match &line.note.what {
+        Noted::Remark { by, .. } => by.as_str() != TECHNICIAN,
+        Noted::Calls { .. }
+        | Noted::ClaimedDone { .. }
+        | Noted::HandedOver { .. }
+        | Noted::HandedOverInPlace { .. } => true,
+        _ => false,
+    })?;
+    match &last.note.what {
+        Noted::Calls { by, text } if by.as_str() == TECHNICIAN => Some(text),
+        _ => None,
+    }
+}

@@ -1,0 +1,172 @@
+//! The layout around every page: navigation, pitlane's own status, and the pause button.
+
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use pitlane_model::access::AccessRight;
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::time::Time;
+use pitlane_model::views::TurnSnapshot;
+use pitlane_ports::random_hex;
+
+use super::formatting;
+use super::marks::{StatusMark, render_logo};
+use super::words::truncate_line;
+use crate::WebState;
+use crate::auth::Caller;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum NavTab {
+    Overview,
+    Cases,
+    Reports,
+    Rounds,
+    Recovery,
+    News,
+    None,
+}
+
+pub struct PageMeta<'a> {
+    pub title: &'a str,
+    pub tab: NavTab,
+    /// Identifies the set of forms on the page. When it changes, live.js has the whole page reloaded. `None` turns live
+    /// updates off.
+    pub shape: Option<String>,
+}
+
+/// Renders a page of one cluster for a logged-in user.
+pub fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
+    let (base, now) = (shared.base_path(), shared.clock.now());
+    let snapshot = shared.last_turn.borrow().clone();
+    let tab = |tab: NavTab, to: &str, name: &str| {
+        html! { a href={ (base) (to) } aria-current=[(page.tab == tab).then_some("page")] { (name) } }
+    };
+    let body = html! {
+        a.skip href="#main" { "Skip to the content" }
+        header.top { div {
+            a.logo href={ (base) "/" } { (render_logo()) "pitlane" }
+            nav aria-label="Main" {
+                (tab(NavTab::Overview, "/", "Overview")) (tab(NavTab::Cases, "/cases", "Cases")) (tab(NavTab::Reports, "/reports", "Reports"))
+                @if shared.rules.recovery.enabled { (tab(NavTab::Recovery, "/recovery", "Recovery")) }
+                @if shared.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rounds")) }
+                @if shared.status_page.settings.borrow().is_some() { (tab(NavTab::News, "/news", "Status page")) }
+            }
+            div.gauge data-live="gauge" { (render_service_status(shared, &snapshot, now)) @if page.tab != NavTab::News { (super::news::render_update_reminder(shared, now)) } }
+            @if who.role.has_right(AccessRight::Operate) && snapshot.state.paused.is_none() { (render_pause_button(&base)) }
+        } }
+        p.stale role="status" { "pitlane does not answer. What you see may be old." }
+        main #main { (main) }
+        p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
+        footer.foot {
+            span { "Times are " (formatting::format_zone(now)) }
+            span { (who.name) ", may " (who.role.name()) }
+            form method="post" action={ (base) "/logout" } { button.link { "Log out" } }
+            span { "pitlane " (env!("CARGO_PKG_VERSION")) }
+        }
+    };
+    let title = match cluster_display_name(shared, &snapshot) {
+        Some(name) => format!("{} · {name}", page.title),
+        None => page.title.to_owned(),
+    };
+    render_html_document(&base, &title, page.shape.as_deref(), body)
+}
+
+/// The cluster's name from the configuration, or else as Proxmox reports it.
+fn cluster_display_name(shared: &WebState, snapshot: &TurnSnapshot) -> Option<String> {
+    let seen = snapshot.observed.pve.first.last_value();
+    let seen = seen.or(snapshot.last_seen.as_ref().map(|last| &last.cluster));
+    let own = || seen?.cluster.as_ref().map(|name| truncate_line(name, 40));
+    shared.cluster.as_ref().map(ToString::to_string).or_else(own)
+}
+
+/// Renders a page without navigation, such as the login or an error page.
+pub fn render_bare_page(base: &str, title: &str, main: Markup) -> Markup {
+    render_html_document(base, title, None, html! { main #main.tiny { (main) } })
+}
+
+/// Renders the layout of a technician's job sheet. An empty `shape` turns live updates off.
+pub fn render_sheet_layout(shared: &WebState, title: &str, shape: &str, main: Markup) -> Markup {
+    let phone = shared.jobs.phone.as_deref();
+    let call = |class: &str| html! { @if let Some(phone) = phone { a class=(class) href={ "tel:" (dialable_number(phone)) } { "Call the operator" } } };
+    let body = html! {
+        header.top { div.narrow.sheet { span.logo { (render_logo()) (title) } (call("btn")) } }
+        main #main.narrow.sheet { (main) }
+        p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
+        footer.foot.narrow.sheet { span { "This sheet is for you alone. It ends when the job is closed." }
+            span { "Times are " (formatting::format_zone(shared.clock.now())) }
+            @if let Some(phone) = phone { span { "Operator: " (phone) } } }
+    };
+    render_html_document(&shared.base_path(), title, (!shape.is_empty()).then_some(shape), body)
+}
+
+/// Reduces a phone number to the characters for a `tel:` link.
+pub fn dialable_number(phone: &str) -> String {
+    phone.chars().filter(|c| c.is_ascii_digit() || *c == '+').collect()
+}
+
+pub fn render_fleet_layout(title: &str, who: &Caller, shape: &str, main: Markup) -> Markup {
+    let body = html! {
+        header.top { div { a.logo href="/" { (render_logo()) "pitlane" } } }
+        p.stale role="status" { "pitlane does not answer. What you see may be old." }
+        main #main { (main) }
+        footer.foot {
+            span { (who.name) ", may " (who.role.name()) }
+            form method="post" action="/logout" { button.link { "Log out" } }
+            span { "pitlane " (env!("CARGO_PKG_VERSION")) }
+        }
+    };
+    render_html_document("", title, Some(shape), body)
+}
+
+fn render_html_document(base: &str, title: &str, shape: Option<&str>, body: Markup) -> Markup {
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width,initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (title) " · pitlane" }
+                link rel="stylesheet" href={ (base) "/style.css" };
+                @if shape.is_some() { script src={ (base) "/live.js" } defer {} }
+            }
+            body data-shape=[shape] { (body) }
+        }
+    };
+    // Replace invisible and bidirectional control characters, so that untrusted text cannot reorder the text around it.
+    let deceives = |c: char| c != '\n' && is_deceptive_char(c);
+    PreEscaped(page.into_string().replace(deceives, " "))
+}
+
+fn render_service_status(shared: &WebState, snapshot: &TurnSnapshot, now: Time) -> Markup {
+    let mode = match shared.rules.mode {
+        AutomationMode::Observe => "touches nothing",
+        AutomationMode::Approve => "asks first",
+        AutomationMode::Act => "acts by itself",
+    };
+    let sight =
+        |mark: StatusMark, words: Markup| html! { span class=(mark.css_class()) { (mark.render_icon()) " " (words) } };
+    html! {
+        @if let Some(name) = cluster_display_name(shared, snapshot) { span { "Cluster " b { (name) } } }
+        span { "Mode " b { (shared.rules.mode) } ": " (mode) }
+        @if let Some(pause) = &snapshot.state.paused { (sight(StatusMark::Paused, html! { b { "Paused" } ", " (formatting::render_time_and_age(now, pause.at)) })) }
+        @else if snapshot.led_by.is_some() { (sight(StatusMark::Idle, html! { b { "Another instance" } " looks after it" })) }
+        @else if snapshot.turn_at == Time::MIN { (sight(StatusMark::Idle, html! { b { "Looks for the first time" } })) }
+        @else if snapshot.cluster_read_error().is_some() { (sight(StatusMark::Unknown, html! { b { "Cannot see the cluster" } })) }
+        @else if !snapshot.is_loop_alive(now) { (sight(StatusMark::Unknown, html! { b { "Looked last" } " " (formatting::format_time_ago(now, snapshot.turn_at)) })) }
+        @else { (sight(StatusMark::Good, html! { b { "Sees the cluster" } ", looked " (formatting::format_time_ago(now, snapshot.turn_at)) })) }
+    }
+}
+
+fn render_pause_button(base: &str) -> Markup {
+    html! {
+        details.kill {
+            summary.btn { "Pause pitlane" }
+            form.card method="post" action={ (base) "/pause" } {
+                input type="hidden" name="key" value=(random_hex::<16>());
+                p { "It finishes the step it is at, and begins nothing new. What it holds stays held." }
+                label { "Reason" input name="text" required maxlength="400"; }
+                button.btn.danger.wide { "Pause pitlane now" }
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! The banner that shows the result of the request after which the user was redirected to a page.
+
+use maud::{Markup, html};
+use pitlane_model::ids::RequestId;
+use pitlane_model::request::RequestReply;
+use serde::Deserialize;
+
+use super::marks::StatusMark;
+use super::words::truncate_line;
+use crate::WebState;
+use crate::error::HttpRefusal;
+
+#[derive(Deserialize)]
+pub struct RequestQuery {
+    pub request: Option<String>,
+}
+
+pub async fn render_request_result(shared: &WebState, request: Option<String>) -> Result<Markup, HttpRefusal> {
+    let Some(id) = request else { return Ok(html! {}) };
+    let reply = shared.store.find_reply(&RequestId(id)).await?;
+    let (mark, text) = match reply {
+        None => {
+            (StatusMark::Working, html! { "Your request is stored. The next turn answers it, within a few seconds." })
+        }
+        Some(RequestReply::Accepted { case: Some(case) }) => (
+            StatusMark::Good,
+            html! { "Accepted: " a href={ (shared.base_path()) "/cases/" (case) } { "case " (case) } "." },
+        ),
+        Some(RequestReply::Accepted { case: None }) => (StatusMark::Good, html! { "Accepted." }),
+        Some(RequestReply::Refused { why }) => (StatusMark::Stop, html! { "Refused: " (truncate_line(&why, 600)) "." }),
+    };
+    Ok(html! { p class={ "say " (mark.css_class()) } role="status" data-live="answer" { (mark.render_icon()) (text) } })
+}

@@ -1,0 +1,67 @@
+//! Caches the last verdict of each node for the overview. While somebody views it, old verdicts are refreshed one node
+//! at a time; otherwise the cluster gets no extra queries.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::time::age_at;
+use pitlane_model::verdict::Verdict;
+use pitlane_model::views::{LastVerdict, NodeDisplayState, NodeSummary};
+
+use super::WebState;
+
+const REFRESH_AFTER: Duration = Duration::from_secs(300);
+/// The most verdicts refreshed per view of the overview; the next view continues with the rest.
+const REFRESH_BATCH_MAX: usize = 10;
+
+#[derive(Default)]
+pub struct RecentVerdicts {
+    last: Mutex<BTreeMap<NodeName, LastVerdict>>,
+    refreshing: AtomicBool,
+}
+
+impl RecentVerdicts {
+    pub fn store_verdict(&self, verdict: &Verdict) {
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        last.insert(verdict.node.clone(), LastVerdict::from(verdict));
+    }
+
+    pub fn last_verdict(&self, node: &NodeName) -> Option<LastVerdict> {
+        self.last.lock().unwrap_or_else(PoisonError::into_inner).get(node).cloned()
+    }
+}
+
+/// Refreshes the oldest verdicts in a background task.
+pub fn refresh_old_verdicts(shared: &WebState, nodes: &[NodeSummary]) {
+    let now = shared.clock.now();
+    let old = |line: &&NodeSummary| line.verdict.as_ref().is_none_or(|verdict| age_at(now, verdict.at) > REFRESH_AFTER);
+    let there = |line: &&NodeSummary| !line.out && line.state != NodeDisplayState::NotSeen;
+    let mut due: Vec<&NodeSummary> = nodes.iter().filter(old).filter(there).collect();
+    due.sort_by_key(|line| line.verdict.as_ref().map(|verdict| verdict.at));
+    let due: Vec<NodeName> = due.into_iter().take(REFRESH_BATCH_MAX).map(|line| line.name.clone()).collect();
+    if due.is_empty() || shared.recent_verdicts.refreshing.swap(true, Ordering::AcqRel) {
+        return;
+    }
+    let shared = shared.clone();
+    tokio::spawn(async move {
+        let _busy = RefreshGuard(&shared.recent_verdicts);
+        for node in due {
+            // Stop at the first error, such as no free query slot: verdicts that users request have priority.
+            if super::api::fresh_verdict(&shared, node.as_str()).await.is_err() {
+                break;
+            }
+        }
+    });
+}
+
+/// Clears the `refreshing` flag when the task ends, even by a panic.
+struct RefreshGuard<'a>(&'a RecentVerdicts);
+
+impl Drop for RefreshGuard<'_> {
+    fn drop(&mut self) {
+        self.0.refreshing.store(false, Ordering::Release);
+    }
+}

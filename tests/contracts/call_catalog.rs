@@ -1,0 +1,279 @@
+//! Checks the published list of calls that pitlane can make to other systems: it is complete, no code bypasses it, and
+//! no call destroys anything.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use pitlane::adapters::ceph::CephCommand;
+use pitlane::adapters::list_calls;
+use pitlane::adapters::pve::call_list::{PveMajorVersion, example_calls};
+use pitlane::model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+
+fn repo_root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn read_repo_file(path: &str) -> String {
+    fs::read_to_string(repo_root().join(path)).unwrap_or_else(|why| panic!("{path}: {why}"))
+}
+
+/// Returns every source file of the program, without its unit tests and comments.
+fn program_sources() -> BTreeMap<String, String> {
+    let mut found = BTreeMap::new();
+    let mut dirs: Vec<PathBuf> = vec![repo_root().join("src")];
+    while let Some(dir) = dirs.pop() {
+        for entry in fs::read_dir(dir).expect("sources").map(|entry| entry.expect("an entry").path()) {
+            let name = entry.strip_prefix(repo_root()).expect("below the root").display().to_string();
+            if entry.is_dir() {
+                dirs.push(entry);
+            } else if name.ends_with(".rs") && !name.ends_with("tests.rs") && !name.contains("/tests/") {
+                let whole = read_repo_file(&name);
+                let code = whole.split("\n#[cfg(test)]").next().unwrap_or_default();
+                let code: Vec<&str> = code.lines().map(|l| l.split("//").next().unwrap_or_default()).collect();
+                found.insert(name, code.join("\n"));
+            }
+        }
+    }
+    assert!(found.len() > 200, "the sources were found");
+    found
+}
+
+/// Returns the source files selected by `among` that contain any of these strings.
+fn files_containing(words: &[&str], among: impl Fn(&str) -> bool) -> BTreeSet<String> {
+    let holds = |code: &str| words.iter().any(|word| code.contains(word));
+    program_sources().into_iter().filter(|(name, code)| among(name) && holds(code)).map(|(name, _)| name).collect()
+}
+
+fn string_set(names: &[&str]) -> BTreeSet<String> {
+    names.iter().map(|name| (*name).to_owned()).collect()
+}
+
+/// Counts the variants of the enum that starts with `head` in `file`.
+fn count_variants(file: &str, head: &str) -> usize {
+    let code = read_repo_file(file);
+    let body = code.split(head).nth(1).unwrap_or_else(|| panic!("{file} has no {head}"));
+    let body = body.split("\n}").next().unwrap_or_default();
+    body.lines().filter(|l| l.trim_start().starts_with(|c: char| c.is_ascii_uppercase())).count()
+}
+
+fn write_calls(system: ExternalSystem) -> BTreeSet<String> {
+    let all = list_calls().into_iter().filter(|call| call.system == system && call.effect != CallEffect::Read);
+    all.map(|call| format!("{} {}", call.method, call.path)).collect()
+}
+
+/// The list that auditors read must match the program's own. `PITLANE_BLESS=1` rewrites it.
+#[test]
+fn the_published_list_is_the_programs_own() {
+    let path = repo_root().join("docs/calls.json");
+    let now = serde_json::to_string_pretty(&list_calls()).expect("JSON") + "\n";
+    if std::env::var_os("PITLANE_BLESS").is_some() {
+        fs::write(&path, &now).expect("writable");
+    }
+    let published = fs::read_to_string(&path).expect("docs/calls.json");
+    assert!(published == now, "docs/calls.json is stale; PITLANE_BLESS=1 writes it, then read what changed");
+    let read: Vec<ExternalCall> = serde_json::from_str(&published).expect("machines can read it");
+    assert_eq!(read, list_calls());
+}
+
+#[test]
+fn every_call_is_in_the_list() {
+    let code = read_repo_file("src/adapters/pve/calls.rs");
+    let made: BTreeSet<&str> = code
+        .match_indices("\npub fn ")
+        .filter_map(|(at, head)| code[at + head.len()..].split(['(', '<']).next())
+        .collect();
+    let listed: BTreeSet<&str> = example_calls(PveMajorVersion::Nine).iter().map(|call| call.name).collect();
+    assert_eq!(made, listed);
+    let kinds: BTreeSet<String> =
+        CephCommand::all_examples().iter().map(|c| format!("{:?}", std::mem::discriminant(c))).collect();
+    assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "pub enum Command {"));
+    for (system, file, head, words) in [
+        (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "pub enum Verb<'a> {", 2),
+        (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "pub enum ApiCall<'a> {", 9),
+        (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "pub enum ApiCall<'a> {", 9),
+    ] {
+        let word = |call: &ExternalCall| {
+            format!("{} {}", call.method, call.path.replace("work-begin ID ", ""))
+                .split(' ')
+                .take(words + 1)
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
+        let distinct: BTreeSet<String> = list_calls().iter().filter(|c| c.system == system).map(word).collect();
+        assert_eq!(distinct.len(), count_variants(file, head), "{distinct:?}");
+    }
+}
+
+/// An unused call would ask for a privilege that pitlane does not need.
+#[test]
+fn every_listed_proxmox_call_is_used() {
+    let own = |name: &str| name.starts_with("src/adapters/pve/") && !name.ends_with("/statement.rs");
+    let code: String = program_sources().into_iter().filter(|(name, _)| own(name)).map(|(_, code)| code).collect();
+    for call in example_calls(PveMajorVersion::Nine) {
+        let made = code.contains(&format!("calls::{}(", call.name));
+        assert!(made, "{} is never made; take it out of calls.rs", call.name);
+    }
+}
+
+#[test]
+fn no_code_calls_proxmox_outside_the_list() {
+    let makers = files_containing(&["Call::get(", "Call::on(", "Call::<", "Method::"], |name| {
+        name.starts_with("src/adapters/pve/")
+    });
+    assert_eq!(makers, string_set(&["src/adapters/pve/calls.rs", "src/adapters/pve/request.rs"]));
+    // The API's path and token header appear only where requests are built and in the call list, apart from the
+    // simulation and the demo.
+    let addressed = files_containing(&["api2/json", "PVEAPIToken"], |name| {
+        !name.starts_with("src/sim/") && !name.starts_with("src/demo/")
+    });
+    let wanted = ["src/adapters/pve/request.rs", "src/adapters/pve/call_list.rs"];
+    assert_eq!(addressed, string_set(&wanted));
+    let senders = files_containing(&["to_http("], |_| true);
+    assert_eq!(senders, string_set(&["src/adapters/pve/client.rs", "src/adapters/pve/request.rs"]));
+}
+
+/// Lists the adapter files that may use HTTP methods which change something, for any system.
+#[test]
+fn only_listed_files_make_http_writes() {
+    let changing =
+        ["Method::POST", "Method::PUT", "Method::PATCH", "Method::DELETE", ".post(", ".put(", ".patch(", ".delete("];
+    let wanted = [
+        "src/adapters/alertmanager/calls.rs",
+        "src/adapters/bmc/redfish/http.rs",
+        "src/adapters/bmc/redfish/mod.rs", // calls http.rs
+        "src/adapters/notify/service.rs",
+        "src/adapters/notify/webhook.rs",
+        "src/adapters/pve/calls.rs",
+        "src/adapters/pve/request.rs", // encodes the parameters for each method
+        "src/adapters/tickets/http/client.rs",
+        "src/adapters/tickets/rt/calls.rs",
+        "src/adapters/tickets/rt/mod.rs", // has its own method of that name
+    ];
+    assert_eq!(files_containing(&changing, |name| name.starts_with("src/adapters/")), string_set(&wanted));
+    let clients = files_containing(&["reqwest"], |name| !name.starts_with("src/adapters/"));
+    assert_eq!(
+        clients,
+        string_set(&[
+            "src/cli/client.rs",
+            "src/net/http/failure.rs",
+            "src/net/http/retry_after.rs",
+            "src/net/http/mod.rs"
+        ]),
+        "the command line asks our own service; src/net knows no system"
+    );
+    let redfish = program_sources().remove("src/adapters/bmc/redfish/http.rs").expect("there");
+    assert!(!redfish.contains("POST") && !redfish.contains("DELETE"), "power is a POST; nobody sends one");
+}
+
+#[test]
+fn only_listed_files_run_programs() {
+    let runners = files_containing(&["child::{", "child::run", "process::Command"], |_| true);
+    let wanted = [
+        "src/adapters/bmc/ipmi/mod.rs",
+        "src/adapters/ceph/runner.rs",
+        "src/adapters/ceph/error.rs", // only reads a program's output
+        "src/adapters/child.rs",
+        "src/adapters/helper/error.rs", // only reads a program's output
+        "src/adapters/helper/ssh.rs",
+        "src/adapters/status_page_copy/mod.rs",
+        "src/cli/init/mod.rs", // once during setup, with the operator's own login
+    ];
+    let strange: Vec<_> = runners.difference(&string_set(&wanted)).cloned().collect();
+    assert!(strange.is_empty(), "these run programs beside the list: {strange:?}");
+}
+
+/// Lists every call that changes something, by system. Adding one here must be a deliberate decision.
+#[test]
+fn no_call_destroys_anything() {
+    let proxmox = [
+        // The only DELETE. It cancels a running task: a migration that takes too long.
+        "DELETE /api2/json/nodes/NODE/tasks/UPID",
+        "POST /api2/json/nodes/NODE/lxc/VMID/migrate",
+        "POST /api2/json/nodes/NODE/lxc/VMID/status/resume",
+        "POST /api2/json/nodes/NODE/lxc/VMID/status/shutdown",
+        "POST /api2/json/nodes/NODE/lxc/VMID/status/start",
+        "POST /api2/json/nodes/NODE/qemu/VMID/migrate",
+        "POST /api2/json/nodes/NODE/qemu/VMID/status/resume",
+        "POST /api2/json/nodes/NODE/qemu/VMID/status/shutdown",
+        "POST /api2/json/nodes/NODE/qemu/VMID/status/start",
+    ];
+    assert_eq!(write_calls(ExternalSystem::Proxmox), string_set(&proxmox));
+    let ceph = ["run ceph mgr fail MGR", "run ceph osd set-group noout HOST", "run ceph osd unset-group noout HOST"];
+    assert_eq!(write_calls(ExternalSystem::Ceph), string_set(&ceph));
+    let helper = [
+        "run pitlane-hand maintenance off NODE",
+        "run pitlane-hand maintenance on NODE",
+        "run pitlane-hand mgr-fail MGR",
+        "run pitlane-hand noout off HOST",
+        "run pitlane-hand noout on HOST",
+        "run pitlane-work work-begin ID reboot",
+        "run pitlane-work work-begin ID script NAME HASH",
+        "run pitlane-work work-begin ID upgrade HASH",
+    ];
+    assert_eq!(write_calls(ExternalSystem::Helper), string_set(&helper));
+    let bmc = [
+        "PATCH /redfish/v1/LINK",
+        "run ipmi-chassis --chassis-identify=FORCE",
+        "run ipmi-chassis --chassis-identify=TURN-OFF",
+    ];
+    assert_eq!(write_calls(ExternalSystem::Bmc), string_set(&bmc));
+    assert_eq!(write_calls(ExternalSystem::Prometheus), string_set(&[]));
+    let silences = ["DELETE /api/v2/silence/ID", "POST /api/v2/silences"];
+    assert_eq!(write_calls(ExternalSystem::Alertmanager), string_set(&silences));
+}
+
+#[test]
+fn no_parameter_forces_or_skips() {
+    let forbidden = [
+        "force",
+        "skiplock",
+        "purge",
+        "destroy-unreferenced-disks",
+        "forceStop",
+        "overrule-shutdown",
+        "migration_type",
+    ];
+    for call in list_calls() {
+        for parameter in &call.parameters {
+            assert!(!forbidden.contains(&parameter.as_str()), "{} {} with {parameter}", call.method, call.path);
+        }
+    }
+}
+
+/// The helper runs as root, so its script must contain no destructive action, whoever calls it.
+#[test]
+fn the_helper_has_no_destructive_action() {
+    let script = read_repo_file("src/adapters/helper/pitlane-hand");
+    let acts: BTreeSet<String> = script
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.starts_with('#'))
+        .filter_map(|line| line.split("act ").nth(1).filter(|_| line.contains("act ha-") || line.contains("act ceph")))
+        .map(|rest| rest.split_whitespace().take(4).collect::<Vec<_>>().join(" "))
+        .collect();
+    assert!(!acts.is_empty(), "the script's acts were found");
+    for act in &acts {
+        for word in ["destroy", "purge", "rm", "remove", "delete", "zap", "out", "lost", "kill", "stop", "fence"] {
+            assert!(act.split([' ', '-']).all(|part| part != word), "the helper can {act}");
+        }
+    }
+    for tool in [
+        "qm ",
+        "pct ",
+        "pvesm ",
+        "pveceph ",
+        "vzdump ",
+        "wipefs",
+        "mkfs",
+        "rados ",
+        "rbd ",
+        "systemctl ",
+        "reboot",
+        "poweroff",
+        " eval ",
+    ] {
+        let uses = script.lines().filter(|l| !l.trim_start().starts_with('#')).any(|l| l.contains(tool));
+        assert!(!uses, "the helper runs {tool}");
+    }
+}

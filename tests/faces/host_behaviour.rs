@@ -1,0 +1,225 @@
+//! Tests how the program behaves on its host: systemd notifications, health probes, a full disk, pipes and terminals.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::UnixDatagram;
+use std::process::Command;
+use std::time::Duration;
+
+use super::test_service::{TestService, create_config_dir, wait_until};
+use super::{interactive_command, run_pitlane};
+
+#[test]
+fn the_service_manager_is_told_when_it_is_ready_alive_reading_and_stopping() {
+    let dir = create_config_dir("");
+    let socket = UnixDatagram::bind(dir.path().join("notify")).expect("a socket");
+    socket.set_read_timeout(Some(Duration::from_secs(40))).expect("a socket");
+    let mut program = interactive_command();
+    program.env("NOTIFY_SOCKET", dir.path().join("notify")).env("WATCHDOG_USEC", "180000000");
+    let mut service = TestService::start_with_command(dir, program);
+    let mut heard = String::new();
+    let mut hear = |wanted: &str| {
+        let mut buffer = [0; 4096];
+        while !heard.contains(wanted) {
+            let n = socket.recv(&mut buffer).unwrap_or_else(|e| panic!("{wanted}: {e}; heard\n{heard}"));
+            heard.push_str(&String::from_utf8_lossy(&buffer[..n]));
+            heard.push('\n');
+        }
+        std::mem::take(&mut heard)
+    };
+    hear("READY=1");
+    hear("WATCHDOG=1");
+    assert!(hear("STATUS=").contains("blind, the cluster cannot be seen"), "it says that it is blind");
+    // The idle loop sends the second watchdog message without any request.
+    hear("WATCHDOG=1");
+    service.send_signal("HUP");
+    assert!(hear("RELOADING=1").contains("MONOTONIC_USEC="), "systemd wants the moment");
+    hear("READY=1");
+    assert_eq!(service.terminate(), 0);
+    hear("STOPPING=1");
+}
+
+#[test]
+fn without_any_peer_it_lives_is_not_ready_and_says_why() {
+    let service = TestService::start("");
+    assert!(service.get_without_token("/livez").starts_with("HTTP/1.1 200"));
+    wait_until("it has looked", || {
+        service.get_without_token("/readyz").contains("the cluster cannot be seen (unreachable)")
+    });
+    assert!(service.get_without_token("/readyz").starts_with("HTTP/1.1 503"));
+    wait_until("it says so once in the log", || service.log_text().contains("the cluster cannot be seen"));
+}
+
+#[test]
+fn the_log_format_follows_the_flag_or_variable() {
+    for (flag, variable) in [(&["--log-format", "json"][..], None), (&[], Some("json"))] {
+        let mut program = interactive_command();
+        program.args(flag);
+        if let Some(format) = variable {
+            program.env("PITLANE_LOG_FORMAT", format);
+        }
+        let service = TestService::start_with_command(create_config_dir(""), program);
+        wait_until("a line is logged", || !service.log_text().is_empty());
+        let log = service.log_text();
+        let line: serde_json::Value = serde_json::from_str(log.lines().next().expect("a line")).expect("JSON");
+        assert!(line["level"].is_string(), "{log}");
+    }
+}
+
+#[test]
+fn a_full_disk_is_reported_and_survived() {
+    let dir = create_config_dir("");
+    // Simulate a full disk with a file size limit. The shell ignores SIGXFSZ, because a really full disk sends no
+    // signal.
+    let mut shell = Command::new("bash");
+    let pitlane = assert_cmd::cargo::cargo_bin("pitlane");
+    shell.args(["-c", "trap '' XFSZ; ulimit -S -f 400; exec \"$0\" \"$@\""]).arg(pitlane);
+    let service = TestService::start_with_command(dir, shell);
+    // Submit notes of about 4000 bytes until the store is full. Each also adds a reply and a journal entry.
+    let note = serde_json::json!({"ask": "note", "case": 1, "text": "x".repeat(3_900)}).to_string();
+    let mut said = String::new();
+    wait_until("the disk is full", || {
+        said = service.http_post("/api/v1/requests", "operate", &note);
+        !said.starts_with("HTTP/1.1 202")
+    });
+    assert!(
+        said.starts_with("HTTP/1.1 503") && said.contains("Nothing is begun that cannot be written down"),
+        "nothing is lost in silence: {said}"
+    );
+    assert!(service.get_without_token("/livez").starts_with("HTTP/1.1 200"), "it lives");
+
+    // Lift the limit: the same process must recover and process the earlier requests. The end-to-end tests check the
+    // status and log on a really full disk.
+    service.set_resource_limit("--fsize=unlimited");
+    wait_until("the loop turns again", || {
+        let (_, out, _) = service.run_cli("read", &["status"]);
+        out.contains("last turn") && !out.contains("The last turn failed")
+    });
+    wait_until("requests are taken again", || {
+        service.http_post("/api/v1/requests", "operate", &note).starts_with("HTTP/1.1 202")
+    });
+}
+
+#[test]
+fn a_state_directory_that_others_can_look_into_is_refused_with_what_to_do() {
+    let dir = create_config_dir("");
+    fs::create_dir(dir.path().join("state")).expect("writable");
+    fs::set_permissions(dir.path().join("state"), PermissionsExt::from_mode(0o755)).expect("chmod");
+    let (code, _, err) = run_pitlane(dir.path(), &["run", "--config", "pitlane.yaml"]);
+    assert!(code == 1 && err.contains("chmod 0700"), "{code} {err}");
+}
+
+/// As in `pitlane demo | head -1`: a reader that closes the pipe early is not an error.
+#[test]
+fn a_closed_pipe_ends_the_demo_quietly() {
+    use std::io::{BufRead, BufReader, Read};
+    for words in [&["demo", "--speed", "60"][..], &["--json", "demo", "--speed", "60"]] {
+        let mut child = interactive_command()
+            .args(words)
+            .env_remove("PITLANE_LOG")
+            .stdout(std::process::Stdio::piped())
+            .stderr(std::process::Stdio::piped())
+            .spawn()
+            .expect("it starts");
+        let mut first = String::new();
+        let mut lines = BufReader::new(child.stdout.take().expect("piped"));
+        lines.read_line(&mut first).expect("a line");
+        assert!(first.contains("A simulated cluster"), "{first}");
+        drop(lines);
+        let mut said = String::new();
+        child.stderr.take().expect("piped").read_to_string(&mut said).expect("text");
+        let ended = child.wait().expect("ours");
+        assert!(ended.success() && said.is_empty(), "{ended}: {said}");
+    }
+}
+
+/// The demo must work without system certificates, and must bypass a proxy that is set in the environment.
+#[test]
+fn the_demo_runs_without_authorities_and_past_a_proxy() {
+    let mut demo = interactive_command();
+    demo.args(["demo", "--speed", "60"]).env("SSL_CERT_FILE", "/dev/null").env("SSL_CERT_DIR", "/nowhere");
+    for name in ["http_proxy", "HTTP_PROXY", "ALL_PROXY"] {
+        demo.env(name, "http://127.0.0.1:1");
+    }
+    let ended = demo.output().expect("it starts");
+    let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
+    assert!(ended.status.success() && out.contains("Nothing is owed"), "{out}{err}");
+}
+
+#[test]
+fn a_closed_pipe_makes_no_command_panic() {
+    for words in [&["completions", "bash"][..], &["policy", "schema"], &["policy", "list"], &["--help"]] {
+        let mut child = interactive_command()
+            .args(words)
+            .stdout(std::process::Stdio::piped())
+            .stderr(std::process::Stdio::piped())
+            .spawn()
+            .expect("it starts");
+        // Close the pipe before the program writes anything.
+        drop(child.stdout.take());
+        let out = child.wait_with_output().expect("ours");
+        let said = String::from_utf8_lossy(&out.stderr);
+        assert!(out.status.code().is_some() && !said.contains("panicked"), "{words:?}: {} {said}", out.status);
+    }
+}
+
+/// After a kill during a user's drain, the restarted demo prints its URL and continues the drain.
+#[test]
+fn a_served_demo_goes_on_with_the_drain_in_which_it_was_killed() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (mut first, url) = start_serving_demo(dir.path());
+    let token = dir.path().join("d/operator.token");
+    let token = token.to_str().expect("text");
+    let ask =
+        |url: &str, words: &[&str]| run_pitlane(dir.path(), &[&["--url", url, "--token-file", token], words].concat());
+    let (code, _, err) = ask(&url, &["drain", "pve4", "--reason", "x", "--yes"]);
+    assert_eq!(code, 0, "{err}");
+    wait_until("the drain begins", || ask(&url, &["cases"]).1.contains("draining"));
+    first.kill().expect("ours");
+    first.wait().expect("ours");
+
+    let (mut again, url) = start_serving_demo(dir.path());
+    wait_until("the node is handed over", || ask(&url, &["show", "pve4"]).1.contains("handed-over"));
+    again.kill().expect("ours");
+    again.wait().expect("ours");
+}
+
+/// Starts `demo --serve` and waits until its scripted part is over. Returns the process and its URL.
+fn start_serving_demo(dir: &std::path::Path) -> (std::process::Child, String) {
+    use std::io::{BufRead, BufReader};
+    let mut child = interactive_command()
+        .args(["--json", "demo", "--serve", "--speed", "60", "--dir", "d"])
+        .current_dir(dir)
+        .stdout(std::process::Stdio::piped())
+        .spawn()
+        .expect("it starts");
+    let lines = BufReader::new(child.stdout.take().expect("piped")).lines();
+    let mut lines = lines.map(|line| serde_json::from_str::<serde_json::Value>(&line.expect("text")).expect("JSON"));
+    let url = lines.find_map(|line| line["url"].as_str().map(str::to_owned)).expect("it says where it is");
+    (child, url)
+}
+
+#[test]
+fn a_terminal_gets_its_width_and_colours_and_a_pipe_plain_lines() {
+    let service = TestService::start("");
+    let check = |before: &str| {
+        let pitlane = assert_cmd::cargo::cargo_bin("pitlane");
+        let words = format!(
+            "stty cols 80 rows 24; {before} {} --url {} --token-file read check pve1",
+            pitlane.display(),
+            service.url
+        );
+        let mut terminal = Command::new("script");
+        terminal.args(["-qec", &words, "/dev/null"]).env("TERM", "xterm-256color").env_remove("NO_COLOR");
+        let out = terminal.current_dir(service.dir.path()).output().expect("util-linux is there");
+        String::from_utf8(out.stdout).expect("text")
+    };
+    let coloured = check("");
+    assert!(coloured.contains("\u{1b}[31m"), "a no is red: {coloured}");
+    let plain = check("NO_COLOR=1");
+    assert!(!plain.contains('\u{1b}'), "{plain}");
+    assert!(plain.lines().all(|line| line.chars().count() <= 80), "{plain}");
+    assert!(plain.lines().count() <= 24, "it fits on one screen: {plain}");
+    let (_, piped, _) = service.run_cli("read", &["check", "pve1"]);
+    assert!(!piped.contains('\u{1b}') && piped.lines().any(|line| line.len() > 80), "{piped}");
+}
