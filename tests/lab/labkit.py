@@ -3,6 +3,7 @@
 A lab is a directory. Every process it starts is written down there with its pid *and* its start time, and only a process that
 matches both is ever signalled: pids are used again, and the machine belongs to others too. Nothing listens outside 127.0.0.0/8.
 """
+import hashlib
 import json
 import os
 import pathlib
@@ -18,6 +19,12 @@ import time
 
 class Trouble(Exception):
     """Something a person can read and mend."""
+
+
+def cache_directory(name, *recipe):
+    """Where something slow to build is kept for all clones. The path changes with the texts that it is built from."""
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+    return cache / "pitlane-tests" / ("%s-%s" % (name, hashlib.sha256("\0".join(recipe).encode()).hexdigest()[:12]))
 
 
 def start_time(pid):

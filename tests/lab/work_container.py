@@ -18,10 +18,10 @@ import uuid
 
 import debian_system
 import labkit
-from work_node import EMPTIED_MEMBER, SCRIPT, TOP, Node
+from work_node import EMPTIED_MEMBER, SCRIPT, Node
 
-KEPT = TOP / "target/work-test"
 INCLUDED = "adduser,perl,procps,systemd,systemd-sysv,dbus,openssh-server,molly-guard,iproute2,openvswitch-switch"
+KEPT = labkit.cache_directory("work-test", INCLUDED)
 CAP_SYS_BOOT = 22
 BOOT = """
 mount --rbind root root

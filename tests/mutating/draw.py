@@ -10,7 +10,8 @@ import subprocess
 
 import rust
 
-WHERE = ["src/model/**", "src/decide/**"]
+# The crates whose code is mutated.
+CRATES = ("src/model/", "src/planner/", "src/decide/")
 
 
 class Mutant:
@@ -26,7 +27,7 @@ class Mutant:
 
 def order(root, seed):
     """All mutants with an id each, drawn by seed; and how many are outside of functions, which nobody can switch."""
-    command = ["cargo", "mutants", "--list", "--json"] + [part for glob in WHERE for part in ("-f", glob)]
+    command = ["cargo", "mutants", "--workspace", "--list", "--json"] + [f"--file={crate}**" for crate in CRATES]
     listed = json.loads(subprocess.run(command, cwd=root, check=True, capture_output=True).stdout)
     texts, seen, found = {}, {}, []
     for raw in listed:

@@ -2,15 +2,16 @@
 
 Works in a copy of the tree, and never writes to the tree itself. A mutant that does not compile is taken out (there is nothing to notice), one that
 cannot be expressed so is "not tried"; neither is ever counted as noticed. One build for all,
-because a build for each takes minutes. The stories become tests of the library, so that there is one thing to build.
+because a build for each takes minutes.
 """
 
 import json
 import os
-import re
+import shutil
 import subprocess
 
 import rust
+from draw import CRATES
 
 SWITCH = """//! Which mutant is awake: only in the copy that is tested.
 use std::sync::OnceLock;
@@ -22,8 +23,8 @@ pub fn awake() -> u32 {
 """
 # As the tests are run every day: with the checks of a debug build and its samples. Optimised a little, or the stories take minutes.
 PROFILE = {"opt-level": "1", "debug-assertions": "true", "overflow-checks": "true", "codegen-units": "16"}
-# What would be an error only because it is certain to fail when it runs.
-ALLOWED = "#![allow(warnings, arithmetic_overflow, unconditional_panic)]\n"
+# A crate shows its errors only when the crates below it compile, so each needs attempts of its own.
+ATTEMPTS_MAX = 12 * len(CRATES)
 
 
 def copied(root, tree):
@@ -33,12 +34,13 @@ def copied(root, tree):
     for folder, _, files in os.walk(tree):
         for file in files:
             path = os.path.join(folder, file)
-            if os.path.relpath(path, tree) not in names | {"src/mutant.rs", "src/told.rs"}:
+            if os.path.relpath(path, tree) not in names | {crate + "mutant.rs" for crate in CRATES}:
                 os.remove(path)
     for name in names:
-        if not (name.startswith(("src/model/", "src/decide/")) or name == "src/lib.rs"):
+        if not (name.startswith(CRATES) and name.endswith(".rs")):
             with open(os.path.join(root, name), "rb") as file:
                 put(tree, name, file.read())
+            shutil.copymode(os.path.join(root, name), os.path.join(tree, name))
     return sorted(names)
 
 
@@ -53,22 +55,9 @@ def put(tree, name, content):
         file.write(content)
 
 
-def library(root, tree):
-    """The library with the switch, and with the modules of the stories at its root, where they look for each other."""
-    def read(name):
-        with open(os.path.join(root, name), encoding="utf-8") as file:
-            return file.read()
-
-    main = read("tests/stories/main.rs")
-    modules = re.findall(r"^mod (\w+);$", main, re.MULTILINE)
-    told = re.sub(r"^mod \w+;$\n", "", main, flags=re.MULTILINE)
-    told = re.sub(r"^(//!.*\n)*", "use crate::*;\n", told)
-    stories = "".join(f'#[cfg(test)]\n#[path = "../tests/stories/{name}.rs"]\nmod {name};\n' for name in modules)
-    put(tree, "src/mutant.rs", SWITCH.encode())
-    put(tree, "src/told.rs", told.encode())
-    whole = re.sub(r"^((?://!.*\n)*)", lambda head: head.group(1) + ALLOWED, read("src/lib.rs"), count=1)
-    whole += "pub mod mutant;\n#[cfg(test)]\nextern crate self as pitlane;\n#[cfg(test)]\nmod told;\n" + stories
-    put(tree, "src/lib.rs", whole.encode())
+def with_switch(name, text):
+    """The text of a file as it is written to the copy: a crate's root also declares the module that says which mutant is active."""
+    return text + b"\nmod mutant;\n" if name in [crate + "lib.rs" for crate in CRATES] else text
 
 
 class Grafted:
@@ -110,29 +99,30 @@ class Grafted:
 
 
 def build(root, tree, target, mutants, known):
-    """Builds with as many of these as compile (of some it is known that they do not). Answers the program, the numbered mutants in it, and why others are not."""
+    """Builds with as many of these as compile (of some it is known that they do not). Answers the test programs, the numbered mutants in it, and why others are not."""
     copied(root, tree)
-    library(root, tree)
+    for crate in CRATES:
+        put(tree, crate + "mutant.rs", SWITCH.encode())
     numbered = dict(enumerate(mutants, 1))
     alive = {number: mutant for number, mutant in numbered.items() if mutant.id not in known}
     dropped = {mutant.id: known[mutant.id] for mutant in mutants if mutant.id in known}
     sources = {}
-    for folder in ("src/model", "src/decide"):
+    for folder in CRATES:
         for path, _, files in os.walk(os.path.join(root, folder)):
-            for file in files:
+            for file in (file for file in files if file.endswith(".rs")):
                 name = os.path.relpath(os.path.join(path, file), root)
                 with open(os.path.join(root, name), encoding="utf-8") as opened:
                     sources[name] = opened.read()
-    for _ in range(12):
+    for _ in range(ATTEMPTS_MAX):
         grafted = {}
         for name, text in sources.items():
             grafted[name] = Grafted(text, {n: mutant for n, mutant in alive.items() if mutant.file == name})
-            put(tree, name, grafted[name].text)
+            put(tree, name, with_switch(name, grafted[name].text))
             for number, why in grafted[name].refused.items():
                 dropped[alive.pop(number).id] = f"not tried: {why}"
-        program, errors = compiled(tree, target)
-        if program:
-            return program, alive, dropped
+        programs, errors = compiled(tree, target)
+        if programs:
+            return programs, alive, dropped
         # A wrong body makes errors in the right ones, too: a whole function is blamed only when no body of one is.
         blamed = {}
         for look in (Grafted.arm, Grafted.function):
@@ -144,26 +134,27 @@ def build(root, tree, target, mutants, known):
         for number, text in blamed.items():
             dropped[alive.pop(number).id] = "does not compile: " + text.strip().splitlines()[0]
         print(f"mutants: {len(blamed)} do not compile, {len(alive)} left", flush=True)
-    raise SystemExit("mutants: after twelve rounds the copy still does not compile")
+    raise SystemExit(f"mutants: after {ATTEMPTS_MAX} attempts the copy still does not compile")
 
 
 def compiled(tree, target):
-    """The test program, or what rustc says: a text, and the places (file, byte) it is about."""
-    command = ["cargo", "test", "--locked", "--release", "--lib", "--no-run", "--message-format=json"]
+    """The test programs by package (or "all"), or the compiler's errors: each a text and the places (file, byte) that it is about."""
+    command = ["cargo", "test", "--workspace", "--locked", "--release", "--lib", "--test", "all", "--no-run", "--message-format=json"]
     for key, value in PROFILE.items():
-        command += ["--config", f"profile.release.package.pitlane.{key}={value}"]
-    environment = dict(os.environ, CARGO_TARGET_DIR=target, CARGO_TERM_COLOR="never")
+        command += ["--config", f"profile.release.{key}={value}"]
+    # Some lints are errors only because the mutated code is certain to fail when it runs.
+    environment = dict(os.environ, CARGO_TARGET_DIR=target, CARGO_TERM_COLOR="never", RUSTFLAGS="--cap-lints=allow")
     ran = subprocess.run(command, cwd=tree, env=environment, capture_output=True, check=False)
-    program, errors = None, []
+    programs, errors = {}, []
     for line in ran.stdout.decode().splitlines():
         message = json.loads(line) if line.startswith("{") else {}
-        if message.get("reason") == "compiler-artifact" and message.get("executable") and message["target"]["name"] == "pitlane":
-            program = message["executable"]
+        if message.get("reason") == "compiler-artifact" and message.get("executable") and message["profile"]["test"]:
+            programs[message["target"]["name"].replace("_", "-")] = message["executable"]
         if message.get("reason") == "compiler-message" and message["message"]["level"] == "error":
             places = [place for span in message["message"]["spans"] if span["is_primary"] for place in chain(span)]
             errors.append((message["message"]["rendered"] or message["message"]["message"], places))
-    if ran.returncode == 0 and program:
-        return program, []
+    if ran.returncode == 0 and programs:
+        return programs, []
     return None, errors or [(ran.stderr.decode(), [])]
 
 

@@ -51,14 +51,14 @@ def sample(count, ordered, tree, compiled):
         remembered = before if before["compiled"] == compiled else remembered
     while True:
         candidates = ordered[:take]
-        program, alive, dropped = graft.build(ROOT, tree, os.path.join(OUT, "build"), candidates, remembered["dropped"])
+        programs, alive, dropped = graft.build(ROOT, tree, os.path.join(OUT, "build"), candidates, remembered["dropped"])
         remembered["dropped"] |= dropped
         with open(path, "w", encoding="utf-8") as file:
             json.dump(remembered, file)
         chosen = dict(sorted(alive.items())[:count])
         if len(chosen) == count or take >= len(ordered):
             last = max(chosen, default=0)
-            return program, chosen, {mutant.name: dropped[mutant.id] for mutant in candidates[:last] if mutant.id in dropped}
+            return programs, chosen, {mutant.name: dropped[mutant.id] for mutant in candidates[:last] if mutant.id in dropped}
         take += count // 2 + 8
 
 
@@ -95,13 +95,13 @@ def main():
     os.makedirs(tree, exist_ok=True)
     ordered, outside = draw.order(ROOT, wanted.seed)
     sources = fingerprint(tree, "src/", "tests/stories/", "policies/", "Cargo")
-    program, chosen, dropped = sample(wanted.count, ordered, tree, fingerprint(tree, "src/", "Cargo"))
+    programs, chosen, dropped = sample(wanted.count, ordered, tree, fingerprint(tree, "src/", "Cargo"))
     tried_not = {name: why for name, why in dropped.items() if why.startswith("not tried")}
     print(f"mutants: {len(chosen)} of {len(ordered)}, seed {wanted.seed}; passed over: {len(dropped) - len(tried_not)} that do not compile, "
           f"{len(tried_not)} that cannot be tried this way; {outside} outside of functions were not drawn; built after {time.monotonic() - began:.0f} s", flush=True)
     known = known_before(path, sources, wanted.again)
     with tempfile.TemporaryDirectory(prefix="pitlane-mutants-") as scratch, open(path, "a", encoding="utf-8") as results:
-        trying = trial.Trial(program, tree, scratch)
+        trying = trial.Trial(programs, tree, scratch)
         for mutant in chosen.values():
             if known.get(mutant.id, {}).get("by"):
                 trying.remember(mutant.file, known[mutant.id]["by"][1])

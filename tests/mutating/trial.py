@@ -13,14 +13,14 @@ import subprocess
 import threading
 import time
 
-# Name, and which tests of the one program. What is slow is asked only about what nothing else noticed.
+# Name, test programs (a package's unit tests, or "all") and their arguments. Slow stages only get the mutants that nothing else noticed.
 STAGES = [
-    ("units of the planner", ["planner::"]),
-    ("units", ["decide::", "model::", "--skip", "planner::"]),
-    ("stories", ["told::stories"]),
-    ("learning, late, makespan, two out", ["learning::", "late::", "makespan::", "two_out::", "giving_back::", "watchdog::", "--skip", "decide::"]),
-    ("faces and loop", ["cli::", "web::", "reconcile::", "config::", "wiring::", "sim::", "demo::", "reload::"]),
-    ("deaths", ["crash::"]),
+    ("units of the planner", ["pitlane-planner"], []),
+    ("units", ["pitlane-model", "pitlane-decide"], []),
+    ("stories", ["all"], ["--exact", "stories::stories"]),
+    ("other simulations", ["all"], ["stories::", "--skip", "stories::stories", "--skip", "stories::crash::"]),
+    ("front ends and loop", ["pitlane-cli", "pitlane-web", "pitlane-reconcile", "pitlane-config", "pitlane-sim", "pitlane"], []),
+    ("crashes", ["all"], ["stories::crash::"]),
 ]
 STORIES = 2
 QUICK, SLOW = range(3), range(3, 6)
@@ -29,8 +29,8 @@ LOG_MAX = 1 << 20
 
 
 class Trial:
-    def __init__(self, program, tree, scratch):
-        self.program, self.tree, self.scratch, self.limits = program, tree, scratch, {}
+    def __init__(self, programs, tree, scratch):
+        self.programs, self.tree, self.scratch, self.limits = programs, tree, scratch, {}
         folder = os.path.join(tree, "tests", "stories")
         self.stories = sorted(name for name in os.listdir(folder) if os.path.isdir(os.path.join(folder, name)))
         # Which stories noticed what: those that noticed something near it are asked first. That changes no answer, only how soon it is found.
@@ -38,9 +38,9 @@ class Trial:
 
     def baseline(self, stage):
         """Without a mutant everything passes, and so long it takes. Anything else, and no mutant's death would mean anything."""
-        name, tests = STAGES[stage]
+        name = STAGES[stage][0]
         began, before = time.monotonic(), resource.getrusage(resource.RUSAGE_CHILDREN)
-        code, log = self.run(0, tests, 3600)
+        code, log = self.run_stage(0, stage, 3600)
         if code != 0 or not re.search(r"test result: ok\. [1-9]", log):
             raise SystemExit(f"mutants: without any mutant, {name} fail:\n{log[-4000:]}")
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -51,13 +51,13 @@ class Trial:
     def noticed(self, number, file, stages):
         """Who noticed this mutant (stage, by which test or how it ended), or None."""
         for stage in stages:
-            name, tests = STAGES[stage]
+            name = STAGES[stage][0]
             # The planner uses nothing of the rest, so its units have nothing to say about the rest.
             if stage == 0 and not file.startswith("src/planner/"):
                 continue
             asked = self.by_fame(file) if stage == STORIES else [None]
             for story in asked:
-                code, log = self.run(number, tests, self.limits[stage], story)
+                code, log = self.run_stage(number, stage, self.limits[stage], story)
                 if code == 0:
                     continue
                 self.remember(file, story)
@@ -77,7 +77,18 @@ class Trial:
             fame = {story: (self.fame[file, story], self.fame[os.path.dirname(file), story], self.fame[story]) for story in self.stories}
         return sorted(self.stories, key=lambda story: fame[story], reverse=True)
 
-    def run(self, number, tests, limit, story=None):
+    def run_stage(self, number, stage, limit, story=None):
+        """Runs the stage's programs until one fails. Returns its exit code (None: cut off) and the output so far."""
+        _, programs, arguments = STAGES[stage]
+        output = ""
+        for program in programs:
+            code, text = self.run(number, program, arguments, limit, story)
+            output += text
+            if code != 0:
+                return code, output
+        return 0, output
+
+    def run(self, number, program, tests, limit, story):
         """Exit code (None: cut off) and output."""
         # Chance would be a mutant of its own: the properties try the same cases each time.
         environment = dict(os.environ, PITLANE_MUTANT=str(number), TMPDIR=self.scratch,
@@ -85,9 +96,12 @@ class Trial:
         if story:
             environment["STORY"] = story
         path = os.path.join(self.scratch, f"log-{number}")
+        # Cargo runs a test in its package's directory.
+        directory = os.path.join(self.tree, "src", program.removeprefix("pitlane-")) if program.startswith("pitlane-") else self.tree
         with open(path, "wb") as log:
             child = subprocess.Popen(
-                [self.program, "--test-threads=1", *tests], cwd=self.tree, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                [self.programs[program], "--test-threads=1", *tests], cwd=directory, env=environment,
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 preexec_fn=lambda: self.confine(limit),  # noqa: PLW1509 (it only sets limits, and takes no lock)
             )
             try:
