@@ -89,7 +89,7 @@ async fn poll_case_until_goal(
                 if let Some(end) = wait_result(&view.case, goal) {
                     return end;
                 }
-                let needed = view.case.wait.as_ref().filter(|wait| wait.needs_a_person());
+                let needed = view.case.wait.as_ref().filter(|wait| !wait.is_self_resolving());
                 let subject = needed.map(Wait::headline);
                 if let Some(wait) = needed.filter(|_| subject != reported) {
                     let read = view.story.last().is_some_and(|line| line.text.contains(&wait.to_string()));
@@ -208,7 +208,7 @@ fn describe_remedy(case: &Case, wait: &Wait) -> String {
 fn describe_case_state(case: &Case) -> String {
     let mut out = format!("case {} of {} is {}.\n", case.id, case.node, case.phase.name());
     match &case.wait {
-        Some(wait) if wait.needs_a_person() => out.push_str(&format!("{}\n", describe_wait_and_remedy(case, wait))),
+        Some(wait) if !wait.is_self_resolving() => out.push_str(&format!("{}\n", describe_wait_and_remedy(case, wait))),
         Some(wait) => out.push_str(&format!("Waits: {}.\n", one_line(&wait.to_string()))),
         None => {}
     }

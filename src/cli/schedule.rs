@@ -52,7 +52,7 @@ pub async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at: Time, 
     }
     printer.print_hint(&format!("Planned for {}.", at.to_zoned(TimeZone::system()).strftime("%a %Y-%m-%d %H:%M %Z")));
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
-    if let Some(wait) = view.case.wait.filter(|wait| wait.needs_a_person()) {
+    if let Some(wait) = view.case.wait.filter(|wait| !wait.is_self_resolving()) {
         printer.print_hint(&format!("It waits: {wait}; {}", wait.remedy_for(case)));
     }
     printer.print_hint(&format!("Look: pitlane show {case}; letters to customers: pitlane customers preview {case}"));

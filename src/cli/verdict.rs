@@ -71,7 +71,7 @@ fn checks_with_answer(verdict: &Verdict, answer: CheckAnswer) -> impl Iterator<I
 struct MergedCause {
     /// Reasons with the same key are merged.
     key: String,
-    kind: String,
+    kind: &'static str,
     /// The sources that cannot be observed for this reason; empty for other kinds of reason.
     sources: Vec<Source>,
     text: String,
@@ -115,13 +115,13 @@ fn describe_causes(verdict: &Verdict, answer: CheckAnswer) -> Vec<String> {
         }
     }
     let mut lines: Vec<String> = Vec::new();
-    let mut more: Vec<(String, usize)> = Vec::new();
+    let mut more: Vec<(&str, usize)> = Vec::new();
     for (n, cause) in all.iter().enumerate() {
         match all[..n].iter().filter(|before| before.kind == cause.kind).count() {
             before if before < SAME_KIND_MAX => lines.push(cause.to_text()),
             _ => match more.iter_mut().find(|(kind, _)| *kind == cause.kind) {
                 Some((_, n)) => *n += 1,
-                None => more.push((cause.kind.clone(), 1)),
+                None => more.push((cause.kind, 1)),
             },
         }
     }

@@ -96,7 +96,7 @@ pub fn store_approved_effects(turn: &mut CaseContext, plan: &Plan, approval: Opt
     if schedule.approved.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
         turn.case.schedule.waived_guests.clear();
     }
-    let warnings = plan.warnings.iter().map(Wait::name).collect();
+    let warnings = plan.warnings.iter().map(|wait| wait.name().to_owned()).collect();
     turn.case.schedule.approved = Some(ApprovedEffect { approval, harm, warnings });
 }
 
@@ -130,7 +130,7 @@ pub fn harm_of_fate(fate: GuestFate) -> GuestHarm {
 
 fn covering_approval<'c>(case: &'c Case, plan: &Plan, view: &DecisionView) -> Option<&'c PlanApproval> {
     let approved = case.schedule.approved.as_ref()?;
-    let known = plan.warnings.iter().all(|warning| approved.warnings.contains(&warning.name()));
+    let known = plan.warnings.iter().all(|warning| approved.warnings.contains(warning.name()));
     (known && !exceeds_approved_harm(&harm_by_guest(plan, view), &approved.harm)).then_some(&approved.approval)
 }
 

@@ -61,7 +61,7 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     let soak = case.soak_period(policy).0;
     let home = fixed + guests;
     // No end is forecast while the case needs a person, because nobody knows when one will come.
-    let stuck = case.wait.as_ref().is_some_and(Wait::needs_a_person);
+    let stuck = case.wait.as_ref().is_some_and(|wait| !wait.is_self_resolving());
     let with_technician = matches!(&case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
     let back = match &case.phase {
         Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } => {

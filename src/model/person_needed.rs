@@ -1,4 +1,4 @@
-//! Decides whether a case can continue only after a person acts. The pages, the API and the metric all use this answer.
+//! Whether a case needs an operator, judged by its phase and by who resolves its wait.
 
 use super::case::{Case, Phase};
 use super::wait::Wait;
@@ -13,26 +13,4 @@ impl Case {
             _ => self.wait.as_ref().is_some_and(Wait::needs_operator_action),
         }
     }
-}
-
-impl Wait {
-    pub fn needs_operator_action(&self) -> bool {
-        match self {
-            Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => {
-                // While another node is out, most other reasons (quorum, OSDs, capacity) disappear when it returns.
-                let comes_later = self.wants_a_deeper_look() || reasons.iter().any(is_waiting_for_other_node);
-                !comes_later && reasons.iter().any(Wait::needs_operator_action)
-            }
-            Wait::BackupRunning { .. }
-            | Wait::ForeignMove { .. }
-            | Wait::PgsUnclean { .. }
-            | Wait::DrainsToday { .. } => false,
-            _ => self.needs_a_person() && !self.quiet() && !is_waiting_for_other_node(self),
-        }
-    }
-}
-
-fn is_waiting_for_other_node(wait: &Wait) -> bool {
-    use Wait::{DomainOut, HelperLimit, NodesOut, SharedBudgetSpent};
-    matches!(wait, NodesOut { .. } | DomainOut { .. } | SharedBudgetSpent { .. } | HelperLimit { .. })
 }

@@ -214,7 +214,7 @@ impl ServiceMetrics {
 
     fn update_gauges(&self, snapshot: &TurnSnapshot) {
         let mut phases: BTreeMap<PhaseName, i64> = BTreeMap::new();
-        let mut waits: BTreeMap<String, i64> = BTreeMap::new();
+        let mut waits: BTreeMap<&str, i64> = BTreeMap::new();
         let mut owed = [("maintenance", 0), ("noout", 0), ("guest", 0), ("work_order", 0), ("silence", 0)];
         let mut overdue = 0;
         let (mut out, mut person_needed) = (BTreeSet::new(), BTreeSet::new());
@@ -241,7 +241,7 @@ impl ServiceMetrics {
             let count = phases.get(phase).copied().unwrap_or(0);
             self.cases.with_label_values(&[&phase.to_string()]).set(count);
         }
-        replace_series(&self.waits, waits.iter().map(|(wait, n)| (wait.as_str(), *n)));
+        replace_series(&self.waits, waits.iter().map(|(wait, n)| (*wait, *n)));
         replace_series(&self.owed, owed);
         self.overdue.set(overdue);
         self.pins.update_from_snapshot(snapshot);

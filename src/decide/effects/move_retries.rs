@@ -8,7 +8,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::owed::FailedMigrations;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::time::{Time, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{Wait, retry_command};
 
 use super::guest::MigrationTasks;
 use crate::turn::CaseContext;
@@ -91,7 +91,7 @@ pub(super) fn may_start_move(turn: &mut CaseContext, id: GuestId, down: bool) ->
     let last = if down { report_after } else { TRIES_MAX.max(report_after) };
     let fails = |next| Wait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next };
     if tries.given_up && tries.failed == 0 {
-        let help = format!("mend the cause; pitlane retry CASE {id} tries at once");
+        let help = format!("mend the cause; {} tries at once", retry_command(id));
         return Err(Wait::Unmovable { guest: id, why: tries.why, help: Some(help) });
     }
     if tries.given_up || tries.failed >= last {

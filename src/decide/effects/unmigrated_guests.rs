@@ -9,7 +9,7 @@ use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::step::StepAction;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{Wait, retry_command};
 
 use super::guest::{migration_tasks, record_guest_debt, set_location};
 use super::owner_stops;
@@ -77,7 +77,8 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
     {
         let program = guest.kind.cli_command();
         let help = format!(
-            "shut it down from inside, or with {program} stop {id} as root on {node}; pitlane retry CASE {id} asks it again"
+            "shut it down from inside, or with {program} stop {id} as root on {node}; {} asks it again",
+            retry_command(id)
         );
         let why = format!("it did not shut down when asked {tries} times: {error}");
         return Err(Wait::Unmovable { guest: id, why, help: Some(help) });

@@ -251,14 +251,14 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
         ),
         Noted::Waits { wait: wait @ (Wait::QuorumAfter { .. } | Wait::NodeServesStorage { .. }) } => notice_text(
             Page,
-            &wait.name(),
+            wait.name(),
             format!("{node} must not be switched off: {wait}"),
             "holds what it holds, and goes on when that is fixed.",
             format!("tell the technician at once, then {}. {show}", wait.remedy()),
         ),
         Noted::Waits { wait: wait @ Wait::GuestServesStorage { .. } } => notice_text(
             Page,
-            &wait.name(),
+            wait.name(),
             format!("the drain of {node} waits: {wait}"),
             "moves no further guest, and goes on when that is fixed.",
             format!("{}. {show}", wait.remedy()),

@@ -35,7 +35,7 @@ pub(super) fn planned_work_notice(what: &Noted, case: &Case) -> Option<NoticeTex
         }
         Noted::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
             Page,
-            &wait.name(),
+            wait.name(),
             format!("{node}: {wait}"),
             "holds what it holds, and waits.",
             wait.remedy_for(id),
@@ -51,7 +51,7 @@ pub(super) fn planned_work_notice(what: &Noted, case: &Case) -> Option<NoticeTex
             }
             notice_text(
                 Tell,
-                &dated_subject(case, &wait.name()),
+                &dated_subject(case, wait.name()),
                 format!("{node}, planned work: {wait}"),
                 DOES_NOT_BEGIN,
                 wait.remedy_for(id),
@@ -96,7 +96,7 @@ pub(super) fn date_notices(turn: &CaseContext) -> Vec<NoticeText> {
     if missing && view.rules.customers.as_ref().is_some_and(|rules| left <= rules.call_before.0) {
         all.push(to_call("calls", "answers of customers are missing"));
     }
-    if let Some(wait) = case.wait.as_ref().filter(|wait| left.is_zero() && wait.needs_a_person() && !wait.quiet()) {
+    if let Some(wait) = case.wait.as_ref().filter(|wait| left.is_zero() && wait.needs_operator_action()) {
         all.push(notice_text(
             Page,
             &dated_subject(case, "due"),

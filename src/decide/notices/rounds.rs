@@ -84,5 +84,5 @@ pub(super) fn round_case_notice(
     let does = format!(
         "keeps {node} out of service. Its guests stay where they are, and no other node leaves for the round.{output}"
     );
-    Some(notice_text(Page, &wait.name(), format!("round {}: {wait}", work.round), &does, todo))
+    Some(notice_text(Page, wait.name(), format!("round {}: {wait}", work.round), &does, todo))
 }

@@ -4,7 +4,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// What is being looked at.
+use super::remedy_parts::CaseArgument;
+
+/// A system or a kind of data that pitlane reads. The variants' names are part of stored subjects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Source {
@@ -25,36 +27,52 @@ pub enum Source {
     Alarms,
     Inventory,
     Bmc,
+    /// Backups, replication and CPU models.
     Survey,
     Storages,
+    /// The slots of shared budgets.
     Places,
     Customers,
     Software,
 }
 
 impl Source {
-    /// As it stands in a stored subject. The root helper's file is `pitlane-hand`.
-    pub(super) fn stored(self) -> String {
+    /// The name in a stored subject. The root helper is named after its file, `pitlane-hand`.
+    pub(super) fn subject_name(self) -> String {
         if self == Self::Helper { "Hand".to_owned() } else { format!("{self:?}") }
     }
 
-    /// What to check when it cannot be seen.
-    pub(super) fn remedy(self) -> &'static str {
+    /// What to check if this source cannot be read.
+    pub(super) fn remedy(self, case: CaseArgument) -> String {
         match self {
-            Self::Ceph | Self::OkToStop => "check Ceph's monitors and pitlane's key",
-            Self::Helper => "check the SSH key and that pitlane-hand is installed on the members",
-            Self::Alarms => "check that every Alertmanager answers; pitlane drain NODE --when-clear goes without it",
-            Self::Sensor => "check the sensor's source and the policy's sensor query",
+            Self::Ceph | Self::OkToStop => "check Ceph's monitors and pitlane's key".to_owned(),
+            Self::Helper => "check the SSH key and that pitlane-hand is installed on the members".to_owned(),
+            Self::Alarms => {
+                "check that every Alertmanager answers; pitlane drain NODE --when-clear goes without it".to_owned()
+            }
+            Self::Sensor => "check the sensor's source and the policy's sensor query".to_owned(),
             Self::Bmc => {
-                "check the BMC and its account; pitlane accept CASE bmc (or led) --reason … goes on without it"
+                format!(
+                    "check the BMC and its account; pitlane accept {case} bmc (or led) --reason … goes on without it"
+                )
             }
-            Self::WorkOrder => "check the ticket system; a technician can say pitlane done CASE meanwhile",
-            Self::Survey => "check that the members and the backup storage answer",
-            Self::Customers => "check customers.file or customers.url; pitlane doctor tries it",
+            Self::WorkOrder => format!("check the ticket system; a technician can say pitlane done {case} meanwhile"),
+            Self::Survey => "check that the members and the backup storage answer".to_owned(),
+            Self::Customers => "check customers.file or customers.url; pitlane doctor tries it".to_owned(),
             Self::Software => {
-                "check hand.work_key, and that pitlane-work is installed on the node (docs/ROUNDS-ACCESS.md)"
+                "check hand.work_key, and that pitlane-work is installed on the node (docs/ROUNDS-ACCESS.md)".to_owned()
             }
-            _ => "check that the members answer and that the token is valid",
+            Self::Cluster
+            | Self::SecondMember
+            | Self::Ha
+            | Self::HaRules
+            | Self::Votes
+            | Self::Privileges
+            | Self::Node
+            | Self::Guest
+            | Self::Inventory
+            | Self::Storages
+            | Self::Places => "check that the members answer and that the token is valid".to_owned(),
         }
     }
 }

@@ -1,45 +1,114 @@
-use super::*;
+use std::collections::BTreeSet;
+use std::fmt;
 
-/// One line for each wait: as it is stored; what it is about; what a person can do.
-const EVERY: &str = include_str!("../../../tests/data/waits.txt");
+use serde::Deserialize;
+use serde::de::value::MapDeserializer;
 
-fn every() -> impl Iterator<Item = (Wait, [&'static str; 2])> {
-    EVERY.lines().map(|line| {
-        let parts: Vec<&str> = line.split(" | ").collect();
-        let [stored, subject, remedy] = parts[..] else { panic!("three parts: {line}") };
-        (serde_json::from_str(stored).unwrap_or_else(|why| panic!("{stored}: {why}")), [subject, remedy])
+use super::{ResolvedBy, Source, Wait, retry_command};
+use crate::ids::{CaseId, GuestId};
+use crate::seen::UnseenReason;
+
+/// At least one line for each reason: its stored JSON, its subject, its remedy, and who resolves it.
+const TABLE: &str = include_str!("../../../tests/data/waits.txt");
+
+struct TableRow {
+    wait: Wait,
+    subject: &'static str,
+    remedy: &'static str,
+    resolved_by: &'static str,
+}
+
+fn table_rows() -> impl Iterator<Item = TableRow> {
+    TABLE.lines().map(|line| {
+        let columns: Vec<&str> = line.split(" | ").collect();
+        let [stored, subject, remedy, resolved_by] = columns[..] else { panic!("four columns: {line}") };
+        let wait = serde_json::from_str(stored).unwrap_or_else(|why| panic!("{stored}: {why}"));
+        TableRow { wait, subject, remedy, resolved_by }
     })
+}
+
+/// A deserialization error that keeps the list of valid tags, which serde passes along with an unknown one.
+#[derive(Debug, thiserror::Error)]
+#[error("expected one of {0:?}")]
+struct ValidTags(&'static [&'static str]);
+
+impl serde::de::Error for ValidTags {
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        panic!("not an unknown tag: {message}")
+    }
+
+    fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
+        Self(expected)
+    }
+}
+
+fn all_stored_names() -> BTreeSet<&'static str> {
+    let unknown = MapDeserializer::<_, ValidTags>::new([("wait", "")].into_iter());
+    Wait::deserialize(unknown).expect_err("no reason has an empty name").0.iter().copied().collect()
 }
 
 #[test]
 fn the_table_names_every_wait() {
-    let named: BTreeSet<String> = every().map(|(wait, _)| wait.name()).collect();
-    assert_eq!(named, NAMES.iter().map(|name| kebab(name)).collect());
+    let named: BTreeSet<&str> = table_rows().map(|row| row.wait.name()).collect();
+    assert_eq!(named, all_stored_names());
 }
 
 #[test]
-fn every_wait_says_what_it_is_about_and_what_a_person_can_do() {
-    for (wait, expected) in every() {
+fn every_wait_has_its_name_subject_and_remedy() {
+    for TableRow { wait, subject, remedy, .. } in table_rows() {
         assert_eq!(serde_json::to_value(&wait).expect("JSON")["wait"], wait.name());
-        assert_eq!([wait.subject(), wait.remedy()], expected, "{wait:?}");
+        assert_eq!([wait.subject(), wait.remedy()], [subject, remedy], "{wait:?}");
     }
+}
+
+#[test]
+fn every_wait_says_who_resolves_it() {
+    for TableRow { wait, resolved_by, .. } in table_rows() {
+        assert_eq!(format!("{:?}", wait.resolved_by()), resolved_by, "{wait:?}");
+    }
+}
+
+#[test]
+fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
+    let backup = || Wait::BackupRunning { node: "pve2".into() };
+    let budget = Wait::NodesOut { out: vec!["pve3".into()], max: 1 };
+    let unread = Wait::CannotSee { source: Source::Ceph, why: UnseenReason::NotAsked };
+    for (reasons, expected) in [
+        (vec![backup()], ResolvedBy::Time),
+        (vec![backup(), Wait::HaDisarmed], ResolvedBy::Operator),
+        (vec![Wait::HaDisarmed, budget], ResolvedBy::OtherCase),
+        (vec![Wait::HaDisarmed, unread], ResolvedBy::Time),
+    ] {
+        let verdict = Wait::Verdict { reasons };
+        assert_eq!(verdict.resolved_by(), expected, "{verdict}");
+    }
+}
+
+#[test]
+fn the_wording_of_a_remedy_decides_nothing() {
+    let help = Some("nothing but a shutdown helps".to_owned());
+    let wait = Wait::Unmovable { guest: GuestId(101), why: "it has a device".to_owned(), help };
+    assert!(wait.needs_operator_action() && wait.has_advice() && !wait.is_self_resolving());
 }
 
 #[test]
 fn commands_about_a_case_name_it() {
     assert_eq!(Wait::Technician.remedy_for(CaseId(7)), "pitlane done 7 when the work is done");
+    for TableRow { wait, remedy, .. } in table_rows() {
+        assert_eq!(wait.remedy_for(CaseId(7)), remedy.replace("CASE", "7"), "{wait:?}");
+    }
 }
 
 #[test]
-fn a_person_is_called_only_for_what_does_not_pass_by_itself() {
-    let needs = |name: &str| {
-        let mut named = every().map(|(wait, _)| wait).filter(|wait| wait.name() == name);
-        named.next().unwrap_or_else(|| panic!("no {name}")).needs_a_person()
-    };
-    for name in ["approval", "move-fails", "technician", "paused"] {
-        assert!(needs(name), "{name}");
-    }
-    for name in ["guests-aboard", "second-look", "one-by-one", "queued"] {
-        assert!(!needs(name), "{name}");
-    }
+fn a_name_that_contains_the_placeholder_stays_intact() {
+    let halted = Wait::RoundHalted { round: "SHOWCASE".to_owned(), why: "a node failed".to_owned() };
+    assert_eq!(
+        halted.remedy_for(CaseId(7)),
+        "pitlane round resume SHOWCASE, or pitlane round stop SHOWCASE --reason WHY"
+    );
+
+    let guest = GuestId(101);
+    let help = Some(format!("stop it on SHOWCASE; {}", retry_command(guest)));
+    let unmovable = Wait::Unmovable { guest, why: "it did not shut down".to_owned(), help };
+    assert_eq!(unmovable.remedy_for(CaseId(7)), "stop it on SHOWCASE; pitlane retry 7 101");
 }

@@ -1,10 +1,9 @@
-//! What would have happened if a check of the verdict had not been there: the report explains with it why a node
-//! had to wait.
+//! What a blocking check has prevented. The report uses it to explain why a node had to wait.
 
 use super::Wait;
 
 impl Wait {
-    /// In plain words; `None` where nothing more can be said than the reason itself.
+    /// What would have happened without the check; `None` if there is nothing to add to the message.
     pub fn would_have(&self) -> Option<&'static str> {
         use Wait::*;
         Some(match self {
@@ -12,7 +11,8 @@ impl Wait {
                 "the node would have been emptied without knowing whether that is safe"
             }
             QuorumAfter { .. } | TwoNodesOnly => {
-                "the others would have lost their majority: HA would have fenced them, and every guest would have stopped"
+                "the others would have lost their majority: HA would have fenced them, \
+                 and every guest would have stopped"
             }
             HaDisarmed | HaDead { .. } | HaNoCandidate { .. } | HaGuestInError { .. } | HaRuleBroken { .. } => {
                 "HA would not have moved its guests, and they would have been switched off with the node"

@@ -101,6 +101,9 @@ pub fn format_journal_entry(line: &JournalLine, now: Time) -> String {
 
 /// What an operator can do about a wait; empty if it resolves by itself.
 pub fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
+    if !wait.has_advice() {
+        return String::new();
+    }
     let remedy = match wait {
         Wait::CustomersObject { .. } | Wait::CustomersSilent { .. } => {
             "call them: the case lists them under “Letters and answers”".to_owned()
@@ -108,7 +111,7 @@ pub fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
         Wait::CustomersNotAsked { .. } | Wait::DateMissed { .. } => "choose a date on the page of the case".to_owned(),
         _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for(case.id)),
     };
-    if remedy.starts_with("nothing") { String::new() } else { to_sentence(&remedy, MESSAGE_MAX) }
+    to_sentence(&remedy, MESSAGE_MAX)
 }
 
 /// Lists what pitlane still owes the cluster for these cases.

@@ -1,60 +1,41 @@
-//! Backups and replication: what could be brought back if the node were lost now.
+//! The ways in which backups and replication can fail to protect a guest.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Why no backup of a guest counts.
+/// Why a guest has no usable backup. The variants' names are part of stored subjects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupLack {
     Missing,
-    /// Only on what would be lost with the guest.
+    /// All backups are on storage that would be lost together with the guest.
     AtRisk,
     Old,
     Broken,
     ForeignKey,
-    /// Only one that may be another guest's.
+    /// The only backup may belong to another guest.
     Doubtful,
 }
 
+/// What is wrong with a guest's replication. The variants' names are part of stored subjects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReplicationIllness {
     Failing,
     Late,
-    /// It is configured, and switched off or was never done.
+    /// Replication is configured, but it is disabled or has never run.
     Off,
 }
 
-macro_rules! recovery {
-    ([$($left:tt)*] $($before:tt)*) => { wait! { [$($left)*] $($before)*
-
-    BackupsUnseen { why: String, #[serde(default, skip_serializing_if = "std::ops::Not::not")] unanswered: bool }
-        says("backups are not observable: {why}")
-        help("{}", BackupLack::unseen_remedy(*unanswered));
-    NoGoodBackup { guests: Vec<GuestId>, lack: BackupLack }
-        about("{lack:?}/{guests:?}")
-        says("{} {lack}", words::format_guest_ids(guests))
-        help("{}", lack.remedy());
-    ReplicationUnseen { why: String }
-        says("replication is not observable: {why}")
-        help("look with pvesr status on the node");
-    ReplicationIll { guests: Vec<GuestId>, ill: ReplicationIllness }
-        about("{ill:?}/{guests:?}")
-        says("replication of {} {ill}", words::format_guest_ids(guests))
-        help("see pvesr status on the node; pvesr schedule-now JOB runs it at once");
-
-    } };
-}
-
 impl BackupLack {
-    /// For backups that are not observable. `unanswered`: because a storage did not answer.
+    /// The remedy for backups that cannot be listed. `unanswered` means that a storage did not answer.
     pub fn unseen_remedy(unanswered: bool) -> &'static str {
         if unanswered {
             "see why the storage is too slow or does not answer: pvesm list STORAGE on a member"
         } else {
-            "look at the backups by hand; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup storage lets pitlane list them, and whoever holds the token remove them"
+            "look at the backups by hand; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup \
+             storage lets pitlane list them, and whoever holds the token remove them"
         }
     }
 

@@ -1,0 +1,391 @@
+//! The list of all journal events, with their fields and stored names.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::case::{CaseEnding, PhaseName};
+use crate::customers::LetterOccasion;
+use crate::fault::FaultKey;
+use crate::ids::{CaseId, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef};
+use crate::notice::{ChannelName, NoticeUrgency};
+use crate::observed::{LocateTarget, PartKey, PartSource};
+use crate::plan::MoveMethod;
+use crate::rates::DrainTimes;
+use crate::recovery::{GuestOutcome, RestoreTest, VendorEntry};
+use crate::rules::ProofCheck;
+use crate::time::{Period, Time};
+use crate::wait::Wait;
+
+/// What a journal entry records. No event names a customer, because nothing can be deleted from the journal.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "noted")]
+pub enum Noted {
+    // Opening a case
+    #[serde(rename = "alarm-opened")]
+    AlarmOpened { node: NodeName, fault: FaultKey },
+    #[serde(rename = "person-opened")]
+    PersonOpened { node: NodeName, by: Person, reason: String },
+    /// A person requested a drain for which an alarm had already opened a case.
+    #[serde(rename = "person-joined")]
+    PersonJoined { by: Person, reason: String },
+    #[serde(rename = "fault-joined")]
+    FaultJoined { fault: FaultKey },
+    #[serde(rename = "steady")]
+    Steady { fault: FaultKey, spell: Period },
+    #[serde(rename = "flapping")]
+    Flapping { fault: FaultKey, episodes: u32, within: Period },
+    #[serde(rename = "false-alarm")]
+    FalseAlarm { reading: String },
+    /// A part that was repaired before fails again. `enough` means that it is to be replaced.
+    #[serde(rename = "came-again")]
+    CameAgain { fault: FaultKey, times: u32, within: Period, cases: Vec<CaseId>, enough: bool },
+
+    // Plans, approvals and disk service in place
+    /// `stops` is `None` in entries that were written without this count.
+    #[serde(rename = "planned")]
+    Planned { moves: usize, ha: usize, stays: usize, stops: Option<usize>, hash: PlanHash },
+    #[serde(rename = "would-drain")]
+    WouldDrain { moves: usize, ha: usize },
+    #[serde(rename = "warned")]
+    Warned { wait: Wait },
+    #[serde(rename = "approved")]
+    Approved { by: Person, hash: PlanHash },
+    /// The second approval, if the policy requires two.
+    #[serde(rename = "approved-too")]
+    ApprovedToo { by: Person, first: Person, hash: PlanHash },
+    #[serde(rename = "approval-void")]
+    ApprovalVoid { hash: PlanHash },
+    #[serde(rename = "waits")]
+    Waits { wait: Wait },
+    #[serde(rename = "phase")]
+    Phase { to: PhaseName },
+    #[serde(rename = "planned-in-place")]
+    PlannedInPlace { node: NodeName, osds: Vec<OsdId>, hash: PlanHash },
+    #[serde(rename = "would-serve")]
+    WouldServe { osds: Vec<OsdId> },
+    #[serde(rename = "service-begins")]
+    ServiceBegins { node: NodeName, osds: Vec<OsdId> },
+    #[serde(rename = "handed-over-in-place")]
+    HandedOverInPlace { node: NodeName, osds: Vec<OsdId> },
+    #[serde(rename = "also-in-place")]
+    AlsoInPlace { disks: Vec<String> },
+    #[serde(rename = "called-off-in-place")]
+    CalledOffInPlace { by: Person, reason: String },
+    #[serde(rename = "wants-whole-node")]
+    WantsWholeNode { fault: FaultKey },
+    #[serde(rename = "served-by-person")]
+    ServedByPerson { by: Person },
+    #[serde(rename = "osd-replaced")]
+    OsdReplaced { gone: Vec<OsdId>, new: Vec<OsdId> },
+
+    // Planned work and customers
+    #[serde(rename = "scheduled")]
+    Scheduled { by: Person, begins: Time, ends: Time, reason: String },
+    #[serde(rename = "approval-carried")]
+    ApprovalCarried { by: Person, from: PlanHash, to: PlanHash },
+    #[serde(rename = "letters-written")]
+    LettersWritten { occasion: LetterOccasion, customers: usize },
+    #[serde(rename = "answers-waived")]
+    AnswersWaived { by: Person, reason: String },
+    #[serde(rename = "emergency")]
+    Emergency { by: Person, reason: String },
+    #[serde(rename = "fault-before-the-date")]
+    FaultBeforeTheDate { fault: FaultKey, emergency: bool },
+    #[serde(rename = "customers-unknown")]
+    CustomersUnknown { why: String },
+
+    // Draining
+    #[serde(rename = "parts-listed")]
+    PartsListed { sources: Vec<(PartSource, usize)>, blind: Vec<(PartSource, String)> },
+    /// Another policy also confirms an alarm of the case, and that policy's calendar is open.
+    #[serde(rename = "begins-sooner")]
+    BeginsSooner { policy: PolicyName },
+    #[serde(rename = "drain-begins")]
+    DrainBegins { node: NodeName },
+    #[serde(rename = "mgr-fails")]
+    MgrFails { mgr: String },
+    #[serde(rename = "maintenance-asked")]
+    MaintenanceAsked { node: NodeName },
+    #[serde(rename = "noout-asked")]
+    NooutAsked { host: HostName },
+    #[serde(rename = "leaves")]
+    Leaves { guest: GuestId, name: String, to: NodeName, how: MoveMethod },
+    #[serde(rename = "makes-room")]
+    MakesRoom { guest: GuestId, name: String, from: NodeName, to: NodeName },
+    /// `why` is `None` if the change follows from a change to another guest's target.
+    #[serde(rename = "replanned")]
+    Replanned { guest: GuestId, name: String, from: NodeName, to: NodeName, why: Option<String> },
+    #[serde(rename = "ha-moves")]
+    HaMoves { guest: GuestId, name: String, to: Option<NodeName> },
+    #[serde(rename = "shuts-down")]
+    ShutsDown { guest: GuestId, name: String, why: String },
+    #[serde(rename = "is-down")]
+    IsDown { guest: GuestId, name: String },
+    #[serde(rename = "arrived")]
+    Arrived { guest: GuestId, name: String, node: NodeName, took: Period },
+    #[serde(rename = "move-failed")]
+    MoveFailed { guest: GuestId, error: String },
+    /// The migration is not tried again until a person asks for it.
+    #[serde(rename = "move-given-up")]
+    MoveGivenUp { guest: GuestId, name: String, tries: u32, error: String },
+    /// A guest is frozen, or is off although it ran before.
+    #[serde(rename = "ill")]
+    Ill { wait: Wait },
+    #[serde(rename = "woken")]
+    Woken { guest: GuestId, name: String, node: NodeName },
+    #[serde(rename = "runs-again")]
+    RunsAgain { guest: GuestId, name: String },
+    /// The guest cannot start on the node to which it was moved.
+    #[serde(rename = "brought-back")]
+    BroughtBack { guest: GuestId, name: String, from: NodeName, to: NodeName, why: String },
+    #[serde(rename = "retried")]
+    Retried { by: Person, guests: Vec<GuestId> },
+    #[serde(rename = "move-cancelled")]
+    MoveCancelled { guest: GuestId, after: Period },
+    #[serde(rename = "came-back")]
+    CameBack { guest: GuestId, name: String },
+    /// Somebody else migrated the guest before pitlane did.
+    #[serde(rename = "moved-by-others")]
+    MovedByOthers { guest: GuestId, name: String, node: NodeName },
+    #[serde(rename = "guest-gone")]
+    GuestGone { guest: GuestId, name: String },
+    /// A person ended the maintenance mode that pitlane had set.
+    #[serde(rename = "maintenance-taken")]
+    MaintenanceTaken { node: NodeName },
+    #[serde(rename = "noout-taken")]
+    NooutTaken { host: HostName },
+    /// A person set maintenance mode after all of pitlane's attempts were refused.
+    #[serde(rename = "maintenance-theirs")]
+    MaintenanceTheirs { node: NodeName },
+    #[serde(rename = "noout-theirs")]
+    NooutTheirs { host: HostName },
+    /// A person set `noout` after Ceph had acknowledged that pitlane cleared its own flag.
+    #[serde(rename = "noout-set-again")]
+    NooutSetAgain { host: HostName },
+    #[serde(rename = "outgrown")]
+    Outgrown { guest: GuestId },
+    #[serde(rename = "empty")]
+    Empty { node: NodeName },
+    #[serde(rename = "took")]
+    Took { node: NodeName, took: DrainTimes },
+
+    // Repair and proof
+    #[serde(rename = "handed-over")]
+    HandedOver { node: NodeName },
+    #[serde(rename = "work-order-asked")]
+    WorkOrderAsked { title: String },
+    #[serde(rename = "work-order-written")]
+    WorkOrderWritten { ticket: TicketRef },
+    #[serde(rename = "work-order-reopened")]
+    WorkOrderReopened { round: u32, why: String },
+    #[serde(rename = "work-order-also")]
+    WorkOrderAlso { fault: FaultKey },
+    #[serde(rename = "work-order-warned")]
+    WorkOrderWarned { what: String },
+    #[serde(rename = "locate-asked")]
+    LocateAsked { node: NodeName, target: LocateTarget },
+    #[serde(rename = "silence-asked")]
+    SilenceAsked { node: NodeName, alertnames: Vec<String>, lease: Period },
+    #[serde(rename = "silence-not-set")]
+    SilenceNotSet { node: NodeName, error: String },
+    /// A person ended or changed the silence in Alertmanager.
+    #[serde(rename = "silence-left")]
+    SilenceLeft { node: NodeName, changed: bool },
+    #[serde(rename = "silence-lapsed")]
+    SilenceLapsed { node: NodeName },
+    /// A person extended the silence, and Alertmanager does not answer.
+    #[serde(rename = "silence-outlives")]
+    SilenceOutlives { node: NodeName, until: Time },
+    #[serde(rename = "claimed-done")]
+    ClaimedDone { by: Person, note: String },
+    #[serde(rename = "hands-off")]
+    HandsOff { by: Person },
+    /// The ticket was marked as done and then reopened.
+    #[serde(rename = "taken-up-again")]
+    TakenUpAgain,
+    #[serde(rename = "cancelled")]
+    Cancelled { by: Person, reason: String },
+    #[serde(rename = "called-off-halfway")]
+    CalledOffHalfway { by: Person, reason: String },
+    /// The case was aborted while the machine was already back and being proved.
+    #[serde(rename = "called-off-proving")]
+    CalledOffProving { by: Person, reason: String },
+    #[serde(rename = "overrun")]
+    Overrun { time_box: Period },
+    /// A later abort cannot finish within the time box. `choose` means that the policy requires a person to decide.
+    #[serde(rename = "last-safe-abort")]
+    LastSafeAbort { within: Period, ends: Time, way_back: Period, choose: bool },
+    #[serde(rename = "node-back")]
+    NodeBack { node: NodeName },
+    #[serde(rename = "part-replaced")]
+    PartReplaced { part: PartKey, old: String, new: String },
+    #[serde(rename = "part-accepted")]
+    PartAccepted { part: PartKey, by: Person, reason: String },
+    #[serde(rename = "source-given-up")]
+    SourceGivenUp { source: PartSource, by: Person, reason: String },
+    #[serde(rename = "osds-given-up")]
+    OsdsGivenUp { osds: Vec<OsdId>, by: Person, reason: String },
+    #[serde(rename = "proof-begins")]
+    ProofBegins { soak: Period },
+    #[serde(rename = "proof-broken")]
+    ProofBroken { check: ProofCheck, why: String },
+    #[serde(rename = "proved")]
+    Proved { soak: Period },
+
+    // Giving back and closing
+    #[serde(rename = "return-begins")]
+    ReturnBegins { why: CaseEnding },
+    #[serde(rename = "return-stopped")]
+    ReturnStopped { fault: FaultKey },
+    #[serde(rename = "heals")]
+    Heals { by: Person, host: HostName },
+    #[serde(rename = "noout-returned")]
+    NooutReturned { host: HostName },
+    #[serde(rename = "noout-gone")]
+    NooutGone { host: HostName },
+    #[serde(rename = "maintenance-returned")]
+    MaintenanceReturned { node: NodeName },
+    #[serde(rename = "maintenance-gone")]
+    MaintenanceGone { node: NodeName },
+    #[serde(rename = "silence-returned")]
+    SilenceReturned { node: NodeName },
+    #[serde(rename = "silence-gone")]
+    SilenceGone { node: NodeName },
+    #[serde(rename = "locate-returned")]
+    LocateReturned { node: NodeName, target: LocateTarget },
+    #[serde(rename = "locate-gone")]
+    LocateGone { node: NodeName, target: LocateTarget },
+    #[serde(rename = "locate-left")]
+    LocateLeft { node: NodeName, target: LocateTarget, why: String },
+    #[serde(rename = "goes-home")]
+    GoesHome { guest: GuestId, name: String, how: MoveMethod },
+    #[serde(rename = "ha-brings-home")]
+    HaBringsHome { guest: GuestId, name: String },
+    #[serde(rename = "home")]
+    Home { guest: GuestId, name: String, took: Option<Period> },
+    #[serde(rename = "started-again")]
+    StartedAgain { guest: GuestId, name: String },
+    #[serde(rename = "stays-away")]
+    StaysAway { guest: GuestId, name: String, why: String },
+    /// No page is sent: the reason is already in the journal, or another case handles the guest.
+    #[serde(rename = "left-there")]
+    LeftThere { guest: GuestId, name: String, why: String },
+    /// The guest was stopped away from its home node, where pitlane never stops guests.
+    #[serde(rename = "stopped-by-owner")]
+    StoppedByOwner { guest: GuestId, name: String, node: NodeName },
+    #[serde(rename = "stays-down")]
+    StaysDown { guest: GuestId, name: String, why: String },
+    #[serde(rename = "work-order-closed")]
+    WorkOrderClosed,
+    /// The ticket system does not accept the request to close the work order.
+    #[serde(rename = "work-order-left")]
+    WorkOrderLeft { ticket: Option<TicketRef>, why: String },
+    #[serde(rename = "died")]
+    Died { node: NodeName, aboard: usize },
+    #[serde(rename = "closed")]
+    Closed { ending: CaseEnding, took: Period, stay: usize },
+
+    // Notices, requests and pitlane itself
+    #[serde(rename = "paged")]
+    Paged { fault: FaultKey, nobody: bool },
+    #[serde(rename = "recorded")]
+    Recorded { fault: FaultKey },
+    #[serde(rename = "storm")]
+    Storm { class: String, nodes: BTreeSet<NodeName>, nobody: bool },
+    #[serde(rename = "blind")]
+    Blind { span: Period, nobody: bool },
+    #[serde(rename = "channel-silent")]
+    ChannelSilent { channel: ChannelName, error: String },
+    #[serde(rename = "backup-fails")]
+    BackupFails { error: String },
+    #[serde(rename = "would-notify")]
+    WouldNotify { urgency: NoticeUrgency, title: String },
+    #[serde(rename = "remark")]
+    Remark { by: Person, text: String },
+    /// Somebody at the machine needs an answer.
+    #[serde(rename = "calls")]
+    Calls { by: Person, text: String },
+    #[serde(rename = "refused")]
+    Refused { by: Person, why: String },
+    #[serde(rename = "paused")]
+    Paused { by: Person, reason: String },
+    #[serde(rename = "resumed")]
+    Resumed { by: Person },
+    /// `secs` is negative if the clock jumped back.
+    #[serde(rename = "clock-jumped")]
+    ClockJumped { secs: i64 },
+    /// `secs` is how far the clock is ahead; it is negative if the clock is behind.
+    #[serde(rename = "machine-clock-wrong")]
+    MachineClockWrong { secs: i64 },
+    #[serde(rename = "machine-clock-right")]
+    MachineClockRight,
+
+    // Rounds
+    #[serde(rename = "round-started")]
+    RoundStarted { round: String, by: Person, work: String, nodes: usize },
+    #[serde(rename = "round-refused")]
+    RoundRefused { round: String, why: String },
+    #[serde(rename = "round-approved")]
+    RoundApproved { round: String, by: Person, hash: PlanHash },
+    #[serde(rename = "round-takes-packages")]
+    RoundTakesPackages { round: String, news: String },
+    #[serde(rename = "round-waits")]
+    RoundWaits { round: String, wait: Wait },
+    #[serde(rename = "round-halted")]
+    RoundHalted { round: String, why: String },
+    #[serde(rename = "round-resumed")]
+    RoundResumed { round: String, by: Person, reason: String },
+    #[serde(rename = "round-stops")]
+    RoundStops { round: String, by: Person, reason: String },
+    #[serde(rename = "node-skipped")]
+    NodeSkipped { round: String, node: NodeName, why: String },
+    #[serde(rename = "node-again")]
+    NodeAgain { round: String, node: NodeName, by: Person },
+    #[serde(rename = "node-done")]
+    NodeDone { round: String, node: NodeName, result: String },
+    #[serde(rename = "node-down-again")]
+    NodeDownAgain { round: String, node: NodeName },
+    #[serde(rename = "round-over")]
+    RoundOver { round: String, done: usize, nodes: usize },
+    #[serde(rename = "handed-to-helper")]
+    HandedToHelper { node: NodeName },
+    #[serde(rename = "job-asked")]
+    JobAsked { node: NodeName, doing: String, why: String },
+    #[serde(rename = "work-called-off")]
+    WorkCalledOff { by: Person, reason: String },
+    #[serde(rename = "job-ended")]
+    JobEnded { job: String },
+    #[serde(rename = "rebooted")]
+    Rebooted { node: NodeName, kernel: String, took: Period },
+    #[serde(rename = "other-kernel")]
+    OtherKernel { node: NodeName, runs: String, expected: String },
+
+    // Red cards, outages and vendors
+    #[serde(rename = "red-card")]
+    RedCard { guests: Vec<GuestId>, finding: String },
+    #[serde(rename = "restore-tried")]
+    RestoreTried { trial: RestoreTest },
+    #[serde(rename = "outage-seen")]
+    OutageSeen { node: NodeName, headline: String },
+    #[serde(rename = "recovery-begun")]
+    RecoveryBegun { node: NodeName, by: Person, cause: String, guests: usize },
+    #[serde(rename = "seen-off")]
+    SeenOff { node: NodeName, by: Person, serial: String },
+    #[serde(rename = "off-proved")]
+    OffProved { node: NodeName, witness: String },
+    #[serde(rename = "off-unproved")]
+    OffUnproved { node: NodeName },
+    #[serde(rename = "guest-recovered")]
+    GuestRecovered { guest: GuestId, name: String, node: NodeName, down: Period },
+    #[serde(rename = "line-marked")]
+    LineMarked { guest: GuestId, name: String, by: Person, mark: String, reason: String },
+    #[serde(rename = "outage-cause-gone")]
+    OutageCauseGone { node: NodeName },
+    #[serde(rename = "outage-over")]
+    OutageOver { node: NodeName, guests: Vec<GuestOutcome> },
+    #[serde(rename = "outage-closed")]
+    OutageClosed { node: NodeName, by: Person },
+    #[serde(rename = "vendor-noted")]
+    VendorNoted { by: Person, entry: VendorEntry },
+}

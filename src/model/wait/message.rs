@@ -1,0 +1,444 @@
+//! The message of each reason, which says what stands in the way.
+
+use std::fmt;
+
+use super::Wait;
+use super::message_parts::{
+    describe_affected_customers, describe_blockers, describe_customer_requests, describe_own_location,
+    describe_storage_contents, format_votes_with_verb, summarize_reasons,
+};
+use crate::time::{format_in_days, format_timestamp};
+use crate::words::{
+    format_count, format_guest_ids, format_list, format_osd_ids, format_osds_with_verb, it_or_them, reason_suffix,
+};
+
+impl fmt::Display for Wait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            // Alarms
+            Self::AlarmNotListed { fault } => {
+                write!(f, "Alertmanager does not list {fault}, so the alarm that was delivered may be an old one")
+            }
+            Self::UnknownDomain { domain } => write!(
+                f,
+                "the alert comes from the domain {domain}, which is not known as ours, so it drains no node without \
+                 approval"
+            ),
+            Self::Unconfirmed { episodes, needed, steady_for } => {
+                write!(f, "{episodes} of {needed} episodes seen, not yet steady for {steady_for}")
+            }
+            Self::QuietButUnproved { why } => write!(f, "quiet, but nobody has seen that it is good: {why}"),
+            Self::ManyAlarm { nodes, max } => {
+                write!(f, "{} alarm at once (more than {max}): looks like a room, a feed or a rule", format_list(nodes))
+            }
+            Self::Correlated { class, nodes } => {
+                write!(f, "{class} on {} at once: looks like a room or a feed, so none is drained", format_list(nodes))
+            }
+            Self::SecondFailure { what, .. } => write!(f, "a second failure while the node is out: {what}"),
+
+            // Verdicts, privileges and approvals
+            Self::Verdict { reasons } => write!(f, "may not leave now: {}", summarize_reasons(reasons)),
+            Self::NotInPlaceNow { reasons } => {
+                write!(f, "no disk may be taken out now: {}", summarize_reasons(reasons))
+            }
+            Self::MissingPrivilege { privilege, path } => write!(f, "our token lacks {privilege} on {path}"),
+            Self::ChannelOnNode { channel, node } => {
+                write!(f, "the channel {channel} depends on {node} and falls silent with it")
+            }
+            Self::ObserveOnly => f.write_str("mode observe: nothing is touched"),
+            Self::Paused { by } => write!(f, "paused by {by}"),
+            Self::PolicyGone { policy } => write!(f, "the policy {policy} is no longer there"),
+            Self::Approval { hash } => write!(f, "a person has to approve plan {}", hash.short_form()),
+            Self::SecondPerson { hash, besides } => write!(
+                f,
+                "a second person, other than {}, has to approve plan {}",
+                format_list(besides),
+                hash.short_form()
+            ),
+            Self::OutsideApproval { guest } => write!(f, "moving guest {guest} is not part of what was approved"),
+
+            // Budgets and calendars
+            Self::NodesOut { out, max } => write!(f, "already out: {} (at most {max} at once)", format_list(out)),
+            Self::SharedBudgetSpent { budget, out, max } => write!(
+                f,
+                "budget {budget}: already out: {} (at most {max} at once)",
+                format_list(out.iter().map(|(cluster, node)| format!("{node} of {cluster}")))
+            ),
+            Self::DomainOut { domain, out } => write!(f, "{out} of the same failure domain {domain} is out"),
+            Self::OneByOne { first } => write!(f, "{first} begins in this turn, and one begins after the other"),
+            Self::Queued { before } => write!(f, "{} before it", format_count(*before, "case")),
+            Self::DrainsToday { count, max } => {
+                write!(f, "{} in the last 24 hours (at most {max})", format_count(*count as usize, "drain"))
+            }
+            Self::AttemptsSpent { node, count, max, within } => write!(
+                f,
+                "alarms took {node} out {count} times within {} (at most {max}), and it fails again",
+                format_in_days(*within)
+            ),
+            Self::TimeBoxTooShort { needs, within } => {
+                write!(f, "going and coming back take about {needs}, and the time box is {within}")
+            }
+            Self::OutsideWindow { shut } => write!(f, "{shut}"),
+            Self::ClockUnsure => {
+                f.write_str("our clock and the members' do not agree, so nobody can say whether the calendar is open")
+            }
+
+            // Ceph
+            Self::CephNoQuorum { have, monitors } => write!(f, "Ceph has {have} of {monitors} monitors in quorum"),
+            Self::CephUnexpected { presence } => write!(f, "Ceph is not as declared: {presence}"),
+            Self::CephHealth { code, summary } => write!(f, "Ceph reports {code}: {summary}"),
+            Self::CephMixedVersions { versions } => {
+                write!(f, "Ceph's OSDs run {}: an upgrade is under way", format_list(versions))
+            }
+            Self::PgsUnclean { states } => write!(f, "placement groups are not clean: {states}"),
+            Self::MonsAfter { left, monitors } => {
+                write!(f, "without the node {left} of {monitors} monitors stay, which is no majority")
+            }
+            Self::NoStandbyMgr => f.write_str("Ceph has no standby manager on another node"),
+            Self::MgrOnNode { mgr } => write!(f, "Ceph's active manager {mgr} is still on the node"),
+            Self::NoStandbyMds { filesystems } => {
+                write!(f, "no metadata server stands by on another node for {}", format_list(filesystems))
+            }
+            Self::HostUnknown { node } => write!(f, "no CRUSH host can be matched to {node}"),
+            Self::HostSplit { node, hosts } => {
+                write!(f, "the OSDs of {node} stand in several CRUSH hosts ({})", format_list(hosts))
+            }
+            Self::OsdsDown { osds } => write!(f, "{} down or out", format_osds_with_verb(osds)),
+            Self::OsdsDead { osds } => write!(
+                f,
+                "{} dead and out, and Ceph has healed without {}",
+                format_osds_with_verb(osds),
+                it_or_them(osds)
+            ),
+            Self::NotOkToStop { host, bad_pgs } => {
+                write!(f, "stopping all OSDs of {host} together would stop {bad_pgs} placement groups")
+            }
+            Self::EmptyAnswer { host } => write!(f, "Ceph says yes for {host} but counted no placement group"),
+            Self::TooFewCopies { pool, have, need } => {
+                write!(f, "pool {pool} would have {have} copies while it needs {need}")
+            }
+            Self::NoSpareCopy { pool, have } => write!(f, "pool {pool} would have {have} copies and none to spare"),
+            Self::ForeignFlag { flag } => write!(f, "Ceph's flag {flag} is set, not by us"),
+            Self::ForeignNoout { host } => {
+                write!(f, "noout is already set on {host}, not by us; it stays when we are done")
+            }
+            Self::NooutForgotten { host, node } => {
+                write!(f, "noout is set on {host} although {node} runs, and no case of pitlane holds it")
+            }
+            Self::NooutPending { host } => write!(f, "noout on {host} is not yet set"),
+            Self::NooutStillSet { host } => write!(f, "noout on {host} is not yet cleared"),
+            Self::OsdsPinned { flag, place } => write!(
+                f,
+                "{flag} is set on {place}: its OSDs could not {}",
+                if flag == "noup" { "come up again" } else { "be marked down, and their data would hang" }
+            ),
+            Self::DiskUnknown { node, disk } => write!(
+                f,
+                "no disk of {node} is known as {disk}, so nobody can tell which OSDs it carries; a person has to \
+                 decide"
+            ),
+            Self::NoOsdOn { node, disk } => write!(
+                f,
+                "disk {disk} of {node} carries no OSD (a boot mirror, or local storage); a person has to decide"
+            ),
+            Self::DiskElsewhere { osd, host } => write!(f, "OSD {osd} is on {host}, another host"),
+            Self::DisksNeeded { osds, bad_pgs } => {
+                write!(f, "taking out {} would stop {bad_pgs} placement groups", format_osd_ids(osds))
+            }
+            Self::OsdMissing { osds } => {
+                write!(f, "{} not up and in, and no new one has come in its place", format_osds_with_verb(osds))
+            }
+            Self::ServedInPlace { node } => write!(
+                f,
+                "only disks are being served; {node} works on with its guests aboard and must not be switched off"
+            ),
+
+            // Planned work and customers
+            Self::Scheduled { begins } => write!(f, "the work is planned for {}", format_timestamp(*begins)),
+            Self::DateMissed { begins, .. } => {
+                write!(f, "the work could not begin at {}, and has no new date", format_timestamp(*begins))
+            }
+            Self::CustomersNotAsked { customers, unowned, .. } => write!(
+                f,
+                "the work is not announced, and concerns {}",
+                describe_affected_customers(*customers, unowned)
+            ),
+            Self::CustomersObject { objections, calls, .. } => {
+                f.write_str(&describe_customer_requests(*objections, *calls))
+            }
+            Self::CustomersSilent { customers, due, .. } => write!(
+                f,
+                "{}no answer from {}",
+                if *due { "the work cannot begin: " } else { "" },
+                format_count(*customers, "customer")
+            ),
+            Self::HarmNotAnnounced { guests } => {
+                write!(f, "the new plan interrupts {}, which was not announced", format_guest_ids(guests))
+            }
+            Self::OwnerUnknown { guests } => {
+                write!(f, "no owner is known of {}, which the work interrupts", format_guest_ids(guests))
+            }
+
+            // Guests that cannot leave, or cannot run on their target
+            Self::NoTarget { guest, blockers, .. } => {
+                write!(f, "no node can take guest {guest} ({})", describe_blockers(blockers))
+            }
+            Self::TargetInDoubt { guest, node, why, .. } => write!(f, "guest {guest} may go to {node}, which {why}"),
+            Self::StorageNotBack { node, storage } => {
+                write!(f, "storage {storage} is not active on {node}, and guests need it to return")
+            }
+            Self::Unmovable { guest, why, .. } => write!(f, "guest {guest} cannot move: {why}"),
+            Self::GuestLocked { guest, lock, .. } => write!(f, "guest {guest} is locked ({lock})"),
+            Self::LockLeftBehind { guest, lock, since, .. } => write!(
+                f,
+                "guest {guest} is locked ({lock}), and no task runs that would unlock it{}",
+                since.map_or_else(String::new, |since| format!(" (the last one ended {})", format_timestamp(since)))
+            ),
+            Self::GuestFrozen { guest, node } => {
+                write!(f, "guest {guest} stands still on {node}: its migration broke off at the last moment")
+            }
+            Self::GuestDown { guest, node, why, .. } => {
+                write!(f, "guest {guest} ran before and is off on {node}: {why}")
+            }
+            Self::BackupRunning { node } => write!(f, "a backup runs on {node}"),
+            Self::ForeignMove { guest } => write!(f, "somebody else is moving guest {guest}"),
+            Self::ForeignMoves { guests } => {
+                write!(f, "somebody else moves {} on other nodes", format_guest_ids(guests))
+            }
+            Self::MovedHere { guest, node } => write!(f, "guest {guest} is on its way to {node}"),
+            Self::ContainerRestarts { guest } => write!(f, "container {guest} has to restart to move"),
+            Self::ShutsDown { guest } => {
+                write!(f, "guest {guest} cannot move and will be shut down for the time of the work")
+            }
+            Self::HookscriptNeeded { script, guests } => write!(
+                f,
+                "the hook script {script} must be on every node: where it is missing, {} cannot start",
+                format_guest_ids(guests)
+            ),
+            Self::UnlikeProcessor { guest, node, why } => write!(
+                f,
+                "guest {guest} sees its node's own processor, and HA may move it to {node}, which is another one \
+                 ({why})"
+            ),
+            Self::OtherProcessor { guests } => write!(
+                f,
+                "{} with cpu: host will run on another model of processor, which has all features of this one",
+                format_guest_ids(guests)
+            ),
+            Self::HomeIsOlder { node, guests } => write!(
+                f,
+                "{} will run on a newer Proxmox, and cannot come back to {node} while running",
+                format_guest_ids(guests)
+            ),
+            Self::NoWayHome { guests } => write!(
+                f,
+                "{} with cpu: host may not come home while running: a processor elsewhere has more features than \
+                 this one",
+                format_guest_ids(guests)
+            ),
+
+            // HA and the root helper
+            Self::HaDisarmed => f.write_str("HA is disarmed"),
+            Self::HaDead { who } => write!(f, "{who} has not reported for more than 30 s"),
+            Self::HaNoCandidate { guest, why, .. } => write!(f, "HA has no place for guest {guest}: {why}"),
+            Self::HaOverfills { guest, node, why, .. } => write!(
+                f,
+                "HA counts guests, not memory: it will put guest {guest} on {node}, which has no room ({why})"
+            ),
+            Self::HaGuestInError { guest, state } => write!(f, "HA shows guest {guest} in state {state}"),
+            Self::HaKeepsAway { guests } => write!(
+                f,
+                "HA leaves {} where maintenance puts {}: failback is off",
+                format_guest_ids(guests),
+                it_or_them(guests)
+            ),
+            Self::HaLocalDisks { guests } => write!(
+                f,
+                "HA cannot start {} elsewhere if the node dies: only this node has {} disks",
+                format_guest_ids(guests),
+                if guests.len() == 1 { "its" } else { "their" }
+            ),
+            Self::HaRuleBroken { rule, text } => write!(f, "HA does not apply rule {rule}: {text}"),
+            Self::HiddenGuests { guests } => write!(
+                f,
+                "HA manages {}, and the list that our token gets does not show it: there may be more",
+                format_guest_ids(guests)
+            ),
+            Self::ForeignMaintenance { node } => {
+                write!(f, "{node} is in HA maintenance already, not by us; it stays when we are done")
+            }
+            Self::AutoRebalance => f.write_str("HA moves guests by itself to even the load (ha-auto-rebalance)"),
+            Self::MaintenancePending => f.write_str("HA maintenance is asked for and not yet in effect"),
+            Self::MaintenanceStillOn => f.write_str("HA maintenance is not yet off"),
+            Self::HaStuck { guest, why } => {
+                write!(f, "HA does not move guest {guest}{}", reason_suffix(why.as_deref().unwrap_or_default()))
+            }
+            Self::HaBringsHome { guest, node, why } => write!(
+                f,
+                "without maintenance HA would bring guest {guest} to {node} at once, live; it sees its node's own \
+                 processor, and {why}"
+            ),
+            Self::NoHelper { what } => write!(f, "the root helper is not installed, so pitlane cannot {what}"),
+            Self::HelperLimit { out, max } => write!(
+                f,
+                "the root helper keeps at most {} in maintenance, and has {}",
+                format_count(*max as usize, "node"),
+                format_list(out)
+            ),
+
+            // Cluster members and quorum
+            Self::CannotSee { source, why } => write!(f, "cannot see {source}: {why}"),
+            Self::NoQuorum { member } => write!(f, "{member} has no quorum; what it shows may be old"),
+            Self::QuorumAfter { votes_left, votes_total } => {
+                write!(f, "without the node {votes_left} of {votes_total} votes stay, which is no majority")
+            }
+            Self::NoSpareQuorum { votes_left, votes_total } => write!(
+                f,
+                "with the node out, one more loss leaves {votes_left} of {votes_total} votes, which is no majority"
+            ),
+            Self::QdeviceAway { votes } => write!(
+                f,
+                "the quorum device is configured and not connected; {} expected of it",
+                format_votes_with_verb(*votes)
+            ),
+            Self::TwoNodesOnly => f.write_str("only one other member is online; nobody can confirm what it says"),
+            Self::NotAMember { node } => write!(f, "{node} is not a member of this cluster"),
+            Self::NodeOffline { node } => write!(f, "{node} is offline"),
+            Self::NodeNotBack => f.write_str("the node has to come back online"),
+            Self::NoMemberAnyMore { node } => {
+                write!(f, "{node} is no member of the cluster any more: removed, or installed anew under another name")
+            }
+            Self::NeighbourSick { node, class } => write!(f, "{node} is sick, too ({class})"),
+            Self::SelfUnset => f.write_str("nobody has said where pitlane itself runs, so it may be on this node"),
+            Self::SelfOnNode { node, command } => f.write_str(&describe_own_location(node, command.is_some())),
+
+            // The plan and its migrations
+            Self::NoSpareFor { lost, guests } => {
+                write!(f, "afterwards a loss of {lost} would leave {} without a place", format_guest_ids(guests))
+            }
+            Self::NoPlan { why } => write!(f, "there is no plan that keeps all rules: {why}"),
+            Self::NoCanary => f.write_str("there is no canary: no running guest outside of HA moves live"),
+            Self::GuestsAboard { guests } => write!(f, "still aboard: {}", format_guest_ids(guests)),
+            Self::FirstMoves { guests } => write!(f, "before anything else goes: {}", format_guest_ids(guests)),
+            Self::MoveFails { guest, tries, error, next } => write!(
+                f,
+                "guest {guest} did not move in {}: {error}{}",
+                if *tries == 1 { "one try".to_owned() } else { format!("{tries} tries") },
+                next.map_or_else(String::new, |next| format!("; the next one is at {}", format_timestamp(next)))
+            ),
+            Self::SecondLook { since } => {
+                write!(f, "seen empty at {}; a second look follows", format_timestamp(*since))
+            }
+            Self::CameAboard { guests } => write!(
+                f,
+                "{} began to run on the node after the hand-over; the machine must not be switched off",
+                format_guest_ids(guests)
+            ),
+            Self::StrandedGuests { guests } => write!(f, "the node died with {} aboard", format_guest_ids(guests)),
+            Self::StorageLost { node } => write!(f, "guests of {node} are down, because their storage is lost"),
+            Self::RecoveryOpen { node } => write!(f, "guests are being brought back to {node}, so no drain is planned"),
+            Self::OldCloudinitDrive { guest, node, volume } => write!(
+                f,
+                "guest {guest} left its cloud-init drive {volume} on {node} in a recovery, and cannot migrate there \
+                 until it is freed"
+            ),
+            Self::GuestsNotHome { guests } => write!(f, "not yet home: {}", format_guest_ids(guests)),
+            Self::GuestMoving { guest } => write!(f, "guest {guest} is changing nodes"),
+            Self::GuestMissing { guest } => {
+                write!(f, "guest {guest} is in no list; it is looked for again before it is given up")
+            }
+
+            // Backups and replication
+            Self::BackupsUnseen { why, .. } => write!(f, "backups are not observable: {why}"),
+            Self::NoGoodBackup { guests, lack } => write!(f, "{} {lack}", format_guest_ids(guests)),
+            Self::ReplicationUnseen { why } => write!(f, "replication is not observable: {why}"),
+            Self::ReplicationIll { guests, ill } => write!(f, "replication of {} {ill}", format_guest_ids(guests)),
+
+            // Rounds
+            Self::RoundApproval { hash, news, second, .. } => write!(
+                f,
+                "plan {} of the round needs {}{}",
+                hash.short_form(),
+                if *second { "a second person's approval" } else { "an approval" },
+                reason_suffix(news)
+            ),
+            Self::RoundHalted { why, .. } => write!(f, "the round is halted: {why}"),
+            Self::FirstSoak { until } => {
+                write!(f, "the first nodes are watched with their guests until {}", format_timestamp(*until))
+            }
+            Self::OtherCaseFirst { case, node } => write!(f, "case {case} of {node} goes first"),
+            Self::PlannedWorkFirst { case, node, begins, .. } => {
+                write!(f, "{node} is next, and its case {case} is planned for {}", format_timestamp(*begins))
+            }
+            Self::ServicesRestart { node } => write!(f, "Proxmox restarts services, by a task on {node}"),
+            Self::NodeUnfit { node, why, .. } => write!(f, "the work cannot begin on {node}: {why}"),
+            Self::Working { node, doing } => write!(f, "{node} {doing}"),
+            Self::WorkHangs { node, at } => write!(f, "the work on {node} takes too long: {at}"),
+            Self::WorkFailed { node, why, .. } => write!(f, "the work on {node} failed: {why}"),
+            Self::NodeStaysAway { node, since, kernel, seen, .. } => {
+                write!(f, "{node} is away since {}; it should run kernel {kernel}; {seen}", format_timestamp(*since))
+            }
+            Self::RebootIgnored { node, since, .. } => {
+                write!(f, "{node} has not rebooted, although that was asked for at {}", format_timestamp(*since))
+            }
+            Self::BridgesMissing { node, bridges, .. } => {
+                write!(f, "{node} is back without a working {}", format_list(bridges))
+            }
+            Self::HaBringsToOlder { guest, node } => write!(
+                f,
+                "without maintenance HA would move guest {guest} live from newer packages to the older ones of {node}"
+            ),
+
+            // Storage that the members serve
+            Self::NodeServesStorage { node, storage, disks, cd_images } => write!(
+                f,
+                "{node} serves storage {storage}, which holds {}",
+                describe_storage_contents(disks, cd_images)
+            ),
+            Self::GuestServesStorage { guest, storage, disks, cd_images } => write!(
+                f,
+                "guest {guest} cannot move without stopping, and it serves storage {storage}, which holds {}",
+                describe_storage_contents(disks, cd_images)
+            ),
+            Self::StorageGoesOffline { storage, guest } => write!(
+                f,
+                "storage {storage} goes offline with {}; no running guest has a disk on it, but backups and starts \
+                 that need it fail",
+                guest.map_or("the node".to_owned(), |guest| format!("guest {guest}"))
+            ),
+            Self::StorageCopiesUnknown { storage, kind } => write!(
+                f,
+                "storage {storage} ({kind}) may keep its data on the members, and pitlane cannot see whether the \
+                 other copies are complete"
+            ),
+            Self::StorageServersHidden => {
+                f.write_str("the token may not see every storage, so it is unknown whether the node serves one")
+            }
+            Self::StorageServerMissing { storage, server } => write!(
+                f,
+                "the configuration says that {server} serves storage {storage}, and the cluster has no {server}"
+            ),
+
+            // Repair and proof
+            Self::Technician => f.write_str("the technician has the node"),
+            Self::DisksWithTechnician { osds } => {
+                write!(f, "the technician has {}; the node works on", format_osd_ids(osds))
+            }
+            Self::HandsOff => f.write_str("called off; the technician has to leave the machine first"),
+            Self::WorkOrderPending => f.write_str("the work order is not yet written"),
+            Self::WorkOrderCancelled { ticket } => write!(
+                f,
+                "work order {ticket} was cancelled in the ticket system; nobody said that the machine is left alone"
+            ),
+            Self::Unproved { why, .. } => write!(f, "not proved yet: {why}"),
+            Self::Soaking { until } => write!(f, "all checks good; watched until {}", format_timestamp(*until)),
+            Self::LocateStillOn { node } => write!(f, "the locate LED of {node} is not yet dark"),
+            Self::SilenceStillSet { node, until } => write!(
+                f,
+                "the silence for {node} in Alertmanager is not yet over; it ends by itself at {}",
+                format_timestamp(*until)
+            ),
+            Self::EffectFails { effect, error } => write!(f, "{effect} failed: {error}"),
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Parts of messages that take more than a format string.
+
+use super::Wait;
+use crate::ids::{GuestId, NodeName};
+use crate::words::{format_count, format_guest_ids, format_list};
+
+/// Further reasons are only counted, because most of them follow from the first.
+const REASONS_SHOWN: usize = 3;
+
+pub(super) fn summarize_reasons(reasons: &[Wait]) -> String {
+    let listed: Vec<String> = reasons.iter().take(REASONS_SHOWN).map(Wait::to_string).collect();
+    match reasons.len().saturating_sub(REASONS_SHOWN) {
+        0 => listed.join("; "),
+        more => format!("{}; and {more} more", listed.join("; ")),
+    }
+}
+
+pub(super) fn describe_affected_customers(customers: usize, unowned: &[GuestId]) -> String {
+    let unowned = (!unowned.is_empty()).then(|| format!("{} without a known owner", format_guest_ids(unowned)));
+    format_list((customers > 0).then(|| format_count(customers, "customer")).into_iter().chain(unowned))
+}
+
+pub(super) fn describe_customer_requests(objections: usize, calls: usize) -> String {
+    let requests = [(objections, "another time"), (calls, "a call")].into_iter().filter(|(n, _)| *n > 0);
+    format_list(requests.map(|(n, what)| format!("{} asked for {what}", format_count(n, "customer"))))
+}
+
+/// For example `pve1: vCPUs; pve3: memory: 12 MiB short`.
+pub(super) fn describe_blockers(blockers: &[(NodeName, String)]) -> String {
+    blockers.iter().map(|(node, why)| format!("{node}: {why}")).collect::<Vec<_>>().join("; ")
+}
+
+pub(super) fn format_votes_with_verb(votes: u32) -> String {
+    if votes == 1 { "1 vote is".to_owned() } else { format!("{votes} votes are") }
+}
+
+pub(super) fn describe_own_location(node: &NodeName, is_guest: bool) -> String {
+    match is_guest {
+        true => format!("pitlane itself is a guest on {node} and would be moved in the middle of its work"),
+        false => format!("pitlane itself runs on {node} and would be switched off with it"),
+    }
+}
+
+pub(super) fn describe_storage_contents(disks: &[GuestId], cd_images: &[GuestId]) -> String {
+    let parts = [("disks", disks), ("CD images", cd_images)].into_iter().filter(|(_, ids)| !ids.is_empty());
+    let parts: Vec<_> = parts.map(|(what, ids)| format!("{what} of running {}", format_guest_ids(ids))).collect();
+    parts.join(", and ")
+}

@@ -1,0 +1,445 @@
+//! The list of all reasons, with their fields and stored names.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{BackupLack, ReplicationIllness, Second, Source};
+use crate::calendar::CalendarClosure;
+use crate::fault::FaultKey;
+use crate::ids::{
+    BudgetName, CaseId, ClusterName, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef,
+};
+use crate::notice::ChannelName;
+use crate::observed::GuestKind;
+use crate::rules::ProofCheck;
+use crate::seen::UnseenReason;
+use crate::time::{Period, Time};
+
+/// Why a case or a round does not continue, or why a check does not pass.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "wait")]
+pub enum Wait {
+    // Alarms
+    #[serde(rename = "alarm-not-listed")]
+    AlarmNotListed { fault: FaultKey },
+    #[serde(rename = "unknown-domain")]
+    UnknownDomain { domain: String },
+    #[serde(rename = "unconfirmed")]
+    Unconfirmed { episodes: u32, needed: u32, steady_for: Period },
+    #[serde(rename = "quiet-but-unproved")]
+    QuietButUnproved { why: String },
+    #[serde(rename = "many-alarm")]
+    ManyAlarm { nodes: BTreeSet<NodeName>, max: u32 },
+    /// Alarms of one class fire on many nodes at once, which points to the room or a power feed.
+    #[serde(rename = "correlated")]
+    Correlated { class: String, nodes: BTreeSet<NodeName> },
+    /// `of` is `None` if the failure cannot be attributed to particular nodes.
+    #[serde(rename = "second-failure")]
+    SecondFailure { what: String, of: Option<Second> },
+
+    // Verdicts, privileges and approvals
+    #[serde(rename = "verdict")]
+    Verdict { reasons: Vec<Wait> },
+    #[serde(rename = "not-in-place-now")]
+    NotInPlaceNow { reasons: Vec<Wait> },
+    #[serde(rename = "missing-privilege")]
+    MissingPrivilege { privilege: String, path: String },
+    #[serde(rename = "channel-on-node")]
+    ChannelOnNode { channel: ChannelName, node: NodeName },
+    #[serde(rename = "observe-only")]
+    ObserveOnly,
+    #[serde(rename = "paused")]
+    Paused { by: String },
+    #[serde(rename = "policy-gone")]
+    PolicyGone { policy: PolicyName },
+    #[serde(rename = "approval")]
+    Approval { hash: PlanHash },
+    /// `besides` lists the people who may not give the second approval.
+    #[serde(rename = "second-person")]
+    SecondPerson { hash: PlanHash, besides: BTreeSet<Person> },
+    #[serde(rename = "outside-approval")]
+    OutsideApproval { guest: GuestId },
+
+    // Budgets and calendars
+    #[serde(rename = "nodes-out")]
+    NodesOut { out: Vec<NodeName>, max: u32 },
+    #[serde(rename = "shared-budget-spent")]
+    SharedBudgetSpent { budget: BudgetName, out: Vec<(ClusterName, NodeName)>, max: u32 },
+    #[serde(rename = "domain-out")]
+    DomainOut { domain: String, out: NodeName },
+    /// Two drains could start in one turn, but neither was planned with the other node out.
+    #[serde(rename = "one-by-one")]
+    OneByOne { first: NodeName },
+    /// The case is not evaluated yet: no node may leave, and `before` cases have waited longer.
+    #[serde(rename = "queued")]
+    Queued { before: usize },
+    #[serde(rename = "drains-today")]
+    DrainsToday { count: u32, max: u32 },
+    /// Alarms have already drained this node as often as is allowed within `within`.
+    #[serde(rename = "attempts-spent")]
+    AttemptsSpent { node: NodeName, count: u32, max: u32, within: Period },
+    /// The drain and the return take longer than the time box, and the policy says `back_out`.
+    #[serde(rename = "time-box-too-short")]
+    TimeBoxTooShort { needs: Period, within: Period },
+    /// The calendar is closed, or does not stay open for as long as the drain takes.
+    #[serde(rename = "outside-window")]
+    OutsideWindow {
+        #[serde(flatten)]
+        shut: CalendarClosure,
+    },
+    /// The time is uncertain, so the calendar cannot be evaluated.
+    #[serde(rename = "clock-unsure")]
+    ClockUnsure,
+
+    // Ceph
+    #[serde(rename = "ceph-no-quorum")]
+    CephNoQuorum { have: usize, monitors: usize },
+    #[serde(rename = "ceph-unexpected")]
+    CephUnexpected { presence: String },
+    #[serde(rename = "ceph-health")]
+    CephHealth { code: String, summary: String },
+    #[serde(rename = "ceph-mixed-versions")]
+    CephMixedVersions { versions: BTreeSet<String> },
+    #[serde(rename = "pgs-unclean")]
+    PgsUnclean { states: String },
+    #[serde(rename = "mons-after")]
+    MonsAfter { left: usize, monitors: usize },
+    #[serde(rename = "no-standby-mgr")]
+    NoStandbyMgr,
+    #[serde(rename = "mgr-on-node")]
+    MgrOnNode { mgr: String },
+    #[serde(rename = "no-standby-mds")]
+    NoStandbyMds { filesystems: BTreeSet<String> },
+    #[serde(rename = "host-unknown")]
+    HostUnknown { node: NodeName },
+    #[serde(rename = "host-split")]
+    HostSplit { node: NodeName, hosts: Vec<HostName> },
+    #[serde(rename = "osds-down")]
+    OsdsDown { osds: Vec<OsdId> },
+    /// The OSDs are down and out, and every placement group is clean without them.
+    #[serde(rename = "osds-dead")]
+    OsdsDead { osds: Vec<OsdId> },
+    #[serde(rename = "not-ok-to-stop")]
+    NotOkToStop { host: HostName, bad_pgs: u64 },
+    #[serde(rename = "empty-answer")]
+    EmptyAnswer { host: HostName },
+    #[serde(rename = "too-few-copies")]
+    TooFewCopies { pool: String, have: u32, need: u32 },
+    #[serde(rename = "no-spare-copy")]
+    NoSpareCopy { pool: String, have: u32 },
+    #[serde(rename = "foreign-flag")]
+    ForeignFlag { flag: String },
+    #[serde(rename = "foreign-noout")]
+    ForeignNoout { host: HostName },
+    /// `noout` is set on a running node, and no case owns the flag.
+    #[serde(rename = "noout-forgotten")]
+    NooutForgotten { host: HostName, node: NodeName },
+    #[serde(rename = "noout-pending")]
+    NooutPending { host: HostName },
+    #[serde(rename = "noout-still-set")]
+    NooutStillSet { host: HostName },
+    /// A flag on the node's own OSDs keeps them from being marked down or from coming up again.
+    #[serde(rename = "osds-pinned")]
+    OsdsPinned { flag: String, place: HostName },
+    #[serde(rename = "disk-unknown")]
+    DiskUnknown { node: NodeName, disk: String },
+    #[serde(rename = "no-osd-on")]
+    NoOsdOn { node: NodeName, disk: String },
+    #[serde(rename = "disk-elsewhere")]
+    DiskElsewhere { osd: OsdId, host: HostName },
+    #[serde(rename = "disks-needed")]
+    DisksNeeded { osds: Vec<OsdId>, bad_pgs: u64 },
+    #[serde(rename = "osd-missing")]
+    OsdMissing { osds: Vec<OsdId> },
+    #[serde(rename = "served-in-place")]
+    ServedInPlace { node: NodeName },
+
+    // Planned work and customers
+    #[serde(rename = "scheduled")]
+    Scheduled { begins: Time },
+    #[serde(rename = "date-missed")]
+    DateMissed { node: NodeName, begins: Time },
+    #[serde(rename = "customers-not-asked")]
+    CustomersNotAsked { node: NodeName, customers: usize, unowned: Vec<GuestId> },
+    #[serde(rename = "customers-object")]
+    CustomersObject { node: NodeName, objections: usize, calls: usize },
+    /// `needed` counts the answers that no operator can waive. `due` means that the date has come.
+    #[serde(rename = "customers-silent")]
+    CustomersSilent { customers: usize, needed: usize, due: bool },
+    #[serde(rename = "harm-not-announced")]
+    HarmNotAnnounced { guests: Vec<GuestId> },
+    #[serde(rename = "owner-unknown")]
+    OwnerUnknown { guests: Vec<GuestId> },
+
+    // Guests that cannot leave, or cannot run on their target
+    /// `help` replaces the standard remedy.
+    #[serde(rename = "no-target")]
+    NoTarget {
+        guest: GuestId,
+        blockers: Vec<(NodeName, String)>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        help: Option<String>,
+    },
+    /// Something that the guest needs cannot be verified on its target node.
+    #[serde(rename = "target-in-doubt")]
+    TargetInDoubt { guest: GuestId, node: NodeName, why: String, help: String },
+    #[serde(rename = "storage-not-back")]
+    StorageNotBack { node: NodeName, storage: String },
+    /// `help` replaces the standard remedy. It may contain [`retry_command`](super::retry_command).
+    #[serde(rename = "unmovable")]
+    Unmovable { guest: GuestId, why: String, help: Option<String> },
+    /// `kind` and `node` are needed only for the unlock command in the remedy.
+    #[serde(rename = "guest-locked")]
+    GuestLocked { guest: GuestId, lock: String, kind: Option<GuestKind>, node: Option<NodeName> },
+    /// No running task will unlock the guest. `since` is when the guest's last task ended.
+    #[serde(rename = "lock-left-behind")]
+    LockLeftBehind { guest: GuestId, lock: String, kind: GuestKind, node: NodeName, since: Option<Time> },
+    /// The migration failed at its last step: the guest runs nowhere, and Proxmox keeps it locked.
+    #[serde(rename = "guest-frozen")]
+    GuestFrozen { guest: GuestId, node: NodeName },
+    /// The guest is off, although it ran before pitlane moved it or before its node went down.
+    #[serde(rename = "guest-down")]
+    GuestDown { guest: GuestId, kind: GuestKind, node: NodeName, why: String },
+    #[serde(rename = "backup-running")]
+    BackupRunning { node: NodeName },
+    #[serde(rename = "foreign-move")]
+    ForeignMove { guest: GuestId },
+    /// Somebody else is migrating guests of other nodes.
+    #[serde(rename = "foreign-moves")]
+    ForeignMoves { guests: Vec<GuestId> },
+    #[serde(rename = "moved-here")]
+    MovedHere { guest: GuestId, node: NodeName },
+    #[serde(rename = "container-restarts")]
+    ContainerRestarts { guest: GuestId },
+    #[serde(rename = "shuts-down")]
+    ShutsDown { guest: GuestId },
+    /// The script is on unshared storage, and the token may not see whether other nodes have it.
+    #[serde(rename = "hookscript-needed")]
+    HookscriptNeeded { script: String, guests: Vec<GuestId> },
+    #[serde(rename = "unlike-processor")]
+    UnlikeProcessor { guest: GuestId, node: NodeName, why: String },
+    #[serde(rename = "other-processor")]
+    OtherProcessor { guests: Vec<GuestId> },
+    /// `node` is the guests' home node.
+    #[serde(rename = "home-is-older")]
+    HomeIsOlder { node: NodeName, guests: Vec<GuestId> },
+    /// The guests' target has CPU features that their home node lacks.
+    #[serde(rename = "no-way-home")]
+    NoWayHome { guests: Vec<GuestId> },
+
+    // HA and the root helper
+    #[serde(rename = "ha-disarmed")]
+    HaDisarmed,
+    #[serde(rename = "ha-dead")]
+    HaDead { who: String },
+    /// `help` replaces the standard remedy.
+    #[serde(rename = "ha-no-candidate")]
+    HaNoCandidate {
+        guest: GuestId,
+        why: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        help: Option<String>,
+    },
+    /// HA chooses a target by its number of guests, and `node` lacks what the guest needs.
+    #[serde(rename = "ha-overfills")]
+    HaOverfills {
+        guest: GuestId,
+        node: NodeName,
+        why: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        help: Option<String>,
+    },
+    #[serde(rename = "ha-guest-in-error")]
+    HaGuestInError { guest: GuestId, state: String },
+    /// Failback is off, so HA leaves the guests where maintenance mode puts them.
+    #[serde(rename = "ha-keeps-away")]
+    HaKeepsAway { guests: Vec<GuestId> },
+    /// The guests have local disks, so HA would fail to start them on another node.
+    #[serde(rename = "ha-local-disks")]
+    HaLocalDisks { guests: Vec<GuestId> },
+    #[serde(rename = "ha-rule-broken")]
+    HaRuleBroken { rule: String, text: String },
+    #[serde(rename = "hidden-guests")]
+    HiddenGuests { guests: Vec<GuestId> },
+    #[serde(rename = "foreign-maintenance")]
+    ForeignMaintenance { node: NodeName },
+    #[serde(rename = "auto-rebalance")]
+    AutoRebalance,
+    #[serde(rename = "maintenance-pending")]
+    MaintenancePending,
+    #[serde(rename = "maintenance-still-on")]
+    MaintenanceStillOn,
+    /// `why` is the last error of HA's own migration.
+    #[serde(rename = "ha-stuck")]
+    HaStuck { guest: GuestId, why: Option<String> },
+    /// HA would live-migrate the guest to an incompatible CPU as soon as maintenance mode ends.
+    #[serde(rename = "ha-brings-home")]
+    HaBringsHome { guest: GuestId, node: NodeName, why: String },
+    #[serde(rename = "no-hand")]
+    NoHelper { what: String },
+    /// The root helper refuses to put another node into maintenance mode, whatever the budget allows.
+    #[serde(rename = "helper-limit")]
+    HelperLimit { out: Vec<NodeName>, max: u32 },
+
+    // Cluster members and quorum
+    #[serde(rename = "cannot-see")]
+    CannotSee { source: Source, why: UnseenReason },
+    #[serde(rename = "no-quorum")]
+    NoQuorum { member: NodeName },
+    #[serde(rename = "quorum-after")]
+    QuorumAfter { votes_left: u32, votes_total: u32 },
+    #[serde(rename = "no-spare-quorum")]
+    NoSpareQuorum { votes_left: u32, votes_total: u32 },
+    /// The quorum device is configured and its votes are expected, but it casts none.
+    #[serde(rename = "qdevice-away")]
+    QdeviceAway { votes: u32 },
+    #[serde(rename = "two-nodes-only")]
+    TwoNodesOnly,
+    #[serde(rename = "not-a-member")]
+    NotAMember { node: NodeName },
+    #[serde(rename = "node-offline")]
+    NodeOffline { node: NodeName },
+    #[serde(rename = "node-not-back")]
+    NodeNotBack,
+    /// The node was removed from the cluster, or renamed, while it was out.
+    #[serde(rename = "no-member-any-more")]
+    NoMemberAnyMore { node: NodeName },
+    #[serde(rename = "neighbour-sick")]
+    NeighbourSick { node: NodeName, class: String },
+    #[serde(rename = "self-unset")]
+    SelfUnset,
+    /// If pitlane runs in a guest, `command` migrates that guest away.
+    #[serde(rename = "self-on-node")]
+    SelfOnNode { node: NodeName, command: Option<String> },
+
+    // The plan and its migrations
+    #[serde(rename = "no-spare-for")]
+    NoSpareFor { lost: NodeName, guests: Vec<GuestId> },
+    /// The planner's result failed validation. This is a bug in pitlane, and the plan is never executed.
+    #[serde(rename = "no-plan")]
+    NoPlan { why: String },
+    /// The policy asks for a canary migration, and no guest is suitable.
+    #[serde(rename = "no-canary")]
+    NoCanary,
+    #[serde(rename = "guests-aboard")]
+    GuestsAboard { guests: Vec<GuestId> },
+    /// The canary, or the guests that make room, must finish migrating before any other guest starts.
+    #[serde(rename = "first-moves")]
+    FirstMoves { guests: Vec<GuestId> },
+    /// `next` is the time of the next automatic attempt.
+    #[serde(rename = "move-fails")]
+    MoveFails { guest: GuestId, tries: u32, error: String, next: Option<Time> },
+    #[serde(rename = "second-look")]
+    SecondLook { since: Time },
+    /// The guests were migrated to, or started on, a node that is already handed over.
+    #[serde(rename = "came-aboard")]
+    CameAboard { guests: Vec<GuestId> },
+    #[serde(rename = "stranded-guests")]
+    StrandedGuests { guests: Vec<GuestId> },
+    #[serde(rename = "storage-lost")]
+    StorageLost { node: NodeName },
+    #[serde(rename = "recovery-open")]
+    RecoveryOpen { node: NodeName },
+    /// The token may not list disk images, so it is unknown whether the volume was freed.
+    #[serde(rename = "old-cloudinit-drive")]
+    OldCloudinitDrive { guest: GuestId, node: NodeName, volume: String },
+    #[serde(rename = "guests-not-home")]
+    GuestsNotHome { guests: Vec<GuestId> },
+    /// The guest changed nodes between two reads of one observation; the next observation finds it.
+    #[serde(rename = "guest-moving")]
+    GuestMoving { guest: GuestId },
+    /// The guest is in no list. One observation is not enough to treat it as deleted.
+    #[serde(rename = "guest-missing")]
+    GuestMissing { guest: GuestId },
+
+    // Backups and replication
+    #[serde(rename = "backups-unseen")]
+    BackupsUnseen {
+        why: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        unanswered: bool,
+    },
+    #[serde(rename = "no-good-backup")]
+    NoGoodBackup { guests: Vec<GuestId>, lack: BackupLack },
+    #[serde(rename = "replication-unseen")]
+    ReplicationUnseen { why: String },
+    #[serde(rename = "replication-ill")]
+    ReplicationIll { guests: Vec<GuestId>, ill: ReplicationIllness },
+
+    // Rounds
+    /// `news` describes how the plan differs from the approved one; it is empty for the first plan.
+    #[serde(rename = "round-approval")]
+    RoundApproval { round: String, hash: PlanHash, news: String, second: bool },
+    #[serde(rename = "round-halted")]
+    RoundHalted { round: String, why: String },
+    #[serde(rename = "first-soak")]
+    FirstSoak { until: Time },
+    #[serde(rename = "other-case-first")]
+    OtherCaseFirst { case: CaseId, node: NodeName },
+    /// The round's next node has planned work, which may be months away.
+    #[serde(rename = "planned-work-first")]
+    PlannedWorkFirst { round: String, case: CaseId, node: NodeName, begins: Time },
+    /// Includes Proxmox's guided restart of Ceph.
+    #[serde(rename = "services-restart")]
+    ServicesRestart { node: NodeName },
+    #[serde(rename = "node-unfit")]
+    NodeUnfit { round: String, node: NodeName, why: String },
+    #[serde(rename = "working")]
+    Working { node: NodeName, doing: String },
+    #[serde(rename = "work-hangs")]
+    WorkHangs { node: NodeName, at: String },
+    #[serde(rename = "work-failed")]
+    WorkFailed { round: String, node: NodeName, why: String },
+    /// `kernel` is the kernel that the node should boot. `seen` describes what its BMC or sshd shows.
+    #[serde(rename = "node-stays-away")]
+    NodeStaysAway { node: NodeName, since: Time, kernel: String, old_kernel: String, seen: String },
+    #[serde(rename = "reboot-ignored")]
+    RebootIgnored { round: String, node: NodeName, since: Time },
+    #[serde(rename = "bridges-missing")]
+    BridgesMissing { round: String, node: NodeName, bridges: Vec<String> },
+    #[serde(rename = "ha-brings-to-older")]
+    HaBringsToOlder { guest: GuestId, node: NodeName },
+
+    // Storage that the members serve
+    /// `disks` and `cd_images` list the running guests, on any node, that have one on the storage.
+    #[serde(rename = "node-serves-storage")]
+    NodeServesStorage { node: NodeName, storage: String, disks: Vec<GuestId>, cd_images: Vec<GuestId> },
+    /// The guest that serves the storage would be shut down, or restarted in order to move.
+    #[serde(rename = "guest-serves-storage")]
+    GuestServesStorage { guest: GuestId, storage: String, disks: Vec<GuestId>, cd_images: Vec<GuestId> },
+    /// `guest` serves the storage; `None` if the node itself does.
+    #[serde(rename = "storage-goes-offline")]
+    StorageGoesOffline { storage: String, guest: Option<GuestId> },
+    /// `kind` is Proxmox's storage type.
+    #[serde(rename = "storage-copies-unknown")]
+    StorageCopiesUnknown { storage: String, kind: String },
+    #[serde(rename = "storage-servers-hidden")]
+    StorageServersHidden,
+    /// The configuration names a storage server that the cluster does not have.
+    #[serde(rename = "storage-server-missing")]
+    StorageServerMissing { storage: String, server: String },
+
+    // Repair and proof
+    #[serde(rename = "technician")]
+    Technician,
+    #[serde(rename = "disks-with-technician")]
+    DisksWithTechnician { osds: Vec<OsdId> },
+    #[serde(rename = "hands-off")]
+    HandsOff,
+    #[serde(rename = "work-order-pending")]
+    WorkOrderPending,
+    /// A person rejected or cancelled the work order in the ticket system.
+    #[serde(rename = "work-order-cancelled")]
+    WorkOrderCancelled { ticket: TicketRef },
+    #[serde(rename = "unproved")]
+    Unproved { check: ProofCheck, why: String },
+    #[serde(rename = "soaking")]
+    Soaking { until: Time },
+    #[serde(rename = "locate-still-on")]
+    LocateStillOn { node: NodeName },
+    #[serde(rename = "silence-still-set")]
+    SilenceStillSet { node: NodeName, until: Time },
+    #[serde(rename = "effect-fails")]
+    EffectFails { effect: String, error: String },
+}

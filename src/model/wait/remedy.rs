@@ -1,0 +1,393 @@
+//! The remedy of each reason: plain instructions for a person, with the command where there is one.
+
+use super::remedy_parts::{
+    CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, own_location_remedy,
+    proof_remedy, served_storage_remedy, unmovable_guest_remedy,
+};
+use super::{BackupLack, Wait};
+use crate::ceph_codes::health_code_advice;
+use crate::ids::CaseId;
+use crate::words::format_list;
+
+impl Wait {
+    /// What a person can do. Commands have the placeholder `CASE` where they need a case number.
+    pub fn remedy(&self) -> String {
+        self.format_remedy(CaseArgument::Placeholder)
+    }
+
+    /// What a person can do about `case`. Commands contain its number, so they can be copied as they are.
+    pub fn remedy_for(&self, case: CaseId) -> String {
+        self.format_remedy(CaseArgument::Number(case))
+    }
+
+    fn format_remedy(&self, case: CaseArgument) -> String {
+        match self {
+            // Alarms
+            Self::AlarmNotListed { fault } => format!(
+                "see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear goes without it",
+                fault.node
+            ),
+            Self::UnknownDomain { .. } => {
+                "check that the alert is about this machine; if the domain is yours, add it to mapping.domains"
+                    .to_owned()
+            }
+            Self::QuietButUnproved { .. } => {
+                format!("look at the part; pitlane abort {case} --reason WHY if it is well")
+            }
+            Self::ManyAlarm { .. } => "look at the room, the feed and the alert rule".to_owned(),
+            Self::Correlated { .. } => {
+                "look at the room, the feed and the alert rule; a person may still drain".to_owned()
+            }
+            Self::SecondFailure { .. } => format!(
+                "look at the other node first; if it was switched off by mistake, switch it on again; pitlane abort \
+                 {case} --reason WHY gives everything back"
+            ),
+
+            // Verdicts, privileges and approvals
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+                reasons.first().map(|first| first.format_remedy(case)).unwrap_or_default()
+            }
+            Self::MissingPrivilege { privilege, path } => format!("give the token a role with {privilege} on {path}"),
+            Self::ChannelOnNode { .. } => "add a page channel that does not live on this cluster".to_owned(),
+            Self::ObserveOnly => "set mode: approve or mode: act when you trust it".to_owned(),
+            Self::Paused { .. } => "pitlane resume".to_owned(),
+            Self::PolicyGone { policy } => format!("put policies/{policy}.yaml back"),
+            Self::Approval { hash } => format!("pitlane approve {case} --plan {}", hash.short_form()),
+            Self::SecondPerson { hash, besides } => format!(
+                "somebody other than {}: pitlane approve {case} --plan {}",
+                format_list(besides),
+                hash.short_form()
+            ),
+            Self::OutsideApproval { .. } => "look at the new plan and approve it".to_owned(),
+
+            // Budgets and calendars
+            Self::NodesOut { .. } => {
+                "wait until it is back, or raise the budget; members that are meant to be off go into \
+                 budgets.spare_nodes"
+                    .to_owned()
+            }
+            Self::SharedBudgetSpent { .. } | Self::DomainOut { .. } => {
+                "wait until it is back, or raise the budget".to_owned()
+            }
+            Self::OneByOne { .. } => "nothing, the next turn decides".to_owned(),
+            Self::Queued { .. } => {
+                "nothing, it is judged when a node may leave; pitlane check NODE judges it now".to_owned()
+            }
+            Self::DrainsToday { .. } => "wait, or raise budgets.drains_per_day_max".to_owned(),
+            Self::AttemptsSpent { node, .. } => format!(
+                "have the part replaced, or pitlane drain {node} --reason …: a person may take it out once more"
+            ),
+            Self::TimeBoxTooShort { .. } => "raise respond.time_box, or set on_overrun: tell in the policy".to_owned(),
+            Self::OutsideWindow { shut } => calendar_remedy(shut),
+            Self::ClockUnsure => "mend the clock: chronyc tracking, here and on the members".to_owned(),
+
+            // Ceph
+            Self::CephNoQuorum { .. } | Self::MonsAfter { .. } => "bring the missing monitors back first".to_owned(),
+            Self::CephUnexpected { .. } => "write ceph: {setup: none}, external or hyperconverged, as it is".to_owned(),
+            Self::CephHealth { code, .. } => health_code_advice(code),
+            Self::CephMixedVersions { .. } => "finish the upgrade first: ceph versions".to_owned(),
+            Self::PgsUnclean { .. } => "wait until Ceph is clean".to_owned(),
+            Self::NoStandbyMgr => "add a manager on another node".to_owned(),
+            Self::NoStandbyMds { .. } => "add a metadata server on another node (pveceph mds create)".to_owned(),
+            Self::HostUnknown { .. } => "check ceph osd tree and the OSDs' hostname".to_owned(),
+            Self::HostSplit { node, .. } => format!(
+                "put them into one host bucket: ceph osd crush move osd.ID host={node}; device classes tell disks \
+                 apart"
+            ),
+            Self::OsdsDown { .. } => "bring them back first".to_owned(),
+            Self::OsdsDead { .. } => {
+                "nothing for this drain; replace the disks, or take the OSDs out of the cluster".to_owned()
+            }
+            Self::NotOkToStop { .. } | Self::TooFewCopies { .. } | Self::DisksNeeded { .. } => {
+                "wait for recovery, or give the pool more copies".to_owned()
+            }
+            Self::EmptyAnswer { .. } => "look at ceph osd tree: are the host's OSDs up?".to_owned(),
+            Self::NoSpareCopy { .. } => "know the risk: one more failure stops or loses data".to_owned(),
+            Self::ForeignFlag { flag } => format!("ask who set it; ceph osd unset {flag}"),
+            Self::ForeignNoout { host } => format!("ask who set it; ceph osd unset-group noout {host}"),
+            Self::NooutForgotten { host, .. } => format!("if nobody works on it: ceph osd unset-group noout {host}"),
+            Self::OsdsPinned { flag, place } => {
+                format!("ask who set it; ceph osd unset-group {flag} {}", place.as_str().trim_start_matches("class "))
+            }
+            Self::DiskUnknown { node, .. } | Self::NoOsdOn { node, .. } => format!(
+                "serve it by hand and pitlane abort {case} --reason WHY, or pitlane drain {node} to empty the node \
+                 first"
+            ),
+            Self::DiskElsewhere { .. } => "correct the alert's node label, or the OSD's host in CRUSH".to_owned(),
+            Self::OsdMissing { .. } => "bring it up, or make a new OSD on the new disk; ceph osd tree".to_owned(),
+            Self::ServedInPlace { node } => format!("to switch it off, pitlane drain {node} first"),
+
+            // Planned work and customers
+            Self::DateMissed { node, .. } => {
+                format!("pitlane drain {node} --at TIME, or pitlane abort {case} --reason WHY")
+            }
+            Self::CustomersNotAsked { node, .. } => format!(
+                "pitlane drain {node} --at TIME announces it; if it cannot wait: pitlane proceed {case} --emergency \
+                 --reason WHY"
+            ),
+            Self::CustomersObject { node, .. } => format!(
+                "pitlane customers calls {case} lists them; write down what they say, or move it: pitlane drain \
+                 {node} --at TIME"
+            ),
+            Self::CustomersSilent { needed: 0, .. } => format!(
+                "pitlane customers calls {case} lists them; write down what they say, or go on without: pitlane \
+                 proceed {case} --reason WHY"
+            ),
+            Self::CustomersSilent { .. } => {
+                format!("pitlane customers calls {case} lists them; write down what they say")
+            }
+            Self::HarmNotAnnounced { .. } => {
+                format!("pitlane proceed {case} --emergency --reason WHY, or pitlane abort {case} --reason WHY")
+            }
+            Self::OwnerUnknown { .. } => format!(
+                "name the owner (docs/CUSTOMERS.md); or, unless customers.unowned is wait: pitlane proceed {case} \
+                 --reason WHY"
+            ),
+
+            // Guests that cannot leave, or cannot run on their target
+            Self::NoTarget { help, .. } => {
+                help.as_deref().unwrap_or("free memory or vCPUs elsewhere, or shut the guest down").to_owned()
+            }
+            Self::TargetInDoubt { help, .. } => help.clone(),
+            Self::StorageNotBack { node, .. } => format!("bring it back; pvesm status on {node} shows it"),
+            Self::Unmovable { guest, help, .. } => unmovable_guest_remedy(*guest, help.as_deref(), case),
+            Self::GuestLocked { guest, lock, kind, node } => guest_lock_remedy(*guest, lock, *kind, node.as_ref()),
+            Self::LockLeftBehind { guest, kind, node, .. } => format!(
+                "when nobody works on it: {} unlock {guest}, as root on {node}; then pitlane goes on",
+                kind.cli_command()
+            ),
+            Self::GuestFrozen { guest, node } => {
+                format!("qm unlock {guest}, as root on {node}; pitlane then wakes it and goes on")
+            }
+            Self::GuestDown { guest, kind, node, .. } => format!(
+                "mend the cause, then {} start {guest}, as root on {node}; or pitlane retry {case} {guest}",
+                kind.cli_command()
+            ),
+            Self::BackupRunning { .. } | Self::ForeignMove { .. } => "wait until it is done".to_owned(),
+            Self::ForeignMoves { .. } => {
+                "wait until they are done; if no task runs, a lock was left behind: qm unlock ID as root".to_owned()
+            }
+            Self::MovedHere { .. } => {
+                "wait until it has arrived, and ask whoever moves it to leave this node alone".to_owned()
+            }
+            Self::ContainerRestarts { .. } => {
+                "know this before you approve a drain, or set containers: restart in the policy".to_owned()
+            }
+            Self::ShutsDown { .. } => {
+                "know this before you approve a drain, or set immovable: block in the policy".to_owned()
+            }
+            Self::HookscriptNeeded { .. } => {
+                "see that each node has it, or put it on shared storage; hookscripts_everywhere: true in the policy \
+                 says that they have it"
+                    .to_owned()
+            }
+            Self::UnlikeProcessor { guest, node, .. } => {
+                format!("give guest {guest} a named processor model that both have, or an HA rule without {node}")
+            }
+            Self::OtherProcessor { .. } => {
+                "know the risk, or give them a named processor model (qm set ID --cpu)".to_owned()
+            }
+            Self::HomeIsOlder { node, .. } => {
+                format!("upgrade {node} during the work, or know that they stay where they are")
+            }
+            Self::NoWayHome { .. } => {
+                "know that they stay there until they are shut down, or give them a named processor model".to_owned()
+            }
+
+            // HA and the root helper
+            Self::HaDisarmed => "ha-manager crm-command arm-ha, or POST /cluster/ha/status/arm-ha".to_owned(),
+            Self::HaDead { .. } => "systemctl status pve-ha-crm pve-ha-lrm on that node".to_owned(),
+            Self::HaNoCandidate { help, .. } => {
+                help.as_deref().unwrap_or("change the HA rule, or make room on an allowed node").to_owned()
+            }
+            Self::HaOverfills { guest, node, help, .. } => format!(
+                "make room on {node}, or give guest {guest} an HA rule with a node that has room, or set the \
+                 datacenter's crs: ha=static{}",
+                help.as_ref().map_or_else(String::new, |help| format!("; or {help}"))
+            ),
+            Self::HaGuestInError { guest, .. } => {
+                format!("ha-manager set {guest} --state disabled, mend it, then --state started")
+            }
+            Self::HaKeepsAway { .. } => {
+                "nothing, if that is meant; else ha-manager set vm:ID --failback 1, or migrate them home afterwards"
+                    .to_owned()
+            }
+            Self::HaLocalDisks { .. } => {
+                "move the disks to shared storage, or replicate them and know that HA starts the last copy".to_owned()
+            }
+            Self::HaRuleBroken { .. } => "change the HA rule, or make room on an allowed node".to_owned(),
+            Self::HiddenGuests { .. } => {
+                "give the token a role with VM.Audit on /vms, also on deeper paths; or take what is gone out of HA"
+                    .to_owned()
+            }
+            Self::ForeignMaintenance { node } => {
+                format!("ask who asked for it; ha-manager crm-command node-maintenance disable {node}")
+            }
+            Self::AutoRebalance => {
+                "know that guests move meanwhile; the datacenter's option crs has ha-auto-rebalance".to_owned()
+            }
+            Self::HaStuck { guest, .. } => {
+                format!("mend the cause, and HA goes on by itself; the task log of guest {guest} says more")
+            }
+            Self::HaBringsHome { guest, node, .. } => format!(
+                "ha-manager set vm:{guest} --state stopped, and when the case is closed ha-manager migrate \
+                 vm:{guest} {node}, then --state started; or end the maintenance by hand: ha-manager crm-command \
+                 node-maintenance disable {node}"
+            ),
+            Self::NoHelper { .. } => "install pitlane-hand on the members and configure hand:".to_owned(),
+            Self::HelperLimit { out, .. } => format!(
+                "wait until it is back, or allow one more, as root on a member: echo {} \
+                 >/etc/pve/priv/pitlane-nodes-max",
+                out.len() + 1
+            ),
+
+            // Cluster members and quorum
+            Self::CannotSee { source, why } => {
+                if why.is_first_read_pending() {
+                    "wait; a slow controller takes minutes".to_owned()
+                } else {
+                    source.remedy(case)
+                }
+            }
+            Self::NoQuorum { .. } | Self::QuorumAfter { .. } => {
+                "bring the missing members or the quorum device back first".to_owned()
+            }
+            Self::NoSpareQuorum { .. } | Self::NoSpareFor { .. } => {
+                "know the risk, or add capacity or a member first".to_owned()
+            }
+            Self::QdeviceAway { .. } => {
+                "connect it again (pvecm status, systemctl status corosync-qdevice), or remove it: pvecm qdevice \
+                 remove"
+                    .to_owned()
+            }
+            Self::TwoNodesOnly => "bring another member online".to_owned(),
+            Self::NotAMember { .. } => "write the name as /cluster/status spells it".to_owned(),
+            Self::NodeOffline { .. } => "a node that is down cannot be drained; see to its guests with HA".to_owned(),
+            Self::NodeNotBack => "switch the node on".to_owned(),
+            Self::NoMemberAnyMore { node } => format!(
+                "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY gives back what is \
+                 held and closes"
+            ),
+            Self::NeighbourSick { .. } => {
+                "know the risk: two nodes that fail are more than most clusters carry".to_owned()
+            }
+            Self::SelfUnset => {
+                "write self: {vmid: N}, {node: NAME} or {outside: true} into the configuration".to_owned()
+            }
+            Self::SelfOnNode { command, .. } => own_location_remedy(command.as_deref()),
+
+            // The plan and its migrations
+            Self::NoPlan { .. } => {
+                "report it, with the file of `pitlane explain`; move guests by hand meanwhile".to_owned()
+            }
+            Self::NoCanary => "know this before you approve a drain, or set canary: false in the policy".to_owned(),
+            Self::MoveFails { guest, .. } => format!("mend the cause; pitlane retry {case} {guest} tries at once"),
+            Self::CameAboard { .. } => {
+                "move them away or shut them down; pitlane moves only what was planned".to_owned()
+            }
+            Self::StrandedGuests { .. } => {
+                "let HA recover its guests; pitlane recovery has the plan for the others".to_owned()
+            }
+            Self::StorageLost { node } => format!("follow the plan: pitlane recovery {node}"),
+            Self::RecoveryOpen { node } => format!(
+                "follow the plan: pitlane recovery {node}; to drain the node, end it first: pitlane recovery close \
+                 {node}"
+            ),
+            Self::OldCloudinitDrive { node, volume, .. } => {
+                format!("if that is not done yet, as root on {node}: pvesm free {volume}")
+            }
+
+            // Backups and replication
+            Self::BackupsUnseen { unanswered, .. } => BackupLack::unseen_remedy(*unanswered).to_owned(),
+            Self::NoGoodBackup { lack, .. } => lack.remedy().to_owned(),
+            Self::ReplicationUnseen { .. } => "look with pvesr status on the node".to_owned(),
+            Self::ReplicationIll { .. } => {
+                "see pvesr status on the node; pvesr schedule-now JOB runs it at once".to_owned()
+            }
+
+            // Rounds
+            Self::RoundApproval { round, hash, .. } => format!(
+                "read it with pitlane round show {round}, then pitlane round approve {round} --plan {}",
+                hash.short_form()
+            ),
+            Self::RoundHalted { round, .. } => {
+                format!("pitlane round resume {round}, or pitlane round stop {round} --reason WHY")
+            }
+            Self::PlannedWorkFirst { round, node, .. } => format!(
+                "pitlane round skip {round} {node} lets the other nodes go on; or move the date: pitlane drain \
+                 {node} --at TIME"
+            ),
+            Self::NodeUnfit { round, node, .. } => {
+                format!("mend that, and the round goes on; or pitlane round skip {round} {node}")
+            }
+            Self::WorkHangs { .. } => "look at the node; pitlane ends no job, and goes on when it can".to_owned(),
+            Self::WorkFailed { round, node, .. } => format!(
+                "mend it on the node, then pitlane round again {round} {node}; pitlane round skip {round} {node} \
+                 gives it its guests back as it is"
+            ),
+            Self::NodeStaysAway { old_kernel, .. } => format!(
+                "look at its console; to start the old kernel, choose {old_kernel} in the boot menu (in GRUB under \
+                 Advanced options), then proxmox-boot-tool kernel pin {old_kernel}; if it stays down, pitlane heal \
+                 {case} lets Ceph heal"
+            ),
+            Self::RebootIgnored { round, node, .. } => format!(
+                "see what holds it up (systemctl list-jobs), then reboot it by hand, or pitlane round again {round} \
+                 {node}"
+            ),
+            Self::BridgesMissing { round, node, .. } => format!(
+                "a network card may have a new name: compare ip link with /etc/network/interfaces; if no guest \
+                 needs it, pitlane round skip {round} {node}"
+            ),
+            Self::HaBringsToOlder { node, .. } => format!(
+                "apt-get dist-upgrade on {node}; or end the maintenance by hand: ha-manager crm-command \
+                 node-maintenance disable {node}"
+            ),
+
+            // Storage that the members serve
+            Self::NodeServesStorage { disks, cd_images, .. } | Self::GuestServesStorage { disks, cd_images, .. } => {
+                served_storage_remedy(disks, cd_images).to_owned()
+            }
+            Self::StorageGoesOffline { .. } => "do the work at a time when nothing needs that storage".to_owned(),
+            Self::StorageCopiesUnknown { .. } => {
+                "check it with its own tools before each node leaves, and give a round a soak that lasts until it \
+                 has caught up; if no member holds its data, list it in recovery.served_outside"
+                    .to_owned()
+            }
+            Self::StorageServersHidden => "give the token Datastore.Audit on /storage".to_owned(),
+            Self::StorageServerMissing { .. } => "correct recovery.served_by or recovery.served_by_node".to_owned(),
+
+            // Repair and proof
+            Self::Technician => format!("pitlane done {case} when the work is done"),
+            Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is served"),
+            Self::HandsOff => format!("pitlane done {case} --hands-off when nobody works on the machine"),
+            Self::WorkOrderCancelled { .. } => format!(
+                "ask who cancelled it; open it again there, or pitlane abort {case} --reason WHY, or pitlane done \
+                 {case}"
+            ),
+            Self::Unproved { check, .. } => proof_remedy(*check, case),
+            Self::EffectFails { effect, .. } => failed_step_remedy(effect, case),
+
+            Self::Unconfirmed { .. }
+            | Self::MgrOnNode { .. }
+            | Self::NooutPending { .. }
+            | Self::NooutStillSet { .. }
+            | Self::Scheduled { .. }
+            | Self::MaintenancePending
+            | Self::MaintenanceStillOn
+            | Self::GuestsAboard { .. }
+            | Self::FirstMoves { .. }
+            | Self::SecondLook { .. }
+            | Self::GuestsNotHome { .. }
+            | Self::GuestMoving { .. }
+            | Self::GuestMissing { .. }
+            | Self::FirstSoak { .. }
+            | Self::OtherCaseFirst { .. }
+            | Self::ServicesRestart { .. }
+            | Self::Working { .. }
+            | Self::WorkOrderPending
+            | Self::Soaking { .. }
+            | Self::LocateStillOn { .. }
+            | Self::SilenceStillSet { .. } => NOTHING_TO_DO.to_owned(),
+        }
+    }
+}

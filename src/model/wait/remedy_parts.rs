@@ -1,0 +1,117 @@
+//! Remedies that depend on a reason's fields, and the case number in their commands.
+
+use std::fmt;
+
+use crate::calendar::CalendarClosure;
+use crate::ids::{CaseId, GuestId, NodeName};
+use crate::observed::GuestKind;
+use crate::rules::ProofCheck;
+
+pub(super) const NOTHING_TO_DO: &str = "nothing; pitlane goes on by itself";
+
+/// What a command in a remedy shows as its case.
+#[derive(Clone, Copy)]
+pub(super) enum CaseArgument {
+    Number(CaseId),
+    /// The word `CASE`, for remedies that are shown without a case.
+    Placeholder,
+}
+
+impl fmt::Display for CaseArgument {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Number(case) => write!(f, "{case}"),
+            Self::Placeholder => f.write_str("CASE"),
+        }
+    }
+}
+
+/// The command that retries a guest, for the stored `help` of [`Wait::Unmovable`](super::Wait::Unmovable). The case
+/// number is filled in when the remedy is shown.
+pub fn retry_command(guest: GuestId) -> String {
+    format_retry_command(CaseArgument::Placeholder, guest)
+}
+
+fn format_retry_command(case: CaseArgument, guest: GuestId) -> String {
+    format!("pitlane retry {case} {guest}")
+}
+
+/// `help` is stored text. Only the whole retry command is replaced in it, so names that contain `CASE` stay intact.
+pub(super) fn unmovable_guest_remedy(guest: GuestId, help: Option<&str>, case: CaseArgument) -> String {
+    match help {
+        Some(help) => help.replace(&retry_command(guest), &format_retry_command(case, guest)),
+        None => "detach the device, move the disk to shared storage, or shut the guest down".to_owned(),
+    }
+}
+
+pub(super) fn calendar_remedy(closure: &CalendarClosure) -> String {
+    if closure.opens.is_some() {
+        return "nothing, it begins by itself then; to begin sooner, add also_open to the calendar, and pitlane reload"
+            .to_owned();
+    }
+    let which = if closure.needs.is_some() { "a longer window" } else { "a window" };
+    format!("give {} {which} (open, also_open), and pitlane reload", closure.calendar)
+}
+
+/// Only a migration can leave its lock behind; every other lock is released when its task ends.
+pub(super) fn guest_lock_remedy(
+    guest: GuestId,
+    lock: &str,
+    kind: Option<GuestKind>,
+    node: Option<&NodeName>,
+) -> String {
+    if lock != "migrate" {
+        return "wait until it is done".to_owned();
+    }
+    let place = node.map_or_else(|| "its node".to_owned(), NodeName::to_string);
+    let program = kind.unwrap_or(GuestKind::Qemu).cli_command();
+    format!(
+        "only when neither {place} nor another member runs a migration of guest {guest} (task lists): \
+         {program} unlock {guest}, as root on {place}; then pitlane goes on"
+    )
+}
+
+pub(super) fn own_location_remedy(command: Option<&str>) -> String {
+    match command {
+        Some(command) => format!("move it first: {command}; then ask again"),
+        None => "run pitlane on another node, or outside of the cluster".to_owned(),
+    }
+}
+
+pub(super) fn served_storage_remedy(disks: &[GuestId], cd_images: &[GuestId]) -> &'static str {
+    match (disks.is_empty(), cd_images.is_empty()) {
+        (true, _) => "eject the CD images",
+        (false, true) => "move the disks to another storage, or shut those guests down",
+        (false, false) => "move the disks to another storage and eject the CD images, or shut those guests down",
+    }
+}
+
+pub(super) fn proof_remedy(check: ProofCheck, case: CaseArgument) -> String {
+    match check {
+        ProofCheck::AlertsClear => "see that Alertmanager answers, and that no alarm of the node fires".to_owned(),
+        ProofCheck::SensorsOk => format!(
+            "see to the part, and to whoever reads it; pitlane accept {case} bmc --reason … goes on without a BMC"
+        ),
+        ProofCheck::OsdsUp => format!(
+            "ceph osd tree; bring them up, or make new ones; if fewer are meant: pitlane accept {case} osds --reason …"
+        ),
+        ProofCheck::Inventory => format!(
+            "put the part back, or mend what lists it; if it is meant: pitlane accept {case} PART (or bmc) --reason …"
+        ),
+        ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => NOTHING_TO_DO.to_owned(),
+    }
+}
+
+/// `step` is the stored key of the step that failed.
+pub(super) fn failed_step_remedy(step: &str, case: CaseArgument) -> String {
+    match step {
+        "silence-off" => "see to Alertmanager, or wait: the silence ends by itself".to_owned(),
+        _ if step.starts_with("work-order") => {
+            "look at the ticket system; the board has the work order, and pitlane tries again".to_owned()
+        }
+        _ if step.starts_with("locate-off") => {
+            format!("see the log; pitlane accept {case} led --reason … leaves the lamp as it is")
+        }
+        _ => "see the log; pitlane tries again".to_owned(),
+    }
+}
