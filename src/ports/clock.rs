@@ -7,7 +7,22 @@ use std::time::Duration;
 use pitlane_model::clock::{ClockCheck, ClockCorrection, ClockStatus};
 use pitlane_model::time::{Time, time_after};
 
-use super::Clock;
+
+/// The source of the current time. Stories provide their own.
+pub trait Clock: Send + Sync {
+    fn now(&self) -> Time;
+
+    /// The time for which this clock has run, by a monotonic count. If `now` advances differently, the clock was set.
+    fn monotonic_elapsed(&self) -> Duration {
+        static STARTED_AT: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
+        STARTED_AT.get_or_init(std::time::Instant::now).elapsed()
+    }
+
+    /// The correction behind this clock; `None` if the clock is trusted as it is.
+    fn as_corrected(&self) -> Option<&CorrectedClock> {
+        None
+    }
+}
 
 /// The machine's clock with a [`ClockCorrection`].
 pub struct CorrectedClock {

@@ -1,0 +1,68 @@
+//! The ports to and from Alertmanager: polls, silences and delivered alerts.
+
+use async_trait::{async_trait};
+use pitlane_model::alert::{AlertEpisode};
+use pitlane_model::observed::{AlarmsView};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::silence::{DesiredSilence, SilenceMark, SilencesView};
+use pitlane_model::time::{Time};
+
+use crate::{StorePort};
+
+/// Alertmanager's API for current alerts and silences.
+#[async_trait]
+pub trait AlarmPort: Send + Sync {
+    /// Lists the alerts of all instances, including silenced and inhibited ones, and the instances that did not answer.
+    /// The loop compares successive polls. The result is unknown only if no instance answered.
+    async fn poll_alerts(&self) -> Seen<AlarmsView>;
+
+    /// Lists the silences with a pitlane mark, of all clusters. One answering instance suffices, because instances
+    /// share their silences.
+    async fn list_silences(&self) -> Seen<SilencesView>;
+
+    /// Makes pitlane's silence end at `until`, creating it if needed. An existing one is looked up first, so the call
+    /// is idempotent.
+    ///
+    /// # Errors
+    /// After [`PortError::TooSlow`], the silence may have been set anyway.
+    async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError>;
+
+    /// Ends pitlane's silences that have this mark or ID. A silence that a person edited is left alone.
+    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError>;
+}
+
+/// Selects which of pitlane's silences to end.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SilenceSelector {
+    Mark(SilenceMark),
+    Id(String),
+}
+
+/// Receives alert deliveries. It is implemented by a cluster's store, and by the router for several clusters.
+#[async_trait]
+pub trait AlertInbox: Send + Sync {
+    /// See [`StorePort::ingest_alerts`].
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
+
+    /// See [`StorePort::save_unreadable`].
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
+}
+
+#[async_trait]
+impl<S: StorePort + ?Sized> AlertInbox for S {
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
+        StorePort::ingest_alerts(self, episodes).await
+    }
+
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        StorePort::save_unreadable(self, body, why, at).await
+    }
+}
+
+/// How many episodes of a delivery were new, resolved or already known.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct IngestCounts {
+    pub new: usize,
+    pub resolved: usize,
+    pub known: usize,
+}

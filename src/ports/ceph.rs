@@ -1,0 +1,23 @@
+//! The port to Ceph.
+
+use std::collections::{BTreeSet};
+
+use async_trait::{async_trait};
+use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::observed::{CephView, OkToStop};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::{OnOff};
+
+/// Ceph, accessed through its own client with a restricted key.
+#[async_trait]
+pub trait CephPort: Send + Sync {
+    /// Observes Ceph. The monitors' quorum is read first, in the same poll as everything else.
+    async fn observe_ceph(&self) -> Seen<CephView>;
+    /// Asks `osd ok-to-stop` for all OSDs of the host together, as listed in the OSD tree.
+    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop>;
+    /// Asks `osd ok-to-stop` for exactly these OSDs together. An OSD that is not in the tree is refused here, because
+    /// Ceph would approve it.
+    async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop>;
+    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError>;
+    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError>;
+}

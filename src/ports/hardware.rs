@@ -1,0 +1,29 @@
+//! The ports that report on a machine's parts: sensors and management controllers.
+
+use async_trait::{async_trait};
+use pitlane_model::fault::{FaultKey};
+use pitlane_model::ids::{NodeName};
+use pitlane_model::observed::{BmcView, LocateTarget, PartInventory, SensorReading};
+use pitlane_model::rules::{SensorQuery};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::{OnOff};
+
+/// Reads the actual state of a part, independently of alerts.
+#[async_trait]
+pub trait SensorPort: Send + Sync {
+    async fn read_sensor(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<SensorReading>;
+}
+
+/// The machines' management controllers (Redfish, IPMI). A node without a configured BMC yields
+/// [`PortError::NotConfigured`]; a BMC that does not answer yields an unknown reading.
+#[async_trait]
+pub trait BmcPort: Send + Sync {
+    /// The most recent reading of power and locate LEDs, never from before the last [`BmcPort::set_locate_led`].
+    async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView>;
+    /// The most recent list of the parts that the BMC knows. A slow BMC takes minutes, so the list is read in the
+    /// background and this yields [`PortError::NotYet`] until the first one is complete. The list names the kinds of
+    /// part that could not be read.
+    async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory>;
+    /// Switches a locate LED. Only a later observation confirms the result.
+    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError>;
+}

@@ -1,0 +1,140 @@
+//! The port to Proxmox VE.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration};
+
+use async_trait::{async_trait};
+use pitlane_model::certificate_pin::{PinState};
+use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane_model::observed::{BackupJob, Guest, GuestKind, GuestSetup, HaRules, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog};
+use pitlane_model::plan::{MoveMethod};
+use pitlane_model::seen::{PortError, Seen};
+
+/// Proxmox VE, through its HTTP API.
+#[async_trait]
+pub trait PvePort: Send + Sync {
+    /// Observes the cluster. `nodes` and `guests` are read in detail, and no call is sent through a node in `avoid`.
+    /// Without `nodes`, at most four API calls are made. This never fails: parts that could not be read are marked as
+    /// unknown.
+    async fn observe_cluster(
+        &self,
+        nodes: &BTreeSet<NodeName>,
+        guests: &BTreeSet<GuestId>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> PveView;
+
+    /// The known members that are never queried, each with the reason.
+    fn skipped_members(&self) -> BTreeMap<NodeName, String> {
+        BTreeMap::new()
+    }
+
+    /// The seconds by which the clock of each member that answers in time is ahead of pitlane's. It makes one call each
+    /// to a few members.
+    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64>;
+
+    /// The last certificate check of each member with a pinned certificate. This makes no API call and does not wait.
+    fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
+        BTreeMap::new()
+    }
+
+    /// Reads a node's disks, network cards, memory and processors as its operating system sees them. This is slow, so
+    /// call it rarely. No call is sent through a node in `avoid`.
+    async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory>;
+
+    /// Reads what only a verdict needs: backups, replication and processors. This is slow, so call it rarely. It never
+    /// fails: parts that could not be read are marked as unknown. No call is sent through a node in `avoid`.
+    async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
+
+    /// Like `survey_node`, but waits for each list of backups as long as Proxmox does. Never call this within a turn.
+    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
+
+    /// Reads the configuration for a guest's recovery info, in one call.
+    async fn read_guest_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestSetup, PortError>;
+
+    /// Reads the replication jobs of this node's guests, in one call.
+    async fn read_replication_jobs(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<ReplicationJob>, PortError>;
+
+    /// Asks the node which storages it cannot currently use.
+    async fn read_inactive_storages(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<String>, PortError>;
+
+    async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError>;
+
+    async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError>;
+
+    /// Reads the configuration of the storages and of corosync, in three calls.
+    async fn read_cluster_layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, PortError>;
+
+    /// Reads the addresses of the node's network interfaces, in one call.
+    async fn read_interface_addresses(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<AddressSet, PortError>;
+
+    /// Lists the guests with a running migration on this node, in one cheap call. The loop polls this between turns to
+    /// wake up early.
+    async fn read_migrating_guests(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<GuestId>, PortError>;
+
+    /// Lists the running tasks of all members, in one call.
+    async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError>;
+
+    /// Requests a migration and returns its task ID. Success means that it was accepted, not that it has finished.
+    ///
+    /// # Errors
+    /// After [`PortError::TooSlow`], the migration may have started anyway.
+    async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError>;
+
+    /// Cancels a task that pitlane started, on a best-effort basis. The next observation shows what it left behind.
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError>;
+
+    /// Reads the first and last lines of a finished task's log. It is used only to measure migration speeds.
+    async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError>;
+
+    /// Starts a stopped guest or resumes a paused one. Success only means that the request was accepted.
+    async fn start_guest(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        on: &NodeName,
+        avoid: &NodeName,
+    ) -> Result<(), PortError>;
+
+    /// Asks a running guest to shut down, never by force. Success only means that the request was accepted.
+    async fn shut_down_guest(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        on: &NodeName,
+        avoid: &NodeName,
+    ) -> Result<(), PortError>;
+}
+
+/// The parameters of one migration request to Proxmox.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MigrationRequest {
+    pub guest: GuestId,
+    pub kind: GuestKind,
+    pub from: NodeName,
+    pub to: NodeName,
+    pub how: MoveMethod,
+    /// The node under maintenance, through which the request must not be sent.
+    pub avoid: NodeName,
+}

@@ -1,0 +1,31 @@
+//! What the front ends may ask of the running service: a reload of its configuration, and live queries.
+
+use async_trait::{async_trait};
+use pitlane_model::ids::{NodeName};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::seen::{PortError};
+use pitlane_model::views::{ActiveConfig, VerdictWithPlan};
+
+/// The configuration of a running service. Front ends can request a reload but never read the files themselves.
+#[async_trait]
+pub trait ConfigPort: Send + Sync {
+    /// Reads all files again. An invalid configuration changes nothing; a valid one applies from the next turn.
+    async fn reload_config(&self) -> ActiveConfig;
+    fn active_config(&self) -> ActiveConfig;
+}
+
+/// Queries that observe the cluster on request and never change it.
+#[async_trait]
+pub trait LiveQueries: Send + Sync {
+    /// Computes a fresh verdict and plan within 15 s. Failed reads appear in the verdict; an error means that there is
+    /// no verdict.
+    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError>;
+
+    /// Builds the recovery view from the stored recovery info. Only a node's plan reads the cluster, and it is shown
+    /// even if that read fails.
+    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError>;
+
+    /// Plans a round, which takes some seconds for every few nodes. The inner error says what is wrong with the file.
+    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError>;
+}

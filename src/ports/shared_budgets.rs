@@ -1,0 +1,27 @@
+//! The port to the budgets that several clusters share.
+
+use async_trait::{async_trait};
+use pitlane_model::seen::{PortError};
+use pitlane_model::shared_budget::{BudgetSlot};
+
+/// The slots of the budgets that several clusters share.
+#[async_trait]
+pub trait SharedBudgetPort: Send + Sync {
+    /// Lists the occupied slots of all clusters.
+    async fn list_slots(&self) -> Result<Vec<BudgetSlot>, PortError>;
+
+    /// Durably claims a slot if fewer than `max` other nodes hold one in its budget. Claiming a held slot again
+    /// succeeds and keeps its original time. Concurrent claims never exceed `max`.
+    async fn claim_slot(&self, place: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError>;
+
+    /// Releases this node's slot. Releasing a slot that is not held succeeds.
+    async fn release_slot(&self, place: &BudgetSlot) -> Result<(), PortError>;
+}
+
+/// The result of claiming a slot in a shared budget.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SlotClaimResult {
+    Granted,
+    /// Other nodes hold all slots of the budget.
+    Full,
+}

@@ -1,0 +1,106 @@
+//! The ports to pitlane's store: the state that the loop commits, and the archive that the front ends read.
+
+use std::collections::{BTreeMap};
+
+use async_trait::{async_trait};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
+use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::note::{Note};
+use pitlane_model::rates::{MeasuredMigration};
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::seen::{PortError};
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::{StepId, StepOutcome, StepAttempt};
+use pitlane_model::time::{Time};
+use pitlane_model::case::{Case};
+use pitlane_model::views::{UnreadableDeliveries};
+
+use crate::{IngestCounts};
+
+/// pitlane's persistent state. It has one writer, and every commit is atomic.
+#[async_trait]
+pub trait StorePort: Send + Sync {
+    async fn load_state(&self) -> Result<StoredState, PortError>;
+
+    /// Like [`StorePort::load_state`], but it prunes no old data and also succeeds while the store rejects writes.
+    async fn load_state_read_only(&self) -> Result<StoredState, PortError> {
+        self.load_state().await
+    }
+
+    /// A counter that changes with every write by any process and is durable when returned. While it is unchanged,
+    /// [`StorePort::load_state`] and [`StorePort::load_episodes`] return the same data, except for what expires.
+    /// Returns `None` if this store has no such counter.
+    ///
+    /// # Errors
+    /// Fails like [`StorePort::load_state`] if the store rejects writes.
+    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
+        Ok(None)
+    }
+
+    /// Loads the episodes that are still firing or ended after `since`.
+    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError>;
+
+    /// Stores cases (with compare-and-swap on the revision), journal entries, planned steps, replies and the pause in
+    /// one transaction.
+    ///
+    /// # Errors
+    /// [`CommitError::Conflict`] means that another process committed first. The caller must load, observe and decide
+    /// again.
+    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError>;
+
+    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError>;
+
+    /// Stores delivered alerts durably. Within an episode, only the change from firing to resolved is applied.
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
+
+    /// Durably applies a poll of Alertmanager. The `listed` alerts are merged by [`AlertEpisode::merge_listing`], and
+    /// the `gone` episodes end at `at` unless they already have an end.
+    async fn sync_active_alerts(
+        &self,
+        listed: Vec<ListedAlert>,
+        gone: Vec<EpisodeKey>,
+        at: Time,
+    ) -> Result<IngestCounts, PortError>;
+
+    /// Durably stores a delivery that could not be parsed, for later inspection.
+    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
+
+    /// Stores measured migrations, once per task, and keeps the newest [`MEASURED_MAX`].
+    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError>;
+
+    /// Loads the stored measurements, oldest first.
+    async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError>;
+
+    /// Stores a request durably. A request with a known ID is ignored.
+    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError>;
+
+    /// The reply to a request, or `None` if it is not decided yet.
+    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError>;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum CommitError {
+    #[error("somebody else decided meanwhile")]
+    Conflict,
+    #[error("{0}")]
+    Store(PortError),
+}
+
+/// Read access to the store for the front ends.
+#[async_trait]
+pub trait ArchivePort: Send + Sync {
+    /// Lists cases, open before closed ones and newest first.
+    async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError>;
+    async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError>;
+    /// Reads the journal entries after sequence number `after`, oldest first, of one case or, with `None`, of all.
+    async fn read_journal(&self, case: Option<CaseId>, after: u64, limit: usize)
+    -> Result<Vec<(u64, Note)>, PortError>;
+    /// The sequence number of the journal's last entry, or 0 if it is empty.
+    async fn last_journal_sequence(&self) -> Result<u64, PortError>;
+    async fn read_attempt_log(
+        &self,
+        case: CaseId,
+    ) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;
+    /// The number of unreadable deliveries, and the newest of them.
+    async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError>;
+}
