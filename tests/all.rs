@@ -5,6 +5,7 @@
 mod contracts;
 mod end_to_end;
 mod faces;
+mod fuzz;
 mod generated;
 mod leases;
 #[path = "lab/postgres.rs"]

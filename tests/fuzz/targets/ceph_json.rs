@@ -3,9 +3,10 @@
 //!
 //! The first input byte chooses the command and its exit code; the rest is its output. All other commands return the
 //! recorded output of a healthy cluster.
-#![no_main]
+#![cfg_attr(not(test), no_main)]
 
 /// The healthy cluster that the contract tests also use.
+#[allow(clippy::duplicate_mod, dead_code, reason = "a fuzz target is a program of its own")]
 #[path = "../../contracts/ceph_healthy.rs"]
 mod ceph_healthy;
 
@@ -14,15 +15,16 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
+#[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::adapters::ceph::{Answer, CephClient, CephError, Command, Limits, Runner};
+use pitlane::adapters::ceph::{CephOutput, CephClient, CephError, CephCommand, CephTimeouts, CephRunner};
 use pitlane::model::ids::HostName;
 use pitlane::model::seen::Seen;
 use pitlane::model::time::Time;
-use pitlane::ports::{Ceph, Clock};
+use pitlane::ports::{CephPort, Clock};
 use serde_json::{Value, json};
 
-const QUESTIONS: [&str; 9] = [
+const COMMANDS: [&str; 9] = [
     "status",
     "osd tree",
     "osd dump",
@@ -33,43 +35,43 @@ const QUESTIONS: [&str; 9] = [
     "osd ok-to-stop",
     "fs dump",
 ];
-const CODES: [i32; 4] = [0, 16, 22, 1];
+const EXIT_CODES: [i32; 4] = [0, 16, 22, 1];
 
-static HEALTHY: LazyLock<BTreeMap<&str, Value>> = LazyLock::new(ceph_healthy::answers);
+static HEALTHY: LazyLock<BTreeMap<&str, Value>> = LazyLock::new(ceph_healthy::healthy_outputs);
 
-struct Odd {
-    question: &'static str,
+struct FuzzedRunner {
+    fuzzed_command: &'static str,
     rc: i32,
-    said: String,
+    stdout: String,
 }
 
 #[async_trait]
-impl Runner for Odd {
-    async fn run_command(&self, command: &Command, _: Duration) -> Result<Answer, CephError> {
-        let asked = command.text();
-        if asked.starts_with(self.question) {
-            return Ok(Answer { rc: self.rc, stdout: self.said.clone(), stderr: String::new() });
+impl CephRunner for FuzzedRunner {
+    async fn run_command(&self, command: &CephCommand, _: Duration) -> Result<CephOutput, CephError> {
+        let line = command.command_line();
+        if line.starts_with(self.fuzzed_command) {
+            return Ok(CephOutput { rc: self.rc, stdout: self.stdout.clone(), stderr: String::new() });
         }
         let stdout = match command {
-            Command::OkToStop(ids) => {
+            CephCommand::OkToStop(ids) => {
                 let osds: Vec<_> = ids.iter().map(|id| id.0).collect();
                 json!({"ok_to_stop": true, "osds": osds, "num_ok_pgs": 1, "num_not_ok_pgs": 0}).to_string()
             }
             // The client runs `fs dump` only if the status has no `fsmap`.
-            Command::Status if self.question == "fs dump" => {
+            CephCommand::Status if self.fuzzed_command == "fs dump" => {
                 let mut status = HEALTHY["status"].clone();
                 status.as_object_mut().expect("an object").remove("fsmap");
                 status.to_string()
             }
-            _ => HEALTHY.get(asked.as_str()).map(Value::to_string).unwrap_or_default(),
+            _ => HEALTHY.get(line.as_str()).map(Value::to_string).unwrap_or_default(),
         };
-        Ok(Answer { rc: 0, stdout, stderr: String::new() })
+        Ok(CephOutput { rc: 0, stdout, stderr: String::new() })
     }
 }
 
-struct Stopped;
+struct FixedClock;
 
-impl Clock for Stopped {
+impl Clock for FixedClock {
     fn now(&self) -> Time {
         Time::UNIX_EPOCH
     }
@@ -82,24 +84,24 @@ thread_local! {
 
 fuzz_target!(|data: &[u8]| {
     let Some((first, rest)) = data.split_first() else { return };
-    let question = QUESTIONS[usize::from(*first) % QUESTIONS.len()];
-    let rc = CODES[usize::from(*first) / QUESTIONS.len() % CODES.len()];
-    let said = String::from_utf8_lossy(rest).into_owned();
-    let client = CephClient::new(Arc::new(Odd { question, rc, said }), Arc::new(Stopped), Limits::default());
+    let fuzzed_command = COMMANDS[usize::from(*first) % COMMANDS.len()];
+    let rc = EXIT_CODES[usize::from(*first) / COMMANDS.len() % EXIT_CODES.len()];
+    let stdout = String::from_utf8_lossy(rest).into_owned();
+    let client = CephClient::new(Arc::new(FuzzedRunner { fuzzed_command, rc, stdout }), Arc::new(FixedClock), CephTimeouts::default());
     RUNTIME.with(|runtime| {
         runtime.block_on(async {
-            let Seen::Known { value: view, .. } = client.look().await else { return };
-            assert!(view.quorate(), "seen without a majority");
-            assert!(rc == 0 || question == "osd ok-to-stop", "{question} failed with {rc}, and all was seen");
+            let Seen::Known { value: view, .. } = client.observe_ceph().await else { return };
+            assert!(view.has_quorum(), "a view without monitor quorum");
+            assert!(rc == 0 || fuzzed_command == "osd ok-to-stop", "{fuzzed_command} failed with {rc}, yet the view is known");
             let hosts: Vec<HostName> = view.hosts.values().cloned().collect();
             for host in hosts.iter().take(4) {
-                if let Seen::Known { value, .. } = client.ok_to_stop(host, &view).await {
-                    let theirs: Vec<_> = view.osds_of(host).map(|(id, _)| *id).collect();
+                if let Seen::Known { value, .. } = client.check_host_ok_to_stop(host, &view).await {
+                    let host_osds: Vec<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
                     assert!(
-                        !theirs.is_empty() && value.asked.iter().copied().eq(theirs),
+                        !host_osds.is_empty() && value.asked.iter().copied().eq(host_osds),
                         "other OSDs than asked for"
                     );
-                    assert!(!value.ok || question != "osd ok-to-stop" || rc == 0, "yes with exit code {rc}");
+                    assert!(!value.ok || fuzzed_command != "osd ok-to-stop" || rc == 0, "approved with exit code {rc}");
                 }
             }
         });

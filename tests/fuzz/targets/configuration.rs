@@ -1,18 +1,19 @@
 //! Fuzzes the configuration file, in a directory with the files that it may refer to. Loading must yield either a
 //! configuration or errors with line and column.
-#![no_main]
+#![cfg_attr(not(test), no_main)]
 
 use std::cell::RefCell;
 use std::fs;
 
+#[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::config::{Mistakes, hints, load, read_tokens};
+use pitlane::config::{Mistakes, cluster_hints, load_cluster_config, parse_tokens_file};
 
 thread_local! {
     static DIR: RefCell<Option<tempfile::TempDir>> = const { RefCell::new(None) };
 }
 
-fn dir() -> tempfile::TempDir {
+fn create_config_dir() -> tempfile::TempDir {
     let dir = tempfile::tempdir().expect("a temporary directory");
     for name in ["pve", "ca.pem", "key", "known_hosts", "keyring", "password"] {
         fs::write(dir.path().join(name), "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n")
@@ -32,22 +33,22 @@ fuzz_target!(|text: &str| {
     if text.contains("/dev") || text.contains("/proc") || text.contains("/sys") {
         return;
     }
-    DIR.with_borrow_mut(|made| {
-        let dir = made.get_or_insert_with(dir);
+    DIR.with_borrow_mut(|slot| {
+        let dir = slot.get_or_insert_with(create_config_dir);
         let file = dir.path().join("pitlane.yaml");
         fs::write(&file, text).expect("writable");
-        match load(&file) {
-            Ok(config) => drop(hints(&config)),
+        match load_cluster_config(&file) {
+            Ok(config) => drop(cluster_hints(&config)),
             Err(mistakes) => {
                 assert!(!mistakes.is_empty(), "refused without a reason");
-                for mistake in mistakes.list() {
+                for mistake in mistakes.as_slice() {
                     assert!(mistake.place.line >= 1 && mistake.place.column >= 1, "{mistake}");
                     assert!(!mistake.text.is_empty());
                 }
             }
         }
     });
-    let mut mistakes = Mistakes::of("tokens.yaml");
-    let tokens = read_tokens(text, &mut mistakes);
+    let mut mistakes = Mistakes::for_file("tokens.yaml");
+    let tokens = parse_tokens_file(text, &mut mistakes);
     assert!(mistakes.is_empty() || tokens.len() <= text.len());
 });

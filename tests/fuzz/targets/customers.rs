@@ -1,33 +1,34 @@
 //! Fuzzes the customer list parser, and feeds the same text to the parsers for guest notes, holidays and typed times.
-#![no_main]
+#![cfg_attr(not(test), no_main)]
 
 use std::sync::LazyLock;
 
+#[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::config::customers::ListReader;
-use pitlane::config::{Mistakes, load};
-use pitlane::model::calendar::Zone;
+use pitlane::config::customers::CustomerListReader;
+use pitlane::config::{Mistakes, load_cluster_config};
+use pitlane::model::calendar::NamedTimeZone;
 use pitlane::model::customers::{Holiday, customer_in_notes};
-use pitlane::model::schedule::typed_time;
+use pitlane::model::schedule::parse_typed_time;
 use pitlane::model::time::Time;
 
 const CONFIG: &str = "public: {provider: A, url: 'https://a.example', mail: a@a.example}
 notify: {channels: {relay: {smtp: {host: a.example, from: a@a.example, to: [a@a.example]}}, sms: {webhook: 'https://a.example'}}}
 customers: {file: list.csv, mail: [relay]}";
 
-static READER: LazyLock<ListReader> = LazyLock::new(|| {
+static READER: LazyLock<CustomerListReader> = LazyLock::new(|| {
     let file = tempfile::NamedTempFile::new().expect("a temporary file");
     std::fs::write(&file, CONFIG).expect("writable");
-    let config = load(file.path()).expect("a good configuration");
-    ListReader::of(&config, config.texts.clone()).expect("it has customers")
+    let config = load_cluster_config(file.path()).expect("a good configuration");
+    CustomerListReader::from_config(&config.file, config.texts.clone()).expect("it has customers")
 });
 
 fuzz_target!(|text: &str| {
-    if let Ok(list) = READER.read(text, &mut Mistakes::default()) {
+    if let Ok(list) = READER.parse_list(text, &mut Mistakes::default()) {
         assert!(list.guests.values().flatten().all(|owner| list.customers.contains_key(owner)));
         let mut routes = list.customers.values().flat_map(|customer| &customer.routes);
         assert!(routes.all(|route| !route.address.contains(['\r', '\n'])));
     }
     drop((customer_in_notes(text), text.parse::<Holiday>()));
-    drop(typed_time(text, Zone::utc().time_zone(), Time::UNIX_EPOCH));
+    drop(parse_typed_time(text, NamedTimeZone::utc().time_zone(), Time::UNIX_EPOCH));
 });

@@ -1,17 +1,18 @@
 //! Fuzzes the planner's input. It must either be rejected with a reason, or yield a plan that passes the planner's own
 //! check.
-#![no_main]
+#![cfg_attr(not(test), no_main)]
 
+#[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::config::planning::{instance, plan_file};
-use pitlane::planner::{Wishes, plan};
+use pitlane::config::planning::{parse_instance, plan_to_json};
+use pitlane::planner::{PlannerOptions, plan_moves};
 
 fuzz_target!(|text: &str| {
-    let Ok(instance) = instance(text, "instance.json") else { return };
-    let wishes = Wishes { canary: text.len() % 2 == 1, ..Wishes::default() };
-    match plan(&instance, &wishes) {
+    let Ok(instance) = parse_instance(text, "instance.json") else { return };
+    let options = PlannerOptions { canary: text.len() % 2 == 1, ..PlannerOptions::default() };
+    match plan_moves(&instance, &options) {
         Ok(planned) => {
-            drop(serde_json::to_string(&plan_file(&instance, &planned)).expect("a plan can be written"))
+            drop(serde_json::to_string(&plan_to_json(&instance, &planned)).expect("a plan can be written"))
         }
         Err(refused) => panic!("the planner broke a rule: {refused}"),
     }
