@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use minijinja::value::Value as Given;
+use minijinja::value::Value as TemplateValue;
 use minijinja::{AutoEscape, Environment, Output, State, UndefinedBehavior};
 use pitlane_model::ticket_template::JsonPointer;
 use pitlane_net::http::percent_encode;
@@ -24,15 +24,15 @@ pub enum TemplateRenderError {
 /// The variables that a template may use.
 #[derive(Clone, Default)]
 pub struct TemplateContext {
-    variables: BTreeMap<&'static str, Given>,
+    variables: BTreeMap<&'static str, TemplateValue>,
 }
 
 impl TemplateContext {
-    pub fn from_variables(variables: BTreeMap<&'static str, Given>) -> Self {
+    pub fn from_variables(variables: BTreeMap<&'static str, TemplateValue>) -> Self {
         Self { variables }
     }
 
-    pub fn with_variable(mut self, name: &'static str, value: Given) -> Self {
+    pub fn with_variable(mut self, name: &'static str, value: TemplateValue) -> Self {
         self.variables.insert(name, value);
         self
     }
@@ -72,7 +72,7 @@ fn template_environment(escape: AutoEscape) -> Environment<'static> {
     env
 }
 
-fn write_percent_encoded(out: &mut Output, _state: &State, value: &Given) -> Result<(), minijinja::Error> {
+fn write_percent_encoded(out: &mut Output, _state: &State, value: &TemplateValue) -> Result<(), minijinja::Error> {
     if value.is_undefined() {
         return Err(minijinja::ErrorKind::UndefinedError.into());
     }
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     fn sample_context() -> TemplateContext {
-        TemplateContext::default().with_variable("title", Given::from("a \"fan\"\n& <b> ü"))
+        TemplateContext::default().with_variable("title", TemplateValue::from("a \"fan\"\n& <b> ü"))
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! What must not be concluded from the time while it is in doubt. The time itself is corrected before a decision gets it
-//! ([`pitlane_model::clock`]).
+//! Prevents conclusions from the current time while that time is in doubt. The time itself is corrected before the
+//! decision gets it ([`pitlane_model::clock`]).
 
 use pitlane_model::case::Case;
 use pitlane_model::maintenance::MaintenanceStage;

@@ -126,7 +126,7 @@ name! {
     TicketRef
 }
 name! {
-    /// SHA-256 (hex) over what an approval is about. See [`crate::plan::Plan::approval_hash`].
+    /// The SHA-256 (hex) of the plan contents that an approval covers. See [`crate::plan::Plan::approval_hash`].
     PlanHash
 }
 name! {

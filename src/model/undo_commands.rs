@@ -5,7 +5,7 @@ use super::ids::{GuestId, NodeName};
 use super::observed::{GuestKind, PowerState};
 use super::owed::{GuestDebt, GuestLocation, Owed};
 use super::sanitize::sanitize_name;
-use super::sanitize::shell_word as word;
+use super::sanitize::shell_word;
 use super::time::format_timestamp;
 
 /// The commands in a safe order: noout first (only once the OSDs are up), then HA, then the guests.
@@ -14,9 +14,9 @@ use super::time::format_timestamp;
 /// it, and since Proxmox 9 the members do not know each other's host keys by name.
 pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
     let mut lines = Vec::new();
-    let name = word(node.as_str());
+    let name = shell_word(node.as_str());
     if let Some((host, _)) = &owed.noout {
-        let host = word(host.as_str());
+        let host = shell_word(host.as_str());
         lines
             .push(format!("ceph osd unset-group noout {host}    # only when the OSDs of {host} are up: ceph osd tree"));
     }
@@ -26,7 +26,7 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
     let (by_ha, others): (Vec<_>, Vec<_>) =
         owed.guests_to_return().partition(|(_, debt)| debt.ha && !matches!(debt.at, GuestLocation::ShutDown));
     for (guest, debt) in by_ha {
-        let home = word(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
+        let home = shell_word(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
         let bring = format!("ha-manager crm-command migrate {}:{guest} {home}", ha_service_type(debt.kind));
         let name = sanitize_name(&debt.name);
         // These are only comments: until HA uses the node again, it silently drops every command that names it.
@@ -48,7 +48,7 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
         let until = format_timestamp(silence.until);
         lines.push(match &silence.id {
             Some(id) => {
-                let id = word(&id.to_string());
+                let id = shell_word(&id.to_string());
                 format!("amtool silence expire {id}    # alarms of {name}; it ends by itself at {until}")
             }
             None => format!("# a silence for {name} in Alertmanager ends by itself at {until}"),
@@ -79,10 +79,10 @@ fn known_location(debt: &GuestDebt) -> KnownLocation<'_> {
 
 /// The command that returns or restarts a guest that HA does not manage or that pitlane shut down.
 pub fn return_guest_command(guest: GuestId, debt: &GuestDebt) -> String {
-    let (name, home) = (sanitize_name(&debt.name), word(debt.home.as_str()));
+    let (name, home) = (sanitize_name(&debt.name), shell_word(debt.home.as_str()));
     match known_location(debt) {
         KnownLocation::Home if debt.was == PowerState::Running => {
-            let start = word(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
+            let start = shell_word(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
             format!("pvesh create {start}    # {name}; \"already running\" is good, too")
         }
         KnownLocation::Home => format!("# guest {guest} ({name}) is where it belongs"),
@@ -102,8 +102,8 @@ pub fn migrate_command(from: &NodeName, guest: GuestId, kind: GuestKind, to: &st
         GuestKind::Qemu => "--online 1 --with-local-disks 1",
         GuestKind::Lxc => "--restart 1",
     };
-    let path = word(&format!("{}/migrate", guest_api_path(from, kind, guest)));
-    format!("pvesh create {path} --target {} {how}", word(to))
+    let path = shell_word(&format!("{}/migrate", guest_api_path(from, kind, guest)));
+    format!("pvesh create {path} --target {} {how}", shell_word(to))
 }
 
 fn guest_api_path(node: &NodeName, kind: GuestKind, guest: GuestId) -> String {

@@ -1,4 +1,4 @@
-//! Reading and writing [records](pitlane_model::record) beside the turns.
+//! Reads and writes [records](pitlane_model::record) outside the turns.
 
 use async_trait::async_trait;
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};

@@ -48,7 +48,7 @@ struct CachedData {
 }
 
 impl StoreCache {
-    /// As [`pitlane_ports::StorePort::load_state`].
+    /// A cached [`pitlane_ports::StorePort::load_state`].
     pub(super) async fn load_state(&self, ports: impl Into<CachePorts<'_>>) -> Result<Arc<StoredState>, PortError> {
         let ports = ports.into();
         let written = self.invalidate_if_stale(ports).await?;
@@ -60,7 +60,7 @@ impl StoreCache {
         Ok(state)
     }
 
-    /// As [`pitlane_ports::StorePort::load_episodes`].
+    /// A cached [`pitlane_ports::StorePort::load_episodes`].
     pub(super) async fn load_episodes(
         &self,
         ports: impl Into<CachePorts<'_>>,

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use futures::future::try_join_all;
-use minijinja::Value as Given;
+use minijinja::Value as TemplateValue;
 use pitlane_model::customers::{LetterMessage, RouteOutcome};
 use pitlane_model::notice::{Notice, NoticeId, NoticeUrgency};
 use pitlane_model::notice_template::{AcceptanceCheck, NoticeMethod, NoticeTemplate};
@@ -47,7 +47,7 @@ pub struct ServiceChannel {
     webhook: Url,
     template: NoticeTemplate,
     /// The template values that are the same for every notice.
-    fixed_values: BTreeMap<&'static str, Given>,
+    fixed_values: BTreeMap<&'static str, TemplateValue>,
     cluster: Option<String>,
     pages: Option<String>,
 }
@@ -90,20 +90,20 @@ impl ServiceChannel {
     /// The certificates are configured wrongly.
     pub fn new(config: ServiceChannelConfig) -> Result<Self, WebhookError> {
         let ServiceChannelConfig { mut webhook, template, values, cluster, pages } = config;
-        let mut fixed_values = BTreeMap::from([("values", Given::from(values))]);
+        let mut fixed_values = BTreeMap::from([("values", TemplateValue::from(values))]);
         if let Some(token) = webhook.bearer.take() {
-            fixed_values.insert("token", Given::from(token));
+            fixed_values.insert("token", TemplateValue::from(token));
         }
         let sender = cluster.as_ref().map_or("pitlane".to_owned(), |cluster| format!("pitlane {cluster}"));
-        fixed_values.insert("sender", Given::from(sender));
+        fixed_values.insert("sender", TemplateValue::from(sender));
         Ok(Self { client: webhook_client(&webhook)?, webhook: webhook.url, template, fixed_values, cluster, pages })
     }
 
     /// Includes the cluster's name, because several clusters may share one account and each numbers its cases from 1.
     /// It contains no slash, because some servers refuse one in a path however it is encoded.
-    fn incident_key(&self, id: &NoticeId) -> Given {
+    fn incident_key(&self, id: &NoticeId) -> TemplateValue {
         let cluster = self.cluster.as_deref().unwrap_or_default();
-        Given::from(idempotency_key(format!("{cluster}/{id}").trim_start_matches('/')).replace('/', "."))
+        TemplateValue::from(idempotency_key(format!("{cluster}/{id}").trim_start_matches('/')).replace('/', "."))
     }
 
     fn template_values(&self, notice: &Notice) -> TemplateContext {
@@ -113,14 +113,14 @@ impl ServiceChannel {
         });
         let title = truncate_with_marker(&sanitize_line(&notice.title, usize::MAX), TITLE_MAX);
         TemplateContext::from_variables(self.fixed_values.clone())
-            .with_variable("body", Given::from(sanitize_multiline(without_title(&notice.body, &notice.title)).trim()))
-            .with_variable("title", Given::from(title))
-            .with_variable("urgency", Given::from(notice.urgency.name()))
-            .with_variable("at", Given::from(notice.at.to_string()))
-            .with_variable("node", Given::from_serialize(&notice.node))
-            .with_variable("case", Given::from_serialize(notice.case))
-            .with_variable("link", Given::from_serialize(link))
-            .with_variable("to", Given::from(()))
+            .with_variable("body", TemplateValue::from(sanitize_multiline(without_title(&notice.body, &notice.title)).trim()))
+            .with_variable("title", TemplateValue::from(title))
+            .with_variable("urgency", TemplateValue::from(notice.urgency.name()))
+            .with_variable("at", TemplateValue::from(notice.at.to_string()))
+            .with_variable("node", TemplateValue::from_serialize(&notice.node))
+            .with_variable("case", TemplateValue::from_serialize(notice.case))
+            .with_variable("link", TemplateValue::from_serialize(link))
+            .with_variable("to", TemplateValue::from(()))
             .with_variable("key", self.incident_key(&notice.id))
     }
 
@@ -243,8 +243,8 @@ impl CustomerChannel for ServiceChannel {
         let LetterMessage { id, at, subject: title, body, link, .. } = message.clone();
         let (id, urgency) = (NoticeId(id), NoticeUrgency::Tell);
         let notice = Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
-        let to = Given::from_serialize(Some(address).filter(|address| !address.is_empty()));
-        let fill = self.template_values(&notice).with_variable("link", Given::from(link)).with_variable("to", to);
+        let to = TemplateValue::from_serialize(Some(address).filter(|address| !address.is_empty()));
+        let fill = self.template_values(&notice).with_variable("link", TemplateValue::from(link)).with_variable("to", to);
         let NoticeTemplate { method, path, body, .. } = &self.template;
         self.send_request(*method, path, body, &fill).await.into()
     }

@@ -171,12 +171,12 @@ pub(super) fn map_sqlite_error(doing: &'static str) -> impl FnOnce(rusqlite::Err
 
 /// Picks the variant for SQLite's error code, so that the message tells the administrator what to fix.
 fn classify_sqlite_error(doing: &'static str, source: rusqlite::Error) -> StoreError {
-    use rusqlite::ErrorCode as Code;
+    use rusqlite::ErrorCode;
     match source.sqlite_error_code() {
-        Some(Code::DatabaseCorrupt | Code::NotADatabase) => StoreError::Corrupt { doing, source },
-        Some(Code::DiskFull) => StoreError::DiskFull { doing, source },
-        Some(Code::ReadOnly) => StoreError::ReadOnly { doing, source },
-        Some(Code::SystemIoFailure | Code::CannotOpen) => StoreError::Disk { doing, source },
+        Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => StoreError::Corrupt { doing, source },
+        Some(ErrorCode::DiskFull) => StoreError::DiskFull { doing, source },
+        Some(ErrorCode::ReadOnly) => StoreError::ReadOnly { doing, source },
+        Some(ErrorCode::SystemIoFailure | ErrorCode::CannotOpen) => StoreError::Disk { doing, source },
         _ => StoreError::Sql { doing, source },
     }
 }

@@ -230,6 +230,6 @@ pub trait SqlDatabase: Send + Sync + 'static {
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static;
 
-    /// As [`pitlane_ports::Store::write_counter`].
+    /// See [`pitlane_ports::StorePort::write_counter`].
     fn write_count(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
 }

@@ -1,7 +1,7 @@
-//! Learning how fast guests move: one migration's figures out of its task's log. What follows from many is
-//! [`MigrationRates::from_measurements`](pitlane_model::rates::Rates::of).
+//! Learns how fast guests migrate, by extracting one migration's figures from its task log.
+//! [`pitlane_model::rates::MigrationRates::from_measurements`] combines many of them.
 //!
-//! Pure, and for forecasts only. Nothing in here may ever hold up a drain or let one begin.
+//! The results are for forecasts only. They must never block a drain or allow one.
 
 mod failure_reason;
 mod log;

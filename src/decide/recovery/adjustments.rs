@@ -4,7 +4,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_of};
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 
 use super::backups::LostResources;
 use super::commands;
@@ -42,7 +42,7 @@ impl GuestAdjuster<'_> {
         let removed = left_out.iter().filter(|disk| !disk.is_firmware_state());
         let mut all = with_protection_lifted(
             recovery_info,
-            removed.map(|disk| format!("{program} set {id} --delete {}", word(&disk.key))).collect(),
+            removed.map(|disk| format!("{program} set {id} --delete {}", shell_word(&disk.key))).collect(),
         );
         if let Some(storage) = kept.first().map(|disk| disk.storage_name()) {
             for disk in left_out.iter().filter(|disk| disk.is_firmware_state()) {
@@ -53,7 +53,7 @@ impl GuestAdjuster<'_> {
             let unreachable = recovery_info.setup.cloudinit.iter().filter(|(_, volume)| !self.has_storage_of(volume));
             all.extend(
                 unreachable
-                    .map(|(key, old)| self.replace_drive_command(key, old, &word(&format!("{storage}:cloudinit")))),
+                    .map(|(key, old)| self.replace_drive_command(key, old, &shell_word(&format!("{storage}:cloudinit")))),
             );
         }
         let left_out = left_out.iter().map(|disk| &disk.volume);
@@ -95,14 +95,14 @@ impl GuestAdjuster<'_> {
     /// Removes the entry of a volume that the node lacks, which would make migrations and replication fail. `--delete
     /// unused0` would also free the volume.
     fn drop_unused_command(&self, volume: &str) -> String {
-        let script = word(&format!("\\|^unused[0-9]*: {volume}$|d"));
+        let script = shell_word(&format!("\\|^unused[0-9]*: {volume}$|d"));
         format!("sed -i {script} {}", commands::config_path(self.will, self.node))
     }
 
     /// Proxmox allows replacing a protected machine's drive. The test keeps a second run from replacing the new drive.
     fn replace_drive_command(&self, key: &str, old: &str, new: &str) -> String {
-        let (id, entry) = (self.will.guest, word(&format!("{key}: {old}")));
-        format!("if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new}; fi", word(key))
+        let (id, entry) = (self.will.guest, shell_word(&format!("{key}: {old}")));
+        format!("if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new}; fi", shell_word(key))
     }
 
     fn has_storage_of(&self, volume: &str) -> bool {
@@ -134,7 +134,7 @@ pub fn attach_commands<'d>(
     let commands = known.map(|disk| {
         format!(
             "{program} set {id} --{} {}",
-            word(&disk.key),
+            shell_word(&disk.key),
             volume_with_options(recovery_info, &disk.key, &disk.volume)
         )
     });
@@ -142,13 +142,13 @@ pub fn attach_commands<'d>(
 }
 
 pub fn eject_command(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
-    format!("qm set {} --{} none,media=cdrom", recovery_info.guest, word(drive))
+    format!("qm set {} --{} none,media=cdrom", recovery_info.guest, shell_word(drive))
 }
 
 /// A command that empties a restored machine's CD drives, except the cloud-init drive and the `kept` images. A backup
 /// may name images that are on another node or were deleted since.
 pub fn eject_images_command<'i>(id: &str, kept: impl IntoIterator<Item = &'i String>) -> String {
-    let kept: String = kept.into_iter().map(|image| format!(" -e {}", word(image))).collect();
+    let kept: String = kept.into_iter().map(|image| format!(" -e {}", shell_word(image))).collect();
     let others = format!("grep -vF -e ': none,' -e vm-{id}-cloudinit{kept}");
     let keys = r"sed -nE 's/^((ide|sata|scsi)[0-9]+): .*media=cdrom.*/\1/p'";
     format!("for key in $(qm config {id} | {others} | {keys}); do qm set {id} \"--$key\" none,media=cdrom; done")
@@ -169,5 +169,5 @@ fn with_protection_lifted(recovery_info: &GuestRecoveryInfo, commands: Vec<Strin
 
 fn volume_with_options(recovery_info: &GuestRecoveryInfo, key: &str, volume: &str) -> String {
     let options = recovery_info.setup.drive_options.get(key).map(|options| format!(",{options}"));
-    word(&format!("{volume}{}", options.unwrap_or_default()))
+    shell_word(&format!("{volume}{}", options.unwrap_or_default()))
 }

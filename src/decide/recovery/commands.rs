@@ -5,7 +5,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 
 use super::adjustments;
 use super::facts::RecoveryFacts;
@@ -15,7 +15,7 @@ const PARKED_TIME_FORMAT: &str = "%Y%m%d%H%M";
 
 /// Wraps the commands into one block for root's shell on `node`.
 pub fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
-    let here = format!("test \"$(hostname -s)\" = {}", word(node.as_str()));
+    let here = format!("test \"$(hostname -s)\" = {}", shell_word(node.as_str()));
     let mut block = vec!["( set -e; trap 'echo \"STOPPED at: $BASH_COMMAND\"' ERR".to_owned()];
     block.extend([here].into_iter().chain(commands).map(|command| format!("  {command}")));
     block.push(")".to_owned());
@@ -43,7 +43,7 @@ pub fn recovery_block(
     all.extend(
         checked
             .filter(|_| listed && restore.failed.is_empty())
-            .map(|(_, disk)| format!("grep -m1 ^{}: {old} | grep -qF {}", word(&disk.key), word(&disk.volume))),
+            .map(|(_, disk)| format!("grep -m1 ^{}: {old} | grep -qF {}", shell_word(&disk.key), shell_word(&disk.volume))),
     );
     match &restore.restore_plan.way {
         RestoreMethod::Restore { from, volume, .. } => {
@@ -110,7 +110,7 @@ fn free_cloudinit_commands(recovery_info: &GuestRecoveryInfo, storage: &str) -> 
     if recovery_info.setup.cloudinit.is_none() {
         return Vec::new();
     }
-    let (id, storage) = (recovery_info.guest, word(storage));
+    let (id, storage) = (recovery_info.guest, shell_word(storage));
     let listed = format!("pvesm list {storage} --vmid {id} | grep -oE '^\\S+vm-{id}-cloudinit\\S*'");
     vec![
         format!("test -z \"$(find /etc/pve/nodes -name {id}.conf)\""),
@@ -119,7 +119,7 @@ fn free_cloudinit_commands(recovery_info: &GuestRecoveryInfo, storage: &str) -> 
 }
 
 pub fn config_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
-    word(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
+    shell_word(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
 }
 
 fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
@@ -130,7 +130,7 @@ fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
 /// The guest's path in the API, for `pvesh`.
 pub fn api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
     let half = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-    word(&format!("/nodes/{node}/{half}/{}", recovery_info.guest))
+    shell_word(&format!("/nodes/{node}/{half}/{}", recovery_info.guest))
 }
 
 /// Each try gets its own name, so that no parked file replaces another.
@@ -168,11 +168,11 @@ pub fn start_command(recovery_info: &GuestRecoveryInfo) -> String {
 /// Disables the guest's replication jobs. After the move they would reverse direction, and their first run would
 /// overwrite the old disks.
 pub fn disable_replication_commands(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
-    recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", word(&job.job)))
+    recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", shell_word(&job.job)))
 }
 
 pub fn assert_offline_command(node: &NodeName) -> String {
-    format!("grep -q {} /etc/pve/.members", word(&format!("\"{node}\": .*\"online\": 0")))
+    format!("grep -q {} /etc/pve/.members", shell_word(&format!("\"{node}\": .*\"online\": 0")))
 }
 
 /// Checks the guest's status, because the stop's own result is unreliable: it fails for a stopped container, and
@@ -198,7 +198,7 @@ fn assert_same_snapshot_commands(
         .filter(|disk| !without.contains(&disk.key) && !facts.cluster.is_shared(disk.storage_name()))
         .map(|disk| {
             let pool = facts.cluster.stores.get(disk.storage_name()).and_then(|store| store.pool.as_deref());
-            word(&format!(
+            shell_word(&format!(
                 "{}/{}",
                 pool.unwrap_or(disk.storage_name()),
                 disk.volume.rsplit([':', '/']).next().unwrap_or_default()
@@ -206,7 +206,7 @@ fn assert_same_snapshot_commands(
         });
     let datasets: Vec<_> = datasets.collect();
     let Some((first, others)) = datasets.split_first() else { return Vec::new() };
-    let snapshots = word(&format!("@__replicate_{job}_.*"));
+    let snapshots = shell_word(&format!("@__replicate_{job}_.*"));
     let mut all = vec![
         format!("copied() {{ zfs list -H -t snapshot -o name \"$1\" | grep -o {snapshots} | sort | tail -n 1; }}"),
         format!("test -n \"$(copied {first})\""),
@@ -219,8 +219,8 @@ fn assert_same_snapshot_commands(
 /// byte is copied.
 pub fn restore_command(kind: GuestKind, id: &str, to: &str) -> String {
     match kind {
-        GuestKind::Qemu => format!("qmrestore \"$backup\" {id} --storage {}", word(to)),
-        GuestKind::Lxc => format!("pct restore {id} \"$backup\" --storage {}", word(to)),
+        GuestKind::Qemu => format!("qmrestore \"$backup\" {id} --storage {}", shell_word(to)),
+        GuestKind::Lxc => format!("pct restore {id} \"$backup\" --storage {}", shell_word(to)),
     }
 }
 

@@ -9,7 +9,7 @@ pub use old_volumes::old_cloudinit_warnings;
 use pitlane_model::fault::Fault;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
 use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryInstruction, RestoreMethod, RestoreResult};
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 use pitlane_model::words::format_list;
 
 use super::commands;
@@ -129,7 +129,7 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
             hold.extend(commands::disable_replication_commands(&restore.recovery_info));
         }
         let held = now.replicas.iter().filter(|job| job.disabled && restore.end.is_some());
-        release.extend(held.map(|job| format!("pvesr enable {}", word(&job.job))));
+        release.extend(held.map(|job| format!("pvesr enable {}", shell_word(&job.job))));
     }
     let all = [
         (

@@ -2,16 +2,16 @@
 
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::GuestRecoveryInfo;
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 use pitlane_model::time::{Time, format_timestamp};
 
 /// Returns commands that set `$backup`. They fail if the storage does not list the backup, or if its configuration
 /// belongs to another guest. `volume` is `None` if pitlane cannot list backups.
 pub fn find_backup_commands(recovery_info: &GuestRecoveryInfo, from: &str, volume: Option<&String>) -> Vec<String> {
-    let list = format!("pvesm list {} --content backup --vmid {}", word(from), recovery_info.guest);
+    let list = format!("pvesm list {} --content backup --vmid {}", shell_word(from), recovery_info.guest);
     let Some(volume) = volume else { return find_newest_commands(recovery_info, from, &list) };
     let mut commands =
-        vec![format!("backup=$({list} | grep -oF {} | tail -n 1)", word(volume)), "test -n \"$backup\"".to_owned()];
+        vec![format!("backup=$({list} | grep -oF {} | tail -n 1)", shell_word(volume)), "test -n \"$backup\"".to_owned()];
     commands.extend(
         identity_check_command(recovery_info, "$backup").map(|check| format!("backup_is_of_this_guest=$({check})")),
     );
@@ -30,8 +30,8 @@ fn find_newest_commands(recovery_info: &GuestRecoveryInfo, from: &str, list: &st
     commands.extend(earliest_backup_time(recovery_info).map(|at| {
         format!(
             "backups=$(echo \"$backups\" | awk -v s={} -v a={}\"$(date -d @{} +%Y_%m_%d-%H_%M_%S)\" '$0 >= (/vzdump-/ ? a : s)')",
-            word(&format!("{from}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
-            word(&format!("{from}:backup{archive}{}-", recovery_info.guest)),
+            shell_word(&format!("{from}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
+            shell_word(&format!("{from}:backup{archive}{}-", recovery_info.guest)),
             at.as_second()
         )
     }));
@@ -61,6 +61,6 @@ fn earliest_backup_time(recovery_info: &GuestRecoveryInfo) -> Option<Time> {
 fn identity_check_command(recovery_info: &GuestRecoveryInfo, backup: &str) -> Option<String> {
     let mut values = recovery_info.setup.identity.unique_values();
     values.extend(&recovery_info.history.former_macs);
-    let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), word(value)]).collect();
+    let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), shell_word(value)]).collect();
     (!values.is_empty()).then(|| format!("pvesm extractconfig \"{backup}\" | grep -iF{patterns}"))
 }

@@ -2,7 +2,7 @@
 //! same finding can be listed together.
 
 use pitlane_model::recovery::{
-    DataState, FindingKind as Kind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
+    DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
 };
 use pitlane_model::time::Period;
 use pitlane_model::words::format_list;
@@ -21,7 +21,7 @@ pub struct CardInputs<'a> {
     pub recovery_time: Option<Period>,
 }
 
-fn some_finding(kind: Kind, text: String, remedy: &str) -> Option<RecoveryFinding> {
+fn some_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
     Some(RecoveryFinding { kind, text, remedy: remedy.to_owned() })
 }
 
@@ -55,7 +55,7 @@ impl CardInputs<'_> {
                 self.recovery_time_finding(),
             ]);
             all.extend(self.restore_plan.doubts.iter().map(|doubt| {
-                some_finding(Kind::MayNotStart, format!("it may not start elsewhere: {}", doubt.reason), &doubt.remedy)
+                some_finding(FindingKind::MayNotStart, format!("it may not start elsewhere: {}", doubt.reason), &doubt.remedy)
             }));
         }
         all.push(super::restore_planner::firmware_state_finding(recovery_info, self.restore_plan));
@@ -67,12 +67,12 @@ impl CardInputs<'_> {
     fn restore_plan_finding(&self) -> Option<RecoveryFinding> {
         match &self.restore_plan.way {
             RestoreMethod::None { why } => some_finding(
-                Kind::NoWayBack,
+                FindingKind::NoWayBack,
                 format!("no way back: {why}"),
                 "give it shared disks, a replica, or a backup elsewhere with room to restore it",
             ),
             _ => some_finding(
-                Kind::CannotStart,
+                FindingKind::CannotStart,
                 format!("it cannot start elsewhere: {}", self.restore_plan.obstacle.as_ref()?),
                 self.restore_plan
                     .remedy
@@ -83,7 +83,7 @@ impl CardInputs<'_> {
     }
 
     fn backup_finding(&self) -> Option<RecoveryFinding> {
-        let (kind, elsewhere) = (Kind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
+        let (kind, elsewhere) = (FindingKind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
         match self.backup {
             LastBackup::Good { .. }
             | LastBackup::Doubtful { .. }
@@ -102,12 +102,12 @@ impl CardInputs<'_> {
                 )
             }
             LastBackup::Unseen { why, unanswered: true } => some_finding(
-                Kind::BackupsUnseen,
+                FindingKind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 pitlane_model::wait::BackupLack::unseen_remedy(true),
             ),
             LastBackup::Unseen { why, .. } => some_finding(
-                Kind::BackupsUnseen,
+                FindingKind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 "look at them by hand; docs/ACCESS.md names the rights that let pitlane list them",
             ),
@@ -128,7 +128,7 @@ impl CardInputs<'_> {
         let own = self.choice.best.zip(self.choice.doubt.as_ref());
         let own = own.map(|(copy, why)| format!("its backup on {} may be another guest's: {why}", copy.store));
         some_finding(
-            Kind::BackupDoubtful,
+            FindingKind::BackupDoubtful,
             own.or(newer)?,
             "back it up now; give each cluster its own namespace or directory",
         )
@@ -144,7 +144,7 @@ impl CardInputs<'_> {
                 _ => return None,
             };
             some_finding(
-                Kind::BackupUnreadable,
+                FindingKind::BackupUnreadable,
                 format!("a recent backup on {} cannot be restored: {flaw}", copy.store),
                 remedy,
             )
@@ -159,7 +159,7 @@ impl CardInputs<'_> {
             .max_by_key(|trial| trial.at)
             .filter(|last| last.took.is_none())?;
         some_finding(
-            Kind::TrialFailed,
+            FindingKind::TrialFailed,
             format!("its last trial restore, from {}, failed", last.from),
             &format!("mend the cause and try again: pitlane recovery trial {guest}"),
         )
@@ -183,7 +183,7 @@ impl CardInputs<'_> {
                     "let it run more often, or raise limits.replication_max_lag",
                 ),
             };
-            some_finding(Kind::Replication, format!("its replication to {} {state}", format_list(&job.target)), remedy)
+            some_finding(FindingKind::Replication, format!("its replication to {} {state}", format_list(&job.target)), remedy)
         })
     }
 
@@ -197,7 +197,7 @@ impl CardInputs<'_> {
             .iter()
             .find(|disk| !disk.replicated && disk.backed_up && !facts.cluster.is_shared(disk.storage_name()))?;
         some_finding(
-            Kind::DiskNotReplicated,
+            FindingKind::DiskNotReplicated,
             format!("its replica lacks {}", disk.key),
             "clear \"Skip replication\" on that disk",
         )
@@ -206,7 +206,7 @@ impl CardInputs<'_> {
     fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
         let disk = self.finder.will.setup.disks.iter().find(|disk| !disk.backed_up)?;
         some_finding(
-            Kind::DiskNotBackedUp,
+            FindingKind::DiskNotBackedUp,
             format!("its backups lack {}", disk.key),
             "set \"Backup\" on that disk, if its data matters",
         )
@@ -216,18 +216,18 @@ impl CardInputs<'_> {
         let (recovery_info, data) = (self.finder.will, DataState::AsOf(self.choice.best?.backup.at));
         let disk =
             recovery_info.setup.disks.iter().find(|disk| disk.backed_up && !recovery_info.is_in_backup(disk, data))?;
-        some_finding(Kind::DiskNotBackedUp, format!("its backup is older than its disk {}", disk.key), "back it up now")
+        some_finding(FindingKind::DiskNotBackedUp, format!("its backup is older than its disk {}", disk.key), "back it up now")
     }
 
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {
         let text = (self.finder.will.ha && self.restore_plan.way != RestoreMethod::Ha)
             .then_some("HA would move it to a node that lacks its local disks")?;
-        some_finding(Kind::HaOnLocalDisk, text.to_owned(), "give it shared or replicated disks, or take it out of HA")
+        some_finding(FindingKind::HaOnLocalDisk, text.to_owned(), "give it shared or replicated disks, or take it out of HA")
     }
 
     fn recovery_time_finding(&self) -> Option<RecoveryFinding> {
         if let (None, Some(basis)) = (self.restore_plan.takes, &self.restore_plan.basis) {
-            return some_finding(Kind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
+            return some_finding(FindingKind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
         }
         let promised = self
             .finder
@@ -236,7 +236,7 @@ impl CardInputs<'_> {
             .promised_recovery_time(self.finder.will)
             .filter(|promised| self.recovery_time > Some(*promised))?;
         some_finding(
-            Kind::TooSlow,
+            FindingKind::TooSlow,
             format!("it needs longer than the promised {promised}"),
             "give it a replica or shared disks",
         )

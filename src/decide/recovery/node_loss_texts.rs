@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{FindingKind as Kind, GuestRecoveryInfo, RecoveryFinding, RecoveryInstruction};
+use pitlane_model::recovery::{FindingKind, GuestRecoveryInfo, RecoveryFinding, RecoveryInstruction};
 use pitlane_model::words::{format_guest_ids, format_list};
 
 use super::backups::LostResources;
@@ -26,7 +26,7 @@ pub fn node_loss_findings(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
     ]
 }
 
-fn some_finding(kind: Kind, text: String, remedy: &str) -> Option<RecoveryFinding> {
+fn some_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
     Some(RecoveryFinding { kind, text, remedy: remedy.to_owned() })
 }
 
@@ -36,11 +36,11 @@ fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> O
         let (left, total) = (votes.left, votes.total);
         let text =
             format!("without its node {left} of {total} votes stay: the cluster has no quorum, and no guest can start");
-        return some_finding(Kind::QuorumLost, text, ADD_VOTE_REMEDY);
+        return some_finding(FindingKind::QuorumLost, text, ADD_VOTE_REMEDY);
     }
     let (other, _) = losses.first_key_value().filter(|_| recovery_info.ha)?;
     some_finding(
-        Kind::NeedsAnotherMachine,
+        FindingKind::NeedsAnotherMachine,
         format!("if {other} dies, the cluster has no quorum, and HA resets its node"),
         ADD_VOTE_REMEDY,
     )
@@ -65,7 +65,7 @@ fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Opt
         CephStoppage::Pool { .. } => "give the pool a size above its min_size, and enough hosts for that size",
     };
     some_finding(
-        Kind::CephStops,
+        FindingKind::CephStops,
         format!("storage {storage} stops if {which} dies: {}", describe_ceph_stop(stop)),
         remedy,
     )
@@ -93,7 +93,7 @@ fn storage_server_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
             StorageServer::Guest(_) => return None,
         };
         some_finding(
-            Kind::NeedsAnotherMachine,
+            FindingKind::NeedsAnotherMachine,
             format!("its disks go down with {server}, which serves storage {storage}"),
             "keep a backup on another machine, or move its disks to a storage that needs no single node",
         )
@@ -107,7 +107,7 @@ fn unknown_copies_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
         may_be_on_members(name, store, facts.rules) && !facts.losses.servers.contains_key(name.as_str())
     })?;
     some_finding(
-        Kind::CopiesUnknown,
+        FindingKind::CopiesUnknown,
         format!("pitlane cannot see whether storage {name} ({}) has a complete copy without its node", store.kind),
         "watch it with its own tools; if no member holds its data, list it in recovery.served_outside",
     )

@@ -6,7 +6,7 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{
     GuestRecoveryInfo, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
 };
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::age_at;
 
@@ -77,7 +77,7 @@ fn plan_restore_test(
     ]);
     block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::eject_images_command(&copy, [])));
     block.push(format!("{program} start {copy}"));
-    let tried = format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", word(&from), word(&to));
+    let tried = format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", shell_word(&from), shell_word(&to));
     let steps = vec![
         RecoveryInstruction::new(
             format!(

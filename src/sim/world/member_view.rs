@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    ClusterSnapshot, CorosyncVotes, DatacenterOptions, Guest as GuestRow, GuestKind, HaNode, HaResource, HaRules,
+    ClusterSnapshot, CorosyncVotes, DatacenterOptions, Guest as ObservedGuest, GuestKind, HaNode, HaResource, HaRules,
     HaScheduler, HaService, HaView, NodeCapacity, NodeStatus, PowerState,
 };
 use pitlane_model::time::age_at;
@@ -100,7 +100,7 @@ impl SimCluster {
         }
     }
 
-    fn guest_row(&self, id: GuestId, guest: &SimGuest) -> GuestRow {
+    fn guest_row(&self, id: GuestId, guest: &SimGuest) -> ObservedGuest {
         let status = self.listed_status(id);
         let power = match status {
             // A paused guest still occupies its node, so it counts as running.
@@ -110,7 +110,7 @@ impl SimCluster {
         };
         let known = status != ListedStatus::Unknown;
         let folder = if guest.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-        GuestRow {
+        ObservedGuest {
             name: if known { guest.name.clone() } else { format!("{folder}/{id}") },
             kind: guest.kind,
             node: guest.node.clone(),

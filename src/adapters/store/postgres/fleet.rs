@@ -50,10 +50,11 @@ impl PostgresFleet {
         Arc::clone(&self.leases)
     }
 
-    /// One cluster. Under [`NoTenure`](pitlane_ports::NoTenure) it reads and takes in, and nothing is decided.
+    /// Returns one cluster's store. With [`NoLease`](pitlane_ports::NoLease) it can read and record input, but not save
+    /// decisions.
     ///
     /// # Errors
-    /// The name is empty.
+    /// The cluster's name is empty.
     pub fn cluster_store(
         &self,
         cluster: &ClusterName,

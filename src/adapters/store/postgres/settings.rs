@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_model::database_address::{DatabaseAddress, RootCert, SslMode as Mode};
+use pitlane_model::database_address::{DatabaseAddress, RootCert, SslMode as UrlSslMode};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use rustls::ClientConfig;
 use tokio_postgres::Config;
@@ -97,8 +97,8 @@ fn parse_database_url(url: &str) -> Result<(Config, DatabaseAddress), StoreError
         return Err(refuse("it names no database; write postgres://USER@HOST:5432/DATABASE"));
     }
     let clear = match address.mode {
-        Some(Mode::Disable) => Some("disable"),
-        Some(Mode::Allow) => Some("allow"),
+        Some(UrlSslMode::Disable) => Some("disable"),
+        Some(UrlSslMode::Allow) => Some("allow"),
         _ if config.get_ssl_mode() == SslMode::Disable => Some("disable"),
         _ => None,
     };
@@ -120,7 +120,7 @@ fn resolve_server_trust(
     let refuse = |why: &str| StoreError::Address(why.to_owned());
     let any_name = matches!(
         (address.mode, &address.root),
-        (Some(Mode::VerifyCa), _) | (Some(Mode::Require), Some(RootCert::File(_)))
+        (Some(UrlSslMode::VerifyCa), _) | (Some(UrlSslMode::Require), Some(RootCert::File(_)))
     );
     let named = match (&settings.trust, &address.root) {
         (Some(_), Some(_)) => {
@@ -132,7 +132,7 @@ fn resolve_server_trust(
             Some(TlsTrust::AuthoritiesForAnyName(read_tls_file("sslrootcert", path)?))
         }
         (None, Some(RootCert::File(path))) => Some(TlsTrust::File(path.clone())),
-        (None, _) if address.mode == Some(Mode::VerifyCa) => {
+        (None, _) if address.mode == Some(UrlSslMode::VerifyCa) => {
             return Err(refuse(
                 "sslmode=verify-ca says nothing while every authority counts; name yours with sslrootcert or ca_file, or write \
                  verify-full",
@@ -142,9 +142,9 @@ fn resolve_server_trust(
         (None, None) => None,
     };
     let own = address.client_identity.is_some() || settings.certificate.is_some();
-    let wanted = named.is_some() || own || address.mode == Some(Mode::VerifyFull);
+    let wanted = named.is_some() || own || address.mode == Some(UrlSslMode::VerifyFull);
     let over_sockets = hosts.iter().all(|host| matches!(host, Host::Unix(_)));
-    if over_sockets || address.mode == Some(Mode::Disable) || !(wanted || hosts.iter().any(is_remote_host)) {
+    if over_sockets || address.mode == Some(UrlSslMode::Disable) || !(wanted || hosts.iter().any(is_remote_host)) {
         return Ok(None);
     }
     Ok(Some(named.unwrap_or_default()))

@@ -1,6 +1,6 @@
 //! Converts the store's values to and from PostgreSQL's types.
 
-use tokio_postgres::Row as Found;
+use tokio_postgres::Row as PostgresRow;
 use tokio_postgres::types::{ToSql, Type};
 
 use crate::store::sql::{NullType, SqlRow, SqlValue};
@@ -20,7 +20,7 @@ pub(super) fn to_typed_parameter(value: SqlValue) -> (Box<dyn ToSql + Sync + Sen
 
 /// # Errors
 /// A column has a type that pitlane's schema does not use.
-pub(super) fn convert_row(found: &Found) -> Result<SqlRow, tokio_postgres::Error> {
+pub(super) fn convert_row(found: &PostgresRow) -> Result<SqlRow, tokio_postgres::Error> {
     let one = |column: usize| {
         Ok(match *found.columns()[column].type_() {
             Type::INT8 => {

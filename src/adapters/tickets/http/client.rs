@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use minijinja::Value as Given;
+use minijinja::Value as TemplateValue;
 use pitlane_model::ticket_template::{LookupTemplate, MethodName, RequestTemplate, TicketTemplate};
 use pitlane_net::http::HttpCallError;
 use reqwest::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
@@ -26,8 +26,8 @@ pub struct TemplatedClient {
     pub http: TicketHttpClient,
     url: String,
     template: TicketTemplate,
-    values: Given,
-    secrets: Given,
+    values: TemplateValue,
+    secrets: TemplateValue,
 }
 
 impl TemplatedClient {
@@ -40,13 +40,13 @@ impl TemplatedClient {
             http: TicketHttpClient::new(&system, config.trust, config.certificate)?,
             url: config.url.as_str().trim_end_matches('/').to_owned(),
             template: config.template,
-            values: Given::from(config.values),
-            secrets: Given::from(config.secrets),
+            values: TemplateValue::from(config.values),
+            secrets: TemplateValue::from(config.secrets),
         })
     }
 
     /// The template variables without the secrets, for text that people see.
-    pub fn public_variables(&self) -> BTreeMap<&'static str, Given> {
+    pub fn public_variables(&self) -> BTreeMap<&'static str, TemplateValue> {
         BTreeMap::from([("values", self.values.clone())])
     }
 
@@ -55,7 +55,7 @@ impl TemplatedClient {
         self: &Arc<Self>,
         doing: &'static str,
         request: &RequestTemplate,
-        given: BTreeMap<&'static str, Given>,
+        given: BTreeMap<&'static str, TemplateValue>,
     ) -> Result<Value, TicketError> {
         let mut all = self.public_variables();
         all.insert("secrets", self.secrets.clone());
@@ -66,7 +66,7 @@ impl TemplatedClient {
         let token = value_at(&opened, &session.token)
             .and_then(scalar_to_string)
             .ok_or_else(|| self.http.bad_response("a login without a session"))?;
-        let fill = fill.with_variable("session", Given::from(token));
+        let fill = fill.with_variable("session", TemplateValue::from(token));
         let login = SessionGuard { client: Arc::clone(self), fill: fill.clone(), open: true };
         let answer = self.send_with_lookup(doing, request, fill).await;
         login.close_session().await;
@@ -88,7 +88,7 @@ impl TemplatedClient {
             None => fill,
             Some(first) => {
                 let found = self.run_lookup(doing, first, &fill).await?;
-                fill.with_variable("found", Given::from(found))
+                fill.with_variable("found", TemplateValue::from(found))
             }
         };
         self.render_and_send(doing, request, &fill, &self.template.headers).await

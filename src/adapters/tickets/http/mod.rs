@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use client::TemplatedClient;
-use minijinja::Value as Given;
+use minijinja::Value as TemplateValue;
 use pitlane_model::ticket_template::{JsonPointer, TicketTemplate, TicketTemplateParts};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::{StatusCode, Url};
@@ -111,14 +111,14 @@ impl HttpTickets {
         Ok(tickets)
     }
 
-    fn ticket_variables(&self, number: &str) -> BTreeMap<&'static str, Given> {
+    fn ticket_variables(&self, number: &str) -> BTreeMap<&'static str, TemplateValue> {
         [("ticket", ticket_number_value(number))].into()
     }
 }
 
-fn ticket_number_value(number: &str) -> Given {
+fn ticket_number_value(number: &str) -> TemplateValue {
     // Pass a numeric id as a number, so that it is not quoted in a JSON body.
-    number.parse::<u64>().map_or_else(|_| Given::from(number), Given::from)
+    number.parse::<u64>().map_or_else(|_| TemplateValue::from(number), TemplateValue::from)
 }
 
 /// Whether the field equals the id or is a list that contains it.
@@ -135,7 +135,7 @@ impl TicketSystem for HttpTickets {
     async fn find_tickets(&self, id: &str, _depth: SearchScope) -> Result<Vec<ExternalTicket>, TicketError> {
         const DOING: &str = "searching for the ticket";
         let find = &self.template.find;
-        let body = self.client.send_in_session(DOING, &find.request, [("id", Given::from(id))].into()).await?;
+        let body = self.client.send_in_session(DOING, &find.request, [("id", TemplateValue::from(id))].into()).await?;
         let count = find.count.as_ref().map(|pointer| value_at(&body, pointer).and_then(scalar_to_string));
         let list = match (value_at(&body, &find.list).and_then(Value::as_array), count.flatten().as_deref()) {
             (Some(list), _) => list,
@@ -155,12 +155,12 @@ impl TicketSystem for HttpTickets {
     async fn create_ticket(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError> {
         const DOING: &str = "creating the ticket";
         let variables = BTreeMap::from([
-            ("id", Given::from(ticket.id)),
-            ("case", Given::from(ticket.case.0)),
-            ("node", Given::from(ticket.order.node.as_str())),
-            ("title", Given::from(ticket.title.as_str())),
-            ("body", Given::from(ticket.body.as_str())),
-            ("checklist", Given::from(ticket.order.checklist.clone())),
+            ("id", TemplateValue::from(ticket.id)),
+            ("case", TemplateValue::from(ticket.case.0)),
+            ("node", TemplateValue::from(ticket.order.node.as_str())),
+            ("title", TemplateValue::from(ticket.title.as_str())),
+            ("body", TemplateValue::from(ticket.body.as_str())),
+            ("checklist", TemplateValue::from(ticket.order.checklist.clone())),
         ]);
         let create = &self.template.create;
         let body = self.client.send_in_session(DOING, &create.request, variables).await?;
@@ -184,7 +184,7 @@ impl TicketSystem for HttpTickets {
     async fn set_correlation_id(&self, number: &str, id: &str) -> Result<(), TicketError> {
         let Some(adopt) = &self.template.adopt else { return Ok(()) };
         let mut variables = self.ticket_variables(number);
-        variables.insert("id", Given::from(id));
+        variables.insert("id", TemplateValue::from(id));
         self.client.send_in_session("writing the correlation id", adopt, variables).await.map(drop)
     }
 
@@ -195,14 +195,14 @@ impl TicketSystem for HttpTickets {
             TargetStatus::Cancelled => &self.template.cancel,
         };
         let mut variables = self.ticket_variables(number);
-        variables.insert("text", Given::from(text));
+        variables.insert("text", TemplateValue::from(text));
         self.client.send_in_session("changing the ticket's status", request, variables).await.map(drop)
     }
 
     async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError> {
         let mut variables = self.ticket_variables(number);
-        variables.insert("text", Given::from(text));
-        variables.insert("receipt", Given::from(receipt));
+        variables.insert("text", TemplateValue::from(text));
+        variables.insert("receipt", TemplateValue::from(receipt));
         self.client.send_in_session("commenting on the ticket", &self.template.comment, variables).await.map(drop)
     }
 

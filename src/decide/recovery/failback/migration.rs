@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_of};
 use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, RecoveryInstruction};
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 use pitlane_model::words::format_list;
 
 use super::old_cloudinit_drive;
@@ -41,7 +41,7 @@ fn cloudinit_cleanup_advice<'l>(
 ) -> Option<RecoveryInstruction> {
     let free = |restore: &GuestRestore| {
         let volume = old_cloudinit_drive(restore, |storage| facts.cluster.is_shared(storage))?;
-        Some(format!("test -e {} || pvesm free {}", commands::config_path(&restore.recovery_info, home), word(volume)))
+        Some(format!("test -e {} || pvesm free {}", commands::config_path(&restore.recovery_info, home), shell_word(volume)))
     };
     let all: Vec<_> = restores.filter_map(free).collect();
     let text = format!(
@@ -133,11 +133,11 @@ impl ReturningGuest<'_> {
     }
 
     fn migration_commands(&self) -> Vec<String> {
-        let (id, home) = (self.current.guest, word(self.home.as_str()));
+        let (id, home) = (self.current.guest, shell_word(self.home.as_str()));
         // Without `--force` a job is only marked for removal, which blocks the migration, and its cleanup deletes the
         // old disks.
         let jobs = self.current.replicas.iter().filter(|_| self.line.is_from_backup());
-        let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", word(&job.job))).collect();
+        let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", shell_word(&job.job))).collect();
         all.extend(self.eject_commands());
         let copies_disks = self.line.restore_plan.data != DataState::Whole || self.has_local_disks();
         let (command, option) = match self.current.kind {
@@ -157,7 +157,7 @@ impl ReturningGuest<'_> {
         let before = self.line.recovery_info.setup.disk_storages();
         let target = before.iter().find(|storage| self.is_local(storage)).or(before.first())?;
         let pairs: Vec<_> = self.storages_missing_at_home().iter().map(|from| format!("{from}:{target}")).collect();
-        (!pairs.is_empty()).then(|| word(&pairs.join(",")))
+        (!pairs.is_empty()).then(|| shell_word(&pairs.join(",")))
     }
 
     fn eject_commands(&self) -> impl Iterator<Item = String> {

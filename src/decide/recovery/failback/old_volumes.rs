@@ -9,7 +9,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDisk, storage_of};
 use pitlane_model::plan::Plan;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RecoveryInstruction, RestoreMethod};
-use pitlane_model::sanitize::shell_word as word;
+use pitlane_model::sanitize::shell_word;
 use pitlane_model::wait::Wait;
 use pitlane_model::words::{format_list, format_size};
 
@@ -123,7 +123,7 @@ impl RecoveredGuest<'_> {
         };
         text.push_str(&format!(" When {when}, shut down {} and attach the disk, as root on {node}:", old.guest));
         let attached =
-            format!("{} config {} | grep -v ^unused | grep -F {}", old.kind.cli_command(), old.guest, word(volume));
+            format!("{} config {} | grep -v ^unused | grep -F {}", old.kind.cli_command(), old.guest, shell_word(volume));
         let checks = [format!("test -e {}", commands::config_path(old, node)), format!("test -z \"$({attached})\"")];
         Some(RecoveryInstruction::new(text, commands::shell_block(node, checks.into_iter().chain(attach))))
     }
