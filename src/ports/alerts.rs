@@ -1,13 +1,13 @@
 //! The ports to and from Alertmanager: polls, silences and delivered alerts.
 
-use async_trait::{async_trait};
-use pitlane_model::alert::{AlertEpisode};
-use pitlane_model::observed::{AlarmsView};
+use async_trait::async_trait;
+use pitlane_model::alert::AlertEpisode;
+use pitlane_model::observed::AlarmsView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::silence::{DesiredSilence, SilenceMark, SilencesView};
-use pitlane_model::time::{Time};
+use pitlane_model::time::Time;
 
-use crate::{StorePort};
+use crate::StorePort;
 
 /// Alertmanager's API for current alerts and silences.
 #[async_trait]

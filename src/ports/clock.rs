@@ -7,7 +7,6 @@ use std::time::Duration;
 use pitlane_model::clock::{ClockCheck, ClockCorrection, ClockStatus};
 use pitlane_model::time::{Time, time_after};
 
-
 /// The source of the current time. Stories provide their own.
 pub trait Clock: Send + Sync {
     fn now(&self) -> Time;

@@ -1,12 +1,12 @@
 //! The ports that report on a machine's parts: sensors and management controllers.
 
-use async_trait::{async_trait};
-use pitlane_model::fault::{FaultKey};
-use pitlane_model::ids::{NodeName};
+use async_trait::async_trait;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory, SensorReading};
-use pitlane_model::rules::{SensorQuery};
+use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::{OnOff};
+use pitlane_model::step::OnOff;
 
 /// Reads the actual state of a part, independently of alerts.
 #[async_trait]

@@ -1,14 +1,14 @@
 //! The port to the root helper on the members.
 
-use std::collections::{BTreeSet};
+use std::collections::BTreeSet;
 
-use async_trait::{async_trait};
+use async_trait::async_trait;
 use pitlane_model::ids::{HostName, NodeName};
-use pitlane_model::observed::software::{NodeSoftware};
-use pitlane_model::observed::{HelperView};
-use pitlane_model::round::{HelperJob};
+use pitlane_model::observed::HelperView;
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::round::HelperJob;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::{OnOff};
+use pitlane_model::step::OnOff;
 
 /// The root helper on the members, which does what Proxmox's API cannot.
 #[async_trait]

@@ -4,39 +4,39 @@
 //! Every call terminates: adapters have their own deadlines, and the loop has a longer one. Errors are [`PortError`]s,
 //! which say what an operator needs to know without exposing a library's error type.
 
+mod alerts;
+mod ceph;
 mod clock;
 mod customers;
+mod hardware;
+mod helper;
 mod leases;
+mod metrics;
+mod notices;
+mod pve;
 mod random;
 mod records;
-mod status_page;
-mod pve;
-mod helper;
-mod ceph;
-mod hardware;
-mod alerts;
-mod tickets;
-mod store;
-mod notices;
-mod shared_budgets;
 mod service;
-mod metrics;
+mod shared_budgets;
+mod status_page;
+mod store;
+mod tickets;
 
+pub use alerts::{AlarmPort, AlertInbox, IngestCounts, SilenceSelector};
+pub use ceph::CephPort;
 pub use clock::{Clock, CorrectedClock};
 pub use customers::{CustomerChannel, CustomerSource, LetterPorts};
+pub use hardware::{BmcPort, SensorPort};
+pub use helper::HelperPort;
 pub use leases::{
     FencingToken, FileLock, Lease, LeaseCheck, LeaseHolder, LeasePort, NoLease, RenewalResult, WakeSignals,
 };
+pub use metrics::LoopMetrics;
+pub use notices::{NoticeOutbox, Notifier};
+pub use pve::{MigrationRequest, PvePort};
 pub use random::random_hex;
 pub use records::RecordPort;
-pub use pve::{PvePort, MigrationRequest};
-pub use helper::{HelperPort};
-pub use ceph::{CephPort};
-pub use hardware::{SensorPort, BmcPort};
-pub use alerts::{AlarmPort, SilenceSelector, AlertInbox, IngestCounts};
-pub use tickets::{TicketPort};
-pub use store::{StorePort, CommitError, ArchivePort};
-pub use notices::{NoticeOutbox, Notifier};
-pub use shared_budgets::{SharedBudgetPort, SlotClaimResult};
 pub use service::{ConfigPort, LiveQueries};
-pub use metrics::{LoopMetrics};
+pub use shared_budgets::{SharedBudgetPort, SlotClaimResult};
+pub use store::{ArchivePort, CommitError, StorePort};
+pub use tickets::TicketPort;

@@ -1,11 +1,11 @@
 //! The port through which the loop reports its metrics.
 
-use std::time::{Duration};
+use std::time::Duration;
 
-use pitlane_model::seen::{PortError};
-use pitlane_model::step::{StepOutcome, StepAction};
-use pitlane_model::views::{TurnSnapshot};
-use pitlane_model::wait::{Source};
+use pitlane_model::seen::PortError;
+use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::views::TurnSnapshot;
+use pitlane_model::wait::Source;
 
 /// Receives the loop's metrics. Explanations for people belong in the journal.
 pub trait LoopMetrics: Send + Sync {

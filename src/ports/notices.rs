@@ -1,9 +1,9 @@
 //! The ports that queue and deliver notices to operators.
 
-use async_trait::{async_trait};
+use async_trait::async_trait;
 use pitlane_model::notice::{ChannelName, Notice, NoticeId, UndeliveredNotice};
-use pitlane_model::seen::{PortError};
-use pitlane_model::time::{Time};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::Time;
 
 /// The queue of notices that are stored but not yet delivered.
 #[async_trait]

@@ -1,14 +1,17 @@
 //! The port to Proxmox VE.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration};
+use std::time::Duration;
 
-use async_trait::{async_trait};
-use pitlane_model::certificate_pin::{PinState};
+use async_trait::async_trait;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
-use pitlane_model::observed::{BackupJob, Guest, GuestKind, GuestSetup, HaRules, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog};
-use pitlane_model::plan::{MoveMethod};
+use pitlane_model::observed::{
+    BackupJob, Guest, GuestKind, GuestSetup, HaRules, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob,
+    TaskLog,
+};
+use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
 
 /// Proxmox VE, through its HTTP API.

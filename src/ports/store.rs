@@ -1,21 +1,21 @@
 //! The ports to pitlane's store: the state that the loop commits, and the archive that the front ends read.
 
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 
-use async_trait::{async_trait};
+use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
+use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
-use pitlane_model::note::{Note};
-use pitlane_model::rates::{MeasuredMigration};
+use pitlane_model::note::Note;
+use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::request::{OperatorRequest, RequestReply};
-use pitlane_model::seen::{PortError};
+use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::step::{StepId, StepOutcome, StepAttempt};
-use pitlane_model::time::{Time};
-use pitlane_model::case::{Case};
-use pitlane_model::views::{UnreadableDeliveries};
+use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
+use pitlane_model::time::Time;
+use pitlane_model::views::UnreadableDeliveries;
 
-use crate::{IngestCounts};
+use crate::IngestCounts;
 
 /// pitlane's persistent state. It has one writer, and every commit is atomic.
 #[async_trait]
@@ -97,10 +97,7 @@ pub trait ArchivePort: Send + Sync {
     -> Result<Vec<(u64, Note)>, PortError>;
     /// The sequence number of the journal's last entry, or 0 if it is empty.
     async fn last_journal_sequence(&self) -> Result<u64, PortError>;
-    async fn read_attempt_log(
-        &self,
-        case: CaseId,
-    ) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;
+    async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;
     /// The number of unreadable deliveries, and the newest of them.
     async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError>;
 }

@@ -1,8 +1,8 @@
 //! The port to a ticket system.
 
-use async_trait::{async_trait};
+use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
-use pitlane_model::observed::{WorkOrderView};
+use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
 

@@ -1,15 +1,17 @@
 //! Tests how the Proxmox port reads, with recorded responses: which member is called, and what is observed.
 
-use std::collections::{BTreeSet};
-use std::sync::{Arc};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::{PowerState, PveView};
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::ports::{PvePort};
-use serde_json::{json};
+use pitlane::ports::PvePort;
+use serde_json::json;
 
-use crate::contracts::pve_scripted::{RECORDING_NOW_SECS, ScriptedCluster, ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter};
+use crate::contracts::pve_scripted::{
+    RECORDING_NOW_SECS, ScriptedCluster, ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter,
+};
 
 fn node_set<const N: usize>(names: [&str; N]) -> BTreeSet<NodeName> {
     names.into_iter().map(NodeName::from).collect()

@@ -1,15 +1,17 @@
 //! Tests how the Proxmox port writes, with recorded responses: which calls are made, and what a lost response means.
 
-use std::sync::{Arc};
+use std::sync::Arc;
 
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::{GuestKind};
-use pitlane::model::plan::{MoveMethod};
-use pitlane::model::seen::{PortError};
+use pitlane::model::observed::GuestKind;
+use pitlane::model::plan::MoveMethod;
+use pitlane::model::seen::PortError;
 use pitlane::ports::{MigrationRequest, PvePort};
-use serde_json::{json};
+use serde_json::json;
 
-use crate::contracts::pve_scripted::{ScriptedCluster, ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter};
+use crate::contracts::pve_scripted::{
+    ScriptedCluster, ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter,
+};
 
 fn live_migration() -> MigrationRequest {
     MigrationRequest {

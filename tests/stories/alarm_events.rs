@@ -1,21 +1,21 @@
 //! Script events about alarms and sensors.
 
-use std::sync::atomic::{Ordering};
-use std::time::{Duration};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use pitlane::model::fault::{FaultKey};
-use pitlane::model::time::{time_after};
-use pitlane::sim::world::{SimSensorState};
-use pitlane::sim::world::sensor::{alert_episode};
-use pitlane::model::alert::{AlertEpisode};
+use pitlane::model::alert::AlertEpisode;
+use pitlane::model::fault::FaultKey;
+use pitlane::model::time::time_after;
+use pitlane::sim::world::SimSensorState;
+use pitlane::sim::world::sensor::alert_episode;
 
-use crate::stories::external_events::{apply_external_event};
-use crate::stories::harness::{StoryRunner};
-use crate::stories::setup::{parse_number};
+use crate::stories::external_events::apply_external_event;
+use crate::stories::harness::StoryRunner;
+use crate::stories::setup::parse_number;
 
 impl StoryRunner {
     pub(super) async fn play_alarm_event(&mut self, words: &[&str]) -> Result<(), String> {
-match words {
+        match words {
             ["alarm", node, part] => self.raise_alarm(node, part, SimSensorState::Bad).await,
             // A second alert rule reports the same part, with severity critical.
             ["alarm", node, part, "critical"] => {
@@ -90,9 +90,9 @@ match words {
                 self.ports.lock_cluster().set_sensor(&key, to);
                 Ok(())
             }
-_ => apply_external_event(&mut self.ports.lock_cluster(), words),
-}
-}
+            _ => apply_external_event(&mut self.ports.lock_cluster(), words),
+        }
+    }
 
     /// The fault key for a part such as `FAN3` or `disk:sdb`. A fan takes the alarm class that the story gave to the
     /// policy `fan`.
@@ -112,12 +112,7 @@ _ => apply_external_event(&mut self.ports.lock_cluster(), words),
         self.ingest_episode(reported).await
     }
 
-    pub fn start_firing(
-        &mut self,
-        node: &str,
-        part: &str,
-        sensor: SimSensorState,
-    ) -> AlertEpisode {
+    pub fn start_firing(&mut self, node: &str, part: &str, sensor: SimSensorState) -> AlertEpisode {
         let key = self.fault_key(node, part);
         let now = self.now();
         self.firing.insert(key.clone(), now);
@@ -137,5 +132,3 @@ _ => apply_external_event(&mut self.ports.lock_cluster(), words),
         self.ingest_episode(reported).await
     }
 }
-
-

@@ -1,14 +1,14 @@
 //! Plays the script events that are due, and those that concern the pitlane process: crashes, reloads and the kill file.
 
-use std::time::{Duration};
+use std::time::Duration;
 
-use pitlane::model::ids::{CaseId};
+use pitlane::model::ids::CaseId;
 use pitlane::model::rules::{AttemptLimit, Rules};
 use pitlane::model::time::{Period, time_after};
 
-use crate::stories::external_events::{apply_external_event};
-use crate::stories::harness::{StoryRunner};
-use crate::stories::script::{ScriptEvent};
+use crate::stories::external_events::apply_external_event;
+use crate::stories::harness::StoryRunner;
+use crate::stories::script::ScriptEvent;
 use crate::stories::setup::{parse_mode, parse_number};
 
 impl StoryRunner {
@@ -31,7 +31,9 @@ impl StoryRunner {
 
     async fn play_event(&mut self, words: &[&str]) -> Result<(), String> {
         match words {
-["alarm" | "clears" | "repeated" | "stale" | "resolves" | "flaps" | "sensor", ..] => self.play_alarm_event(words).await,
+            ["alarm" | "clears" | "repeated" | "stale" | "resolves" | "flaps" | "sensor", ..] => {
+                self.play_alarm_event(words).await
+            }
             ["ask", rest @ ..] => self.submit_request(rest).await,
             ["check", node] => self.remark_check_result(node).await,
             ["types", line] => self.type_command(line).await,

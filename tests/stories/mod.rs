@@ -5,6 +5,7 @@
 //! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
 //! whose name contains the text.
 
+mod alarm_events;
 mod backup_block;
 mod backup_commands;
 mod calendar_commands;
@@ -14,10 +15,7 @@ mod cluster_needs_commands;
 mod crash;
 pub mod crash_injection;
 mod customers;
-mod alarm_events;
 mod events;
-mod people;
-mod remarks;
 mod expired_steps;
 mod external_events;
 mod fire;
@@ -30,9 +28,11 @@ mod learning;
 mod makespan;
 pub mod operator;
 mod parallel_drains;
+mod people;
 mod placement_commands;
 mod real_shell;
 mod recovery;
+mod remarks;
 mod root_shell;
 mod rounds;
 pub mod script;

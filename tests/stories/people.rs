@@ -1,16 +1,16 @@
 //! Script events in which people act: operators who request and approve, and technicians who follow their page.
 
-use std::time::{Duration};
+use std::time::Duration;
 
 use pitlane::model::case::{Case, Phase};
 use pitlane::model::ids::{CaseId, Person, PlanHash, RequestId};
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::time::{Period, age_at, time_after};
-use pitlane::ports::{Clock as _};
+use pitlane::ports::Clock as _;
 
-use crate::stories::harness::{StoryRunner};
+use crate::stories::harness::StoryRunner;
 use crate::stories::script::{EventTime, ScriptEvent};
-use crate::stories::setup::{parse_number};
+use crate::stories::setup::parse_number;
 
 impl StoryRunner {
     /// The technician opens the machine only if its page says that this is safe. Otherwise the event is retried every

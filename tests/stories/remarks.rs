@@ -1,9 +1,9 @@
 //! Script events that add what pitlane displays to the story's history: pages, verdicts, reports and work orders.
 
 use pitlane::model::ids::{CaseId, NodeName};
-use pitlane::ports::{Clock as _};
+use pitlane::ports::Clock as _;
 
-use crate::stories::harness::{StoryRunner};
+use crate::stories::harness::StoryRunner;
 
 impl StoryRunner {
     /// Adds to the history whether the node's page shows it as safe to power off.
@@ -120,5 +120,3 @@ impl StoryRunner {
         Ok(())
     }
 }
-
-

@@ -113,7 +113,10 @@ impl ServiceChannel {
         });
         let title = truncate_with_marker(&sanitize_line(&notice.title, usize::MAX), TITLE_MAX);
         TemplateContext::from_variables(self.fixed_values.clone())
-            .with_variable("body", TemplateValue::from(sanitize_multiline(without_title(&notice.body, &notice.title)).trim()))
+            .with_variable(
+                "body",
+                TemplateValue::from(sanitize_multiline(without_title(&notice.body, &notice.title)).trim()),
+            )
             .with_variable("title", TemplateValue::from(title))
             .with_variable("urgency", TemplateValue::from(notice.urgency.name()))
             .with_variable("at", TemplateValue::from(notice.at.to_string()))
@@ -244,7 +247,8 @@ impl CustomerChannel for ServiceChannel {
         let (id, urgency) = (NoticeId(id), NoticeUrgency::Tell);
         let notice = Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
         let to = TemplateValue::from_serialize(Some(address).filter(|address| !address.is_empty()));
-        let fill = self.template_values(&notice).with_variable("link", TemplateValue::from(link)).with_variable("to", to);
+        let fill =
+            self.template_values(&notice).with_variable("link", TemplateValue::from(link)).with_variable("to", to);
         let NoticeTemplate { method, path, body, .. } = &self.template;
         self.send_request(*method, path, body, &fill).await.into()
     }

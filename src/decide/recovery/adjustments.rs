@@ -52,8 +52,9 @@ impl GuestAdjuster<'_> {
             // If the node has the drive's storage, starting the guest regenerates the cloud-init drive.
             let unreachable = recovery_info.setup.cloudinit.iter().filter(|(_, volume)| !self.has_storage_of(volume));
             all.extend(
-                unreachable
-                    .map(|(key, old)| self.replace_drive_command(key, old, &shell_word(&format!("{storage}:cloudinit")))),
+                unreachable.map(|(key, old)| {
+                    self.replace_drive_command(key, old, &shell_word(&format!("{storage}:cloudinit")))
+                }),
             );
         }
         let left_out = left_out.iter().map(|disk| &disk.volume);

@@ -40,11 +40,9 @@ pub fn recovery_block(
     // A disk may have been moved to a safer storage since the configuration was saved.
     let checked =
         lost.iter().enumerate().filter(|(n, disk)| *n == 0 || restore.restore_plan.without.contains(&disk.key));
-    all.extend(
-        checked
-            .filter(|_| listed && restore.failed.is_empty())
-            .map(|(_, disk)| format!("grep -m1 ^{}: {old} | grep -qF {}", shell_word(&disk.key), shell_word(&disk.volume))),
-    );
+    all.extend(checked.filter(|_| listed && restore.failed.is_empty()).map(|(_, disk)| {
+        format!("grep -m1 ^{}: {old} | grep -qF {}", shell_word(&disk.key), shell_word(&disk.volume))
+    }));
     match &restore.restore_plan.way {
         RestoreMethod::Restore { from, volume, .. } => {
             all.extend(find_backup_commands(recovery_info, from, volume.as_ref()))

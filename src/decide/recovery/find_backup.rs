@@ -10,8 +10,10 @@ use pitlane_model::time::{Time, format_timestamp};
 pub fn find_backup_commands(recovery_info: &GuestRecoveryInfo, from: &str, volume: Option<&String>) -> Vec<String> {
     let list = format!("pvesm list {} --content backup --vmid {}", shell_word(from), recovery_info.guest);
     let Some(volume) = volume else { return find_newest_commands(recovery_info, from, &list) };
-    let mut commands =
-        vec![format!("backup=$({list} | grep -oF {} | tail -n 1)", shell_word(volume)), "test -n \"$backup\"".to_owned()];
+    let mut commands = vec![
+        format!("backup=$({list} | grep -oF {} | tail -n 1)", shell_word(volume)),
+        "test -n \"$backup\"".to_owned(),
+    ];
     commands.extend(
         identity_check_command(recovery_info, "$backup").map(|check| format!("backup_is_of_this_guest=$({check})")),
     );

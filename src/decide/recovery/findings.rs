@@ -55,7 +55,11 @@ impl CardInputs<'_> {
                 self.recovery_time_finding(),
             ]);
             all.extend(self.restore_plan.doubts.iter().map(|doubt| {
-                some_finding(FindingKind::MayNotStart, format!("it may not start elsewhere: {}", doubt.reason), &doubt.remedy)
+                some_finding(
+                    FindingKind::MayNotStart,
+                    format!("it may not start elsewhere: {}", doubt.reason),
+                    &doubt.remedy,
+                )
             }));
         }
         all.push(super::restore_planner::firmware_state_finding(recovery_info, self.restore_plan));
@@ -83,7 +87,8 @@ impl CardInputs<'_> {
     }
 
     fn backup_finding(&self) -> Option<RecoveryFinding> {
-        let (kind, elsewhere) = (FindingKind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
+        let (kind, elsewhere) =
+            (FindingKind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
         match self.backup {
             LastBackup::Good { .. }
             | LastBackup::Doubtful { .. }
@@ -183,7 +188,11 @@ impl CardInputs<'_> {
                     "let it run more often, or raise limits.replication_max_lag",
                 ),
             };
-            some_finding(FindingKind::Replication, format!("its replication to {} {state}", format_list(&job.target)), remedy)
+            some_finding(
+                FindingKind::Replication,
+                format!("its replication to {} {state}", format_list(&job.target)),
+                remedy,
+            )
         })
     }
 
@@ -216,13 +225,21 @@ impl CardInputs<'_> {
         let (recovery_info, data) = (self.finder.will, DataState::AsOf(self.choice.best?.backup.at));
         let disk =
             recovery_info.setup.disks.iter().find(|disk| disk.backed_up && !recovery_info.is_in_backup(disk, data))?;
-        some_finding(FindingKind::DiskNotBackedUp, format!("its backup is older than its disk {}", disk.key), "back it up now")
+        some_finding(
+            FindingKind::DiskNotBackedUp,
+            format!("its backup is older than its disk {}", disk.key),
+            "back it up now",
+        )
     }
 
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {
         let text = (self.finder.will.ha && self.restore_plan.way != RestoreMethod::Ha)
             .then_some("HA would move it to a node that lacks its local disks")?;
-        some_finding(FindingKind::HaOnLocalDisk, text.to_owned(), "give it shared or replicated disks, or take it out of HA")
+        some_finding(
+            FindingKind::HaOnLocalDisk,
+            text.to_owned(),
+            "give it shared or replicated disks, or take it out of HA",
+        )
     }
 
     fn recovery_time_finding(&self) -> Option<RecoveryFinding> {

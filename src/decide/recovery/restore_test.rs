@@ -77,7 +77,8 @@ fn plan_restore_test(
     ]);
     block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::eject_images_command(&copy, [])));
     block.push(format!("{program} start {copy}"));
-    let tried = format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", shell_word(&from), shell_word(&to));
+    let tried =
+        format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", shell_word(&from), shell_word(&to));
     let steps = vec![
         RecoveryInstruction::new(
             format!(

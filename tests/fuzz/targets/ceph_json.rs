@@ -17,7 +17,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 #[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::adapters::ceph::{CephOutput, CephClient, CephError, CephCommand, CephTimeouts, CephRunner};
+use pitlane::adapters::ceph::{CephClient, CephCommand, CephError, CephOutput, CephRunner, CephTimeouts};
 use pitlane::model::ids::HostName;
 use pitlane::model::seen::Seen;
 use pitlane::model::time::Time;
@@ -87,12 +87,19 @@ fuzz_target!(|data: &[u8]| {
     let fuzzed_command = COMMANDS[usize::from(*first) % COMMANDS.len()];
     let rc = EXIT_CODES[usize::from(*first) / COMMANDS.len() % EXIT_CODES.len()];
     let stdout = String::from_utf8_lossy(rest).into_owned();
-    let client = CephClient::new(Arc::new(FuzzedRunner { fuzzed_command, rc, stdout }), Arc::new(FixedClock), CephTimeouts::default());
+    let client = CephClient::new(
+        Arc::new(FuzzedRunner { fuzzed_command, rc, stdout }),
+        Arc::new(FixedClock),
+        CephTimeouts::default(),
+    );
     RUNTIME.with(|runtime| {
         runtime.block_on(async {
             let Seen::Known { value: view, .. } = client.observe_ceph().await else { return };
             assert!(view.has_quorum(), "a view without monitor quorum");
-            assert!(rc == 0 || fuzzed_command == "osd ok-to-stop", "{fuzzed_command} failed with {rc}, yet the view is known");
+            assert!(
+                rc == 0 || fuzzed_command == "osd ok-to-stop",
+                "{fuzzed_command} failed with {rc}, yet the view is known"
+            );
             let hosts: Vec<HostName> = view.hosts.values().cloned().collect();
             for host in hosts.iter().take(4) {
                 if let Seen::Known { value, .. } = client.check_host_ok_to_stop(host, &view).await {

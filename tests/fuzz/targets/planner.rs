@@ -11,9 +11,7 @@ fuzz_target!(|text: &str| {
     let Ok(instance) = parse_instance(text, "instance.json") else { return };
     let options = PlannerOptions { canary: text.len() % 2 == 1, ..PlannerOptions::default() };
     match plan_moves(&instance, &options) {
-        Ok(planned) => {
-            drop(serde_json::to_string(&plan_to_json(&instance, &planned)).expect("a plan can be written"))
-        }
+        Ok(planned) => drop(serde_json::to_string(&plan_to_json(&instance, &planned)).expect("a plan can be written")),
         Err(refused) => panic!("the planner broke a rule: {refused}"),
     }
 });

@@ -41,7 +41,11 @@ fn cloudinit_cleanup_advice<'l>(
 ) -> Option<RecoveryInstruction> {
     let free = |restore: &GuestRestore| {
         let volume = old_cloudinit_drive(restore, |storage| facts.cluster.is_shared(storage))?;
-        Some(format!("test -e {} || pvesm free {}", commands::config_path(&restore.recovery_info, home), shell_word(volume)))
+        Some(format!(
+            "test -e {} || pvesm free {}",
+            commands::config_path(&restore.recovery_info, home),
+            shell_word(volume)
+        ))
     };
     let all: Vec<_> = restores.filter_map(free).collect();
     let text = format!(

@@ -122,8 +122,12 @@ impl RecoveredGuest<'_> {
             false => (&old.node, "the guest is home"),
         };
         text.push_str(&format!(" When {when}, shut down {} and attach the disk, as root on {node}:", old.guest));
-        let attached =
-            format!("{} config {} | grep -v ^unused | grep -F {}", old.kind.cli_command(), old.guest, shell_word(volume));
+        let attached = format!(
+            "{} config {} | grep -v ^unused | grep -F {}",
+            old.kind.cli_command(),
+            old.guest,
+            shell_word(volume)
+        );
         let checks = [format!("test -e {}", commands::config_path(old, node)), format!("test -z \"$({attached})\"")];
         Some(RecoveryInstruction::new(text, commands::shell_block(node, checks.into_iter().chain(attach))))
     }
