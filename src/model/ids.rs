@@ -4,14 +4,18 @@ use std::borrow::Borrow;
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, de};
+use smol_str::SmolStr;
 
-/// Defines a newtype over `String` that is displayed and serialized as the plain string.
+/// Defines a newtype over `String`, or another string type, that is displayed and serialized as the plain string.
 macro_rules! name {
     ($(#[$doc:meta])* $name:ident) => {
+        name! { $(#[$doc])* $name(String) }
+    };
+    ($(#[$doc:meta])* $name:ident($string:ty)) => {
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(transparent)]
-        pub struct $name(pub String);
+        pub struct $name(pub $string);
 
         impl $name {
             pub fn as_str(&self) -> &str {
@@ -34,7 +38,7 @@ macro_rules! name {
 
         impl From<&str> for $name {
             fn from(text: &str) -> Self {
-                Self(text.to_owned())
+                Self(text.into())
             }
         }
     };
@@ -94,8 +98,9 @@ name! {
     BudgetName
 }
 name! {
-    /// A member of the Proxmox cluster, as `/cluster/status` spells it.
-    NodeName
+    /// A member of the Proxmox cluster, as `/cluster/status` spells it. Every observed guest holds one, so it is a
+    /// string type that stores up to 23 bytes inline and never allocates when it is cloned.
+    NodeName(SmolStr)
 }
 name! {
     /// A CRUSH host bucket. It often differs from the node's name, so always map it through the OSD tree.
@@ -145,6 +150,12 @@ number! {
 number! {
     /// The number of a case.
     CaseId(u64)
+}
+
+impl From<String> for NodeName {
+    fn from(text: String) -> Self {
+        Self(text.into())
+    }
 }
 
 impl OsdId {

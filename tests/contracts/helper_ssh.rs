@@ -33,8 +33,11 @@ fn scripted_config(dir: &Path, body: &str) -> HelperConfig {
          echo \"$host: $verb\" >>{log}; echo \"$all\" >>{log}.all\n"
     );
     write_script(&dir.join("ssh"), &format!("{head}{body}"));
-    let member =
-        |n: u16| HelperMember { node: NodeName(format!("pve{n}")), address: format!("192.0.2.{n}"), port: 2200 + n };
+    let member = |n: u16| HelperMember {
+        node: NodeName::from(format!("pve{n}")),
+        address: format!("192.0.2.{n}"),
+        port: 2200 + n,
+    };
     HelperConfig {
         ssh: dir.join("ssh"),
         key: dir.join("key"),

@@ -1,5 +1,7 @@
 //! Summarizes each kind of Proxmox response in one line, with the values that a decision would use.
 
+use std::ops::Deref;
+
 use pitlane::adapters::pve::{PveError, PveRefusal, wire::*};
 use serde_json::Value;
 
@@ -30,7 +32,7 @@ fn join_or_dash<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     if items.is_empty() { "-".to_owned() } else { items.join(",") }
 }
 
-fn text_or_dash(text: &Option<PerlString>) -> &str {
+fn text_or_dash(text: &Option<impl Deref<Target = str>>) -> &str {
     text.as_deref().unwrap_or("-")
 }
 

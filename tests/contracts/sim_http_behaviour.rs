@@ -14,7 +14,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use crate::contracts::sim_world::{ApiLab, SECRET, limited_token, recorded_cluster};
 
 fn pve_node(number: u32) -> NodeName {
-    NodeName(format!("pve{number}"))
+    NodeName::from(format!("pve{number}"))
 }
 
 #[tokio::test]
@@ -238,7 +238,7 @@ async fn every_member_has_its_own_leaf_and_shows_all_fingerprints() {
         .iter()
         .map(|row| {
             let text = |key: &str| row[key].as_str().unwrap_or_default().to_owned();
-            (NodeName(text("node")), text("ssl_fingerprint"))
+            (NodeName::from(text("node")), text("ssl_fingerprint"))
         })
         .collect();
     assert_eq!(shown, lab.api.fingerprints);

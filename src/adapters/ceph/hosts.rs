@@ -149,7 +149,11 @@ mod tests {
             .iter()
             .map(|&(id, h)| RawOsdMetadata { id, hostname: Some(h.into()), ceph_version_short: None })
             .collect();
-        map_members_to_buckets(&osds, &daemons, &tree).0.into_iter().map(|(node, host)| (node.0, host.0)).collect()
+        map_members_to_buckets(&osds, &daemons, &tree)
+            .0
+            .into_iter()
+            .map(|(node, host)| (node.to_string(), host.0))
+            .collect()
     }
 
     fn member_and_bucket(node: &str, host: &str) -> (String, String) {

@@ -78,7 +78,7 @@ pub fn task_from_row(member: &NodeName, row: &wire::TaskRow) -> Option<PveTask> 
     let ended = row
         .exit_status()
         .map(|status| TaskEnd { at: time_from_secs(row.endtime).unwrap_or(started), status: status.to_owned() });
-    let node = row.node.as_ref().map_or_else(|| member.clone(), |node| NodeName(node.0.clone()));
+    let node = row.node.as_ref().map_or_else(|| member.clone(), |node| NodeName::from(node.0.as_str()));
     let guest = name.id.parse().ok().map(GuestId);
     Some(PveTask { upid: Upid(row.upid.0.clone()), node, kind: name.kind, guest, started, ended })
 }
@@ -177,7 +177,7 @@ fn add_preconditions(
         detail.local_disks.insert(volume.clone(), size);
     }
     for (node, obstacles) in preconditions.not_allowed_nodes.iter().filter(|(_, obstacles)| !obstacles.is_empty()) {
-        detail.refused.insert(NodeName(node.clone()), describe_obstacles(obstacles));
+        detail.refused.insert(NodeName::from(node.as_str()), describe_obstacles(obstacles));
     }
 }
 

@@ -19,7 +19,7 @@ pub(super) async fn read_cluster_layout(
     let qdevice = pve.client.send_call(&calls::qdevice(), &route).await?.value;
     let enabled = storages.iter().filter(|row| !views::is_flag_set(row.disable));
     let links = members.iter().map(|member| {
-        (NodeName(member.node.0.clone()), present_addresses([&member.ring0_addr, &member.ring1_addr]).collect())
+        (NodeName::from(member.node.0.as_str()), present_addresses([&member.ring0_addr, &member.ring1_addr]).collect())
     });
     Ok(ClusterLayout {
         stores: enabled.map(|row| (row.storage.0.clone(), survey::store_from_row(row))).collect(),

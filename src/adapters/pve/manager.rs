@@ -5,7 +5,7 @@ use pitlane_model::observed::{HaNode, HaNodeState, HaService, HaView, LrmMode};
 use pitlane_model::seen::PortError;
 
 use super::views::{guest_id_from_sid, is_flag_set, time_from_secs};
-use super::wire::{ManagerStatusResponse, PerlBool, PerlString, RawServiceStatus};
+use super::wire::{ManagerStatusResponse, PerlBool, PerlShortString, RawServiceStatus};
 
 /// The initial entry for a node, before any list has described it.
 const UNKNOWN_NODE: HaNode =
@@ -33,7 +33,7 @@ pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, Port
     }
     for (name, lrm) in status.lrm_status.0 {
         if lrm.state.as_deref() == Some("active") {
-            view.watchdogs.insert(NodeName(name.clone()));
+            view.watchdogs.insert(name.clone());
         }
         let row = node_entry(&mut view, name);
         row.lrm = lrm.mode.as_deref().map(parse_lrm_mode);
@@ -45,11 +45,11 @@ pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, Port
     Ok(view)
 }
 
-fn node_entry(view: &mut HaView, node: String) -> &mut HaNode {
-    view.nodes.entry(NodeName(node)).or_insert(UNKNOWN_NODE)
+fn node_entry(view: &mut HaView, node: NodeName) -> &mut HaNode {
+    view.nodes.entry(node).or_insert(UNKNOWN_NODE)
 }
 
-fn node_name(name: PerlString) -> NodeName {
+fn node_name(name: PerlShortString) -> NodeName {
     NodeName(name.0)
 }
 
@@ -57,7 +57,7 @@ fn node_name(name: PerlString) -> NodeName {
 fn service_from_status(status: RawServiceStatus) -> Option<HaService> {
     Some(HaService {
         node: node_name(status.node?),
-        state: status.state.map_or_else(|| "unknown".to_owned(), |state| state.0),
+        state: status.state.map_or_else(|| "unknown".to_owned(), |state| state.0.into()),
         target: status.target.map(node_name),
         command: status.cmd,
         maintenance_node: status.maintenance_node.map(node_name),

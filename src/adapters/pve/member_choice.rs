@@ -80,7 +80,7 @@ impl ObservationReader<'_> {
             let why = format!("the address configured for {via} is answered by {name}");
             return Err(PortError::NotConfigured(format!("{why}; give each member its own address")));
         }
-        Ok(ChosenMember { member: NodeName(via), status, at })
+        Ok(ChosenMember { member: NodeName::from(via), status, at })
     }
 }
 

@@ -109,7 +109,7 @@ impl ObservationReader<'_> {
     /// Reads another member's snapshot, whether or not that member has quorum.
     async fn read_second_snapshot(&self, first: &NodeName) -> TimedReading<ClusterSnapshot> {
         let mut route = self.route.clone();
-        route.avoid.insert(first.0.clone());
+        route.avoid.insert(first.to_string());
         let allowed = self.pve.client.endpoints().iter().any(|endpoint| route.allows_endpoint(endpoint));
         if !allowed {
             let why = format!("beside {first} no other member may be asked; name one more in the configuration");

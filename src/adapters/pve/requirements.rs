@@ -37,7 +37,7 @@ pub fn add_nodes_of_mappings(requirements: &mut GuestRequirements, preconditions
     for (key, mapping) in &mut requirements.mappings {
         let nodes = preconditions.not_allowed_nodes.iter();
         let without = nodes.filter(|(_, why)| why.unavailable_resources.0.contains(key));
-        mapping.missing_on = Some(without.map(|(node, _)| NodeName(node.clone())).collect());
+        mapping.missing_on = Some(without.map(|(node, _)| NodeName::from(node.as_str())).collect());
     }
 }
 

@@ -42,14 +42,14 @@ pub fn build_snapshot(
             "storage" => {
                 let node = row.node.as_deref().and_then(|name| nodes.get_mut(name));
                 if let (Some(node), Some(name)) = (node, &row.storage) {
-                    node.storages.insert(name.0.clone(), storage_from_row(row));
+                    node.storages.insert(name.0.as_str().to_owned(), storage_from_row(row));
                 }
             }
             _ => {}
         }
     }
     let nodes = nodes.into_iter().map(|(name, row)| (NodeName::from(name), row)).collect();
-    let cluster = status.cluster_row().and_then(|row| row.name.as_ref()).map(|name| name.0.clone());
+    let cluster = status.cluster_row().and_then(|row| row.name.as_ref()).map(|name| name.0.as_str().to_owned());
     Ok(ClusterSnapshot { member: member.clone(), cluster, quorate, nodes, guests: guests.into_iter().collect() })
 }
 
@@ -86,18 +86,18 @@ fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
     };
     let memory = stat_as_u64(row.maxmem);
     let guest = Guest {
-        name: row.name.as_ref().unwrap_or(&row.id).0.clone(),
+        name: row.name.as_ref().unwrap_or(&row.id).0.as_str().to_owned(),
         kind: if &*row.kind == "lxc" { GuestKind::Lxc } else { GuestKind::Qemu },
-        node: NodeName::from(row.node.as_deref()?),
+        node: NodeName(row.node.as_ref()?.0.clone()),
         power: parse_power(row.status.as_deref()),
         template: is_flag_set(row.template),
         memory,
         memory_used: stat_as_u64(row.mem).max(stat_as_u64(row.memhost)).min(memory),
         cpus: stat_as_cores(row.maxcpu),
-        lock: row.lock.as_ref().map(|lock| lock.0.clone()),
+        lock: row.lock.as_ref().map(|lock| lock.0.as_str().to_owned()),
         // A guest that HA ignores counts as unmanaged, so pitlane moves and starts it.
         ha: row.hastate.as_ref().is_some_and(|state| state.0 != "ignored"),
-        pool: row.pool.as_ref().map(|pool| pool.0.clone()),
+        pool: row.pool.as_ref().map(|pool| pool.0.as_str().to_owned()),
         uptime: int_as_secs(row.uptime),
     };
     Some((id, guest))

@@ -89,7 +89,7 @@ impl SurveyReader<'_> {
     async fn read_online_members(&self) -> Result<BTreeSet<NodeName>, PortError> {
         let status = self.call_until(&calls::cluster_status(), self.listed_until).await?;
         let up = status.member_rows().filter(|row| is_flag_set(row.online));
-        Ok(up.filter_map(|row| row.name.as_ref().map(|name| NodeName(name.0.clone()))).collect())
+        Ok(up.filter_map(|row| row.name.as_ref().map(|name| NodeName::from(name.0.as_str()))).collect())
     }
 
     async fn read_replicas(&self) -> Result<Vec<ReplicationJob>, PortError> {
@@ -300,7 +300,7 @@ pub(super) fn replica_from_row(row: &wire::ReplicationJobRow) -> Option<Replicat
     Some(ReplicationJob {
         job: row.id.0.clone(),
         guest: GuestId(guest),
-        target: row.target.as_ref().map(|target| NodeName(target.0.clone())),
+        target: row.target.as_ref().map(|target| NodeName::from(target.0.as_str())),
         disabled: is_flag_set(row.disable),
         synced: row.last_sync.filter(|at| at.0 > 0).and_then(|at| Time::from_second(at.0).ok()),
         failed: row.fail_count.map_or(0, |n| u32::try_from(n.0).unwrap_or(u32::MAX)),
@@ -319,7 +319,7 @@ pub(super) fn store_from_row(row: &wire::StorageConfigRow) -> StorageDefinition 
         (_, _, _, Some(path)) if shared => Some(format!("the path {}", path.0)),
         _ => None,
     };
-    let nodes = row.nodes.iter().flat_map(|all| all.0.iter().map(|name| NodeName(name.to_string())));
+    let nodes = row.nodes.iter().flat_map(|all| all.0.iter().map(|name| NodeName::from(&**name)));
     let pool = row.pool.as_ref().filter(|_| kind == "zfspool").map(|pool| pool.0.clone());
     let (content, key) = (
         row.content.0.iter().map(|kind| kind.to_string()).collect(),

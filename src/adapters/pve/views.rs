@@ -99,7 +99,8 @@ fn parse_node_priorities(nodes: &wire::PerlList) -> BTreeMap<NodeName, i64> {
 /// A disconnected quorum device still counts towards the expected votes.
 pub fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::QdeviceResponse) -> CorosyncVotes {
     let votes = |member: &wire::ClusterMemberRow| member.quorum_votes.map_or(1, |n| u32::try_from(n.0).unwrap_or(0));
-    let nodes: BTreeMap<_, _> = members.iter().map(|member| (NodeName(member.node.0.clone()), votes(member))).collect();
+    let nodes: BTreeMap<_, _> =
+        members.iter().map(|member| (NodeName::from(member.node.0.as_str()), votes(member))).collect();
     let of_qdevice = qdevice.vote_count(nodes.len(), nodes.values().sum());
     CorosyncVotes { nodes, qdevice: of_qdevice, qdevice_away: qdevice.is_configured() && !qdevice.is_casting_vote() }
 }

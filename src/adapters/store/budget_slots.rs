@@ -18,7 +18,7 @@ pub fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError> {
         Ok(BudgetSlot {
             budget: BudgetName(row.get_text(0)?.to_owned()),
             cluster: ClusterName(row.get_text(1)?.to_owned()),
-            node: NodeName(row.get_text(2)?.to_owned()),
+            node: NodeName::from(row.get_text(2)?),
             case: row.get_optional_u64(3)?.map(CaseId),
             since: parse_timestamp("a place in a shared budget", row.get_text(4)?)?,
         })
@@ -28,7 +28,7 @@ pub fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError> {
 
 /// Takes a slot unless others already hold `max`. The caller's transaction must lock out other claims on this budget.
 pub fn claim_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot, max: u32) -> Result<SlotClaimResult, StoreError> {
-    let (budget, node) = (&slot.budget.0, &slot.node.0);
+    let (budget, node) = (&slot.budget.0, slot.node.as_str());
     let others = tx.query_first_row(query!(
         "SELECT count(*) FROM places WHERE budget = ?2 AND NOT (cluster = ?1 AND node = ?3)",
         budget,
@@ -50,5 +50,5 @@ pub fn claim_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot, max: u32) -> R
 
 pub fn release_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot) -> Result<(), StoreError> {
     let give = "DELETE FROM places WHERE cluster = ?1 AND budget = ?2 AND node = ?3";
-    tx.execute(query!(give, &slot.budget.0, &slot.node.0))
+    tx.execute(query!(give, &slot.budget.0, slot.node.as_str()))
 }

@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     fn node_name(n: u32) -> NodeName {
-        NodeName(format!("pve{n}"))
+        NodeName::from(format!("pve{n}"))
     }
 
     /// Three to six nodes with random guests and rules of every kind, some of them conflicting.

@@ -48,7 +48,7 @@ impl RecoveryRequest {
     /// All free text that the operator entered.
     pub fn user_texts(&self) -> Vec<&str> {
         match self {
-            Self::Begin { node, storages } => storages.iter().chain([&node.0]).map(String::as_str).collect(),
+            Self::Begin { node, storages } => storages.iter().map(String::as_str).chain([node.as_str()]).collect(),
             Self::Off { node, serial } => vec![node.as_str(), serial],
             Self::Done { .. } => Vec::new(),
             Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],

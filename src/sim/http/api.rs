@@ -197,7 +197,7 @@ fn executing_node(
     if !route.runs_on_named_node() {
         return Ok(via.clone());
     }
-    let node = NodeName(params.get_text("node").unwrap_or_default());
+    let node = NodeName::from(params.get_text("node").unwrap_or_default());
     if &node == via {
         return Ok(node);
     }

@@ -74,7 +74,7 @@ async fn run_shell_command(
     Path((name, tool)): Path<(String, String)>,
     body: String,
 ) -> Result<String, ShellError> {
-    let member = NodeName(name);
+    let member = NodeName::from(name);
     if !shared.read_cluster(|world| world.nodes.contains_key(&member))? {
         return Err(ShellError::NotFound(format!("member {member}")));
     }
@@ -87,7 +87,7 @@ async fn read_state_file(
     State(shared): State<Arc<SharedSimCluster>>,
     Path((name, file)): Path<(String, String)>,
 ) -> Result<String, ShellError> {
-    let files = shared.read_cluster(|world| shell::member_state_files(world, &NodeName(name)))?;
+    let files = shared.read_cluster(|world| shell::member_state_files(world, &NodeName::from(name)))?;
     let path = format!("etc/{file}");
     let found = files.into_iter().find(|(name, _)| *name == path);
     found.map(|(_, text)| text).ok_or(ShellError::NotFound(format!("file {path}")))

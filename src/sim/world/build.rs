@@ -74,7 +74,7 @@ impl SimCluster {
     pub fn builder(nodes: u32) -> SimClusterBuilder {
         let now: Time = START_TIME.parse().unwrap_or(Time::UNIX_EPOCH);
         let since = now - jiff::SignedDuration::from_secs(BOOTED_BEFORE_SECS);
-        let names: Vec<NodeName> = (1..=nodes).map(|n| NodeName(format!("pve{n}"))).collect();
+        let names: Vec<NodeName> = (1..=nodes).map(|n| NodeName::from(format!("pve{n}"))).collect();
         let node = |n: usize| SimNode {
             state: SimNodeState::Up,
             since,
@@ -321,22 +321,22 @@ impl SimClusterBuilder {
         let names: Vec<NodeName> = self.world.nodes.keys().cloned().collect();
         let mons = if names.len() >= 3 { 3 } else { 1 };
         let on = |count: usize| -> BTreeMap<String, NodeName> {
-            names.iter().take(count).map(|n| (n.0.clone(), n.clone())).collect()
+            names.iter().take(count).map(|n| (n.to_string(), n.clone())).collect()
         };
         let mut osds = BTreeMap::new();
         for (n, name) in (0_u32..).zip(&names) {
             for k in 0..osds_per_host {
-                let osd = SimOsd { up: true, ..SimOsd::new_down(HostName(name.0.clone()), Time::UNIX_EPOCH) };
+                let osd = SimOsd { up: true, ..SimOsd::new_down(HostName::from(name.as_str()), Time::UNIX_EPOCH) };
                 osds.insert(OsdId(n * osds_per_host + k), osd);
             }
         }
         let size = u32::try_from(names.len().min(3)).unwrap_or(3);
         self.world.ceph = Some(SimCeph {
-            hosts: names.iter().map(|n| (HostName(n.0.clone()), n.clone())).collect(),
+            hosts: names.iter().map(|n| (HostName::from(n.as_str()), n.clone())).collect(),
             osds,
             mons: on(mons),
             mgrs: on(2),
-            active_mgr: names.first().map(|n| n.0.clone()),
+            active_mgr: names.first().map(|n| n.to_string()),
             pools: vec![new_pool("rbd", PoolKind::Replicated, size, size.min(2), "host")],
             flags: BTreeMap::new(),
             host_noout: BTreeMap::new(),

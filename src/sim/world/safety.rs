@@ -268,7 +268,7 @@ impl SimCluster {
     pub(super) fn check_noout_safety(&mut self, by: SimActor, host: &HostName, to: OnOff) {
         let Some(ceph) = &self.ceph else { return };
         let owner = ceph.host_noout.get(host).map(|(who, _)| *who);
-        let node = ceph.hosts.get(host).cloned().unwrap_or_else(|| NodeName(host.0.clone()));
+        let node = ceph.hosts.get(host).cloned().unwrap_or_else(|| NodeName::from(host.0.as_str()));
         self.track_cleared_flag(by, owner, to, SimNodeFlag::Noout, &node);
         if by != SimActor::Pitlane {
             return;

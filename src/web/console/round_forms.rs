@@ -97,7 +97,7 @@ pub async fn submit_round_action(
 ) -> Result<Redirect, HttpRefusal> {
     require_same_site(&headers)?;
     let page = format!("{}/rounds/{round}", shared.base_path());
-    let (reason, node) = (fields.text, NodeName(fields.node));
+    let (reason, node) = (fields.text, NodeName::from(fields.node));
     let kind = match kind.as_str() {
         "approve" => RoundRequest::Approve { round, hash: PlanHash(fields.plan) },
         "pause" => RoundRequest::Pause { round, reason },

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::{PerlBool, PerlInt, PerlMap, PerlStat, PerlString};
+use super::{PerlBool, PerlInt, PerlMap, PerlShortString, PerlStat, PerlString};
 
 /// The response of `/cluster/status`: one row for the cluster (absent on a standalone node) and one for each node.
 #[derive(Debug, Clone, Deserialize)]
@@ -14,14 +14,14 @@ pub struct ClusterStatusResponse(pub Vec<ClusterStatusRow>);
 pub struct ClusterStatusRow {
     /// `cluster` or `node`.
     #[serde(rename = "type")]
-    pub kind: PerlString,
-    pub name: Option<PerlString>,
+    pub kind: PerlShortString,
+    pub name: Option<PerlShortString>,
     /// Cluster row: whether the contacted member has quorum.
     pub quorate: Option<PerlBool>,
     /// Node row: whether the node is in the same corosync group as the contacted member.
     pub online: Option<PerlBool>,
     /// Missing for offline nodes just after a start.
-    pub ip: Option<PerlString>,
+    pub ip: Option<PerlShortString>,
     /// Node row: this is the contacted member.
     pub local: Option<PerlBool>,
 }
@@ -49,19 +49,19 @@ impl ClusterStatusResponse {
 pub struct ResourceRow {
     /// Such as `qemu`, `lxc`, `node`, `storage`, `sdn` or `network`.
     #[serde(rename = "type")]
-    pub kind: PerlString,
-    pub id: PerlString,
-    pub node: Option<PerlString>,
+    pub kind: PerlShortString,
+    pub id: PerlShortString,
+    pub node: Option<PerlShortString>,
     pub vmid: Option<PerlInt>,
     /// Missing when the node has been dead for five minutes.
-    pub name: Option<PerlString>,
-    pub status: Option<PerlString>,
-    pub lock: Option<PerlString>,
+    pub name: Option<PerlShortString>,
+    pub status: Option<PerlShortString>,
+    pub lock: Option<PerlShortString>,
     pub template: Option<PerlBool>,
     /// For a guest, its HA state. For a node, a state such as `online` or `maintenance`, which does not say whether it
     /// is reachable.
-    pub hastate: Option<PerlString>,
-    pub pool: Option<PerlString>,
+    pub hastate: Option<PerlShortString>,
+    pub pool: Option<PerlShortString>,
     pub maxcpu: Option<PerlStat>,
     /// In bytes.
     pub maxmem: Option<PerlStat>,
@@ -73,7 +73,7 @@ pub struct ResourceRow {
     pub maxdisk: Option<PerlStat>,
     /// In seconds.
     pub uptime: Option<PerlInt>,
-    pub storage: Option<PerlString>,
+    pub storage: Option<PerlShortString>,
     pub shared: Option<PerlBool>,
 }
 

@@ -1,15 +1,17 @@
 //! The responses about HA: resources, rules, and the status of the cluster manager and the local managers.
 
+use pitlane_model::ids::NodeName;
 use serde::{Deserialize, de::IgnoredAny};
+use smol_str::SmolStr;
 
-use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlString};
+use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlString};
 
 /// The response of `/cluster/ha/status/manager_status`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ManagerStatusResponse {
     pub manager_status: RawManagerState,
     #[serde(default)]
-    pub lrm_status: PerlMap<RawLrmStatus>,
+    pub lrm_status: PerlMap<RawLrmStatus, NodeName>,
     pub quorum: Option<RawManagerQuorum>,
 }
 
@@ -22,18 +24,18 @@ pub struct RawManagerQuorum {
 /// The HA manager's own state. It is almost empty if HA was never used.
 #[derive(Debug, Clone, Deserialize)]
 pub struct RawManagerState {
-    pub master_node: Option<PerlString>,
+    pub master_node: Option<PerlShortString>,
     /// Unix time of the last update; if it is older than 30 s, the manager is dead.
     pub timestamp: Option<PerlInt>,
     /// Each node's state: `online`, `maintenance`, `unknown`, `fence` or `gone`.
     #[serde(default)]
-    pub node_status: PerlMap<PerlString>,
+    pub node_status: PerlMap<PerlShortString, NodeName>,
     /// The maintenance requests for each node; an empty object remains after maintenance is switched off.
     #[serde(default)]
-    pub node_request: PerlMap<RawNodeRequest>,
+    pub node_request: PerlMap<RawNodeRequest, NodeName>,
     /// The HA services, keyed by IDs such as `vm:101` or `ct:200`.
     #[serde(default)]
-    pub service_status: PerlMap<RawServiceStatus>,
+    pub service_status: PerlMap<RawServiceStatus, SmolStr>,
     /// Whether HA is disarmed. Proxmox sends the disarm mode here, and only its presence matters.
     #[serde(default, deserialize_with = "present")]
     pub disarm: bool,
@@ -47,15 +49,15 @@ pub struct RawNodeRequest {
 /// What the manager is doing with one guest.
 #[derive(Debug, Clone, Deserialize)]
 pub struct RawServiceStatus {
-    pub node: Option<PerlString>,
-    pub state: Option<PerlString>,
+    pub node: Option<PerlShortString>,
+    pub state: Option<PerlShortString>,
     /// The node to which the guest is being moved.
-    pub target: Option<PerlString>,
+    pub target: Option<PerlShortString>,
     /// Whether a command is queued and not yet begun. Only the presence of the value matters.
     #[serde(default, deserialize_with = "present")]
     pub cmd: bool,
     /// The node that the guest left because of maintenance. It may remain set after the guest has returned.
-    pub maintenance_node: Option<PerlString>,
+    pub maintenance_node: Option<PerlShortString>,
 }
 
 /// Deserializes any value other than null as `true`.
@@ -67,9 +69,9 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<bool, D:
 #[derive(Debug, Clone, Deserialize)]
 pub struct RawLrmStatus {
     /// `active` while it holds its lock and feeds the watchdog; `wait_for_agent_lock` while it is idle.
-    pub state: Option<PerlString>,
+    pub state: Option<PerlShortString>,
     /// One of `active`, `reboot`, `shutdown`, `restart`, `maintenance` and `disarm`.
-    pub mode: Option<PerlString>,
+    pub mode: Option<PerlShortString>,
     /// Unix time of the last update; if it is older than 30 s, the LRM is dead.
     pub timestamp: Option<PerlInt>,
 }

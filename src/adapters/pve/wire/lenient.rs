@@ -3,13 +3,14 @@
 //! [`PerlBool`], [`PerlInt`] and [`PerlString`] reject what they cannot parse. [`PerlStat`] does not: it is for
 //! statistics that no decision depends on alone, so that one odd value does not make the whole response unreadable.
 
-use std::{collections::BTreeMap, fmt, ops::Deref};
+use std::{collections::BTreeMap, fmt, marker::PhantomData, ops::Deref};
 
 use serde::{
     Deserialize, Deserializer,
     de::{Error, IgnoredAny, MapAccess, SeqAccess, Visitor},
 };
 use serde_json::Value;
+use smol_str::SmolStr;
 
 /// A boolean: `0`/`1`, `"0"`/`"1"`, `true`/`false`, or a word; Perl writes an empty string for false.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +22,11 @@ pub struct PerlInt(pub i64);
 
 /// A string. Numbers are accepted too, because a guest named `123` arrives as a number.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct PerlString(pub String);
+pub struct PerlString<S = String>(pub S);
+
+/// A [`PerlString`] that stores up to 23 bytes without allocating. It is for the responses that every turn reads, which
+/// have several short strings for each guest and node.
+pub type PerlShortString = PerlString<SmolStr>;
 
 /// A finite number, or `None` for any other value.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
@@ -33,24 +38,24 @@ pub struct PerlList(pub Vec<String>);
 
 /// A JSON object as a map. Perl sometimes writes an empty object as `[]`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PerlMap<T>(pub BTreeMap<String, T>);
+pub struct PerlMap<T, K = String>(pub BTreeMap<K, T>);
 
-impl<T> Default for PerlMap<T> {
-    fn default() -> PerlMap<T> {
+impl<T, K> Default for PerlMap<T, K> {
+    fn default() -> Self {
         PerlMap(BTreeMap::new())
     }
 }
 
-impl Deref for PerlString {
+impl<S: Deref<Target = str>> Deref for PerlString<S> {
     type Target = str;
     fn deref(&self) -> &str {
         &self.0
     }
 }
 
-impl<T> Deref for PerlMap<T> {
-    type Target = BTreeMap<String, T>;
-    fn deref(&self) -> &BTreeMap<String, T> {
+impl<T, K> Deref for PerlMap<T, K> {
+    type Target = BTreeMap<K, T>;
+    fn deref(&self) -> &BTreeMap<K, T> {
         &self.0
     }
 }
@@ -85,14 +90,36 @@ impl<'de> Deserialize<'de> for PerlInt {
     }
 }
 
-impl<'de> Deserialize<'de> for PerlString {
-    fn deserialize<D: Deserializer<'de>>(d: D) -> Result<PerlString, D::Error> {
-        match Value::deserialize(d)? {
-            Value::Bool(flag) => Ok(PerlString(i32::from(flag).to_string())),
-            Value::Number(number) => Ok(PerlString(number.to_string())),
-            Value::String(text) => Ok(PerlString(text)),
-            _ => Err(D::Error::custom("expected a text")),
-        }
+impl<'de, S: for<'a> From<&'a str>> Deserialize<'de> for PerlString<S> {
+    fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
+        d.deserialize_any(PerlStringVisitor(PhantomData)).map(PerlString)
+    }
+}
+
+/// Builds the string directly from the response. A [`Value`] in between would allocate for each one.
+struct PerlStringVisitor<S>(PhantomData<S>);
+
+impl<S: for<'a> From<&'a str>> Visitor<'_> for PerlStringVisitor<S> {
+    type Value = S;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a text")
+    }
+    fn visit_str<E: Error>(self, text: &str) -> Result<S, E> {
+        Ok(S::from(text))
+    }
+    fn visit_bool<E: Error>(self, flag: bool) -> Result<S, E> {
+        self.visit_u64(flag.into())
+    }
+    fn visit_u64<E: Error>(self, number: u64) -> Result<S, E> {
+        self.visit_str(&number.to_string())
+    }
+    fn visit_i64<E: Error>(self, number: i64) -> Result<S, E> {
+        self.visit_str(&number.to_string())
+    }
+    fn visit_f64<E: Error>(self, number: f64) -> Result<S, E> {
+        // JSON's spelling keeps the `.0` of a version such as `9.0`.
+        self.visit_str(&Value::from(number).to_string())
     }
 }
 
@@ -125,28 +152,28 @@ impl<'de> Deserialize<'de> for PerlList {
     }
 }
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for PerlMap<T> {
-    fn deserialize<D: Deserializer<'de>>(d: D) -> Result<PerlMap<T>, D::Error> {
-        d.deserialize_any(PerlMapVisitor(std::marker::PhantomData))
+impl<'de, T: Deserialize<'de>, K: Deserialize<'de> + Ord> Deserialize<'de> for PerlMap<T, K> {
+    fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
+        d.deserialize_any(PerlMapVisitor(PhantomData))
     }
 }
 
-struct PerlMapVisitor<T>(std::marker::PhantomData<T>);
+struct PerlMapVisitor<T, K>(PhantomData<(T, K)>);
 
-impl<'de, T: Deserialize<'de>> Visitor<'de> for PerlMapVisitor<T> {
-    type Value = PerlMap<T>;
+impl<'de, T: Deserialize<'de>, K: Deserialize<'de> + Ord> Visitor<'de> for PerlMapVisitor<T, K> {
+    type Value = PerlMap<T, K>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
     }
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<PerlMap<T>, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let mut table = BTreeMap::new();
         while let Some((name, value)) = map.next_entry()? {
             table.insert(name, value);
         }
         Ok(PerlMap(table))
     }
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<PerlMap<T>, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Self::Value, A::Error> {
         match seq.next_element::<IgnoredAny>()? {
             None => Ok(PerlMap::default()),
             Some(_) => Err(A::Error::custom("expected an object, found a list with something in it")),
@@ -187,6 +214,18 @@ mod tests {
     fn a_guest_name_may_be_a_number() {
         assert_eq!(parse_json("123"), Some(PerlString("123".to_owned())));
         assert_eq!(parse_json::<PerlString>("{}"), None);
+    }
+
+    #[test]
+    fn a_short_string_reads_every_scalar_of_any_length() {
+        let long = "a name that is longer than twenty-three bytes";
+        let quoted = format!("\"{long}\"");
+        for (json, text) in [("-7", "-7"), ("9.0", "9.0"), ("true", "1"), (r#""a\/b""#, "a/b"), (&quoted, long)] {
+            assert_eq!(parse_json::<PerlShortString>(json).as_deref(), Some(text), "{json}");
+        }
+        for no_scalar in ["null", "[]", "{}"] {
+            assert_eq!(parse_json::<PerlShortString>(no_scalar), None, "{no_scalar}");
+        }
     }
 
     #[test]

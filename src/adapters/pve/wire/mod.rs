@@ -24,7 +24,7 @@ pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusRespons
 pub use guest::{GuestRow, RawGuestConfig};
 pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawServiceStatus};
 pub use hardware::{DiskRow, MachineRow, NetworkRow};
-pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlStat, PerlString};
+pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlStat, PerlString};
 pub use migrate::{PreconditionsResponse, RawTargetObstacles};
 pub use node::{
     BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow, StorageStatusRow,

@@ -120,7 +120,7 @@ impl SimApiCall<'_> {
             guest: self.guest_id(),
             kind,
             node: self.executing_node.clone(),
-            target: NodeName(self.params.get_text("target").unwrap_or_default()),
+            target: NodeName::from(self.params.get_text("target").unwrap_or_default()),
             online: self.params.is_true("online"),
             with_local_disks: self.params.is_true("with-local-disks"),
             restart: self.params.is_true("restart"),
