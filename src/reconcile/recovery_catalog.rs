@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_decide::recovery::{self, CatalogReadPlan, CatalogReadings};
+use pitlane_decide::recovery::{self, CardCache, CatalogReadPlan, CatalogReadings};
 use pitlane_model::observed::{ClusterSnapshot, Observed, PowerState, ReadPlan};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryCatalog, RecoveryQuery, RecoveryView};
@@ -32,6 +32,7 @@ pub(super) struct LastRenewal {
     renewed: Option<(Time, u64)>,
     /// The time of the last outage request for which the backups were read.
     request: Option<Time>,
+    cards: CardCache,
 }
 
 impl Reconciler {
@@ -56,7 +57,8 @@ impl Reconciler {
         if !is_new(request, last.request) && last.renewed.is_some_and(can_wait) {
             return Ok(());
         }
-        *last = LastRenewal { renewed: Some((now, listed)), request };
+        last.renewed = Some((now, listed));
+        last.request = request;
         let catalog = load_recovery_catalog(&*world.records).await?;
         let readings = {
             let is_overtaken = || is_new(recovery::backups_requested_at(&self.snapshot.borrow().state), request);
@@ -65,11 +67,13 @@ impl Reconciler {
         };
         // Load the state again: an outage may have begun during the reads.
         let state = self.store_cache.load_state(world).await?;
-        let rules = rules.clone();
-        let decision = run_on_blocking_thread(move || {
-            recovery::decide_catalog_update(&catalog, readings, &state, &snapshot.observed, &rules)
+        let (rules, mut cards) = (rules.clone(), std::mem::take(&mut last.cards));
+        let (decision, cards) = run_on_blocking_thread(move || {
+            let seen = &snapshot.observed;
+            (recovery::decide_catalog_update(&catalog, readings, &state, seen, &rules, &mut cards), cards)
         })
         .await?;
+        last.cards = cards;
         if !decision.records.is_empty() {
             world.store.commit(&decision, now).await.map_err(|why| PortError::Refused(why.to_string()))?;
             super::log_decision(&decision, &[]);

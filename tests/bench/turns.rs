@@ -5,10 +5,13 @@
 //! Each cluster has its own loop and store. Generating the responses is not counted, but everything else is: the store,
 //! polling, decoding, deciding and publishing. The turns of one minute run one after another, as in a service that
 //! spreads them out. Halfway through, all loops are recreated, as after a restart.
+//!
+//! With `--cards` it measures the recovery cards of one cluster instead.
 
 mod rules;
 mod turns {
     pub mod bodies;
+    pub mod cards;
     pub mod fleet;
     pub mod spent;
 }
@@ -32,6 +35,7 @@ struct TurnsBenchArgs {
     guests: u32,
     turns: u32,
     sqlite: bool,
+    cards: bool,
 }
 
 impl TurnsBenchArgs {
@@ -47,6 +51,7 @@ impl TurnsBenchArgs {
             guests: number("--guests", 1000),
             turns: number("--turns", 60),
             sqlite: after("--store").is_some_and(|word| word == "sqlite"),
+            cards: words.iter().any(|word| word == "--cards"),
         }
     }
 }
@@ -174,6 +179,11 @@ async fn measure_turns(args: &TurnsBenchArgs, state: Option<&Path>) {
 
 fn main() {
     let args = TurnsBenchArgs::from_command_line();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    if args.cards {
+        println!("the recovery cards of {} guests on {} nodes", args.guests, args.nodes);
+        return runtime.block_on(turns::cards::measure_cards(args.nodes, args.guests));
+    }
     let state = args.sqlite.then(|| scratch_dir().join("turns-bench"));
     if let Some(dir) = &state {
         // Remove the state of an earlier run.
@@ -186,7 +196,6 @@ fn main() {
         args.guests,
         if args.sqlite { "a SQLite file each" } else { "in memory" }
     );
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(measure_turns(&args, state.as_deref()));
 }
 

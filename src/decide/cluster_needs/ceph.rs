@@ -9,7 +9,7 @@ use pitlane_model::wait::Wait;
 use crate::view::DecisionView;
 
 /// The part of Ceph that stops working when a node fails.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum CephStoppage {
     Monitors {
         left: usize,

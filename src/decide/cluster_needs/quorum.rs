@@ -7,7 +7,7 @@ use pitlane_model::wait::{Source, Wait};
 
 use crate::view::DecisionView;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct VoteCount {
     pub left: u32,
     pub total: u32,

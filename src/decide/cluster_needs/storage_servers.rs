@@ -7,7 +7,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{NodeStatus, StorageDefinition};
 use pitlane_model::recovery::RecoveryRules;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum StorageServer {
     Node(NodeName),
     Guest(GuestId),

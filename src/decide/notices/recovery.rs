@@ -5,7 +5,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestRestore, Outage, RecoveryView, RestoreMethod, RestoreTestPlan, VendorEntry};
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreTestPlan, VendorEntry, group_findings};
 use pitlane_model::sanitize::one_line;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::format_timestamp;
@@ -13,6 +13,7 @@ use pitlane_model::words::{self, capitalize_first, format_count, format_list};
 
 use super::case_texts::{NoticeText, notice_text};
 use super::{NoticeDraft, add_journal_entry, add_notice, draft_case_notice};
+use crate::recovery::CardSummary;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -39,9 +40,10 @@ fn add_recovery_notice(
 }
 
 /// `new_cards` holds the cards with only their new findings.
-pub fn notify_red_cards(new_cards: &RecoveryView, view: &DecisionView, out: &mut TurnDecision) {
+pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, out: &mut TurnDecision) {
+    let grouped = group_findings(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
     let mut todo = "pitlane recovery shows all cards.".to_owned();
-    for (_, finding, guests) in new_cards.grouped_findings().into_iter().take(FINDINGS_MAX) {
+    for (_, finding, guests) in grouped.iter().take(FINDINGS_MAX).cloned() {
         todo += &format!(
             "\n- {}: {}. {}.",
             capitalize_first(&words::format_guest_ids(&guests)),
@@ -50,8 +52,8 @@ pub fn notify_red_cards(new_cards: &RecoveryView, view: &DecisionView, out: &mut
         );
         add_journal_entry(view, out, Noted::RedCard { guests, finding: one_line(&finding.text) });
     }
-    if let Some(worst) = new_cards.grouped_findings().first() {
-        let title = format!("{}; the worst: {}", format_count(new_cards.cards.len(), "new red card"), worst.1.text);
+    if let Some(worst) = grouped.first() {
+        let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new red card"), worst.1.text);
         let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
         add_recovery_notice(
             notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod};
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
 use pitlane_model::words::format_size;
 
 use super::facts::RecoveryFacts;
@@ -58,10 +58,19 @@ impl<'a> RecoveryCapacity<'a> {
     /// Returns the other nodes that can take guests, those with the most unassigned memory first. Actual memory use is
     /// ignored, because the targets would otherwise change with every poll.
     pub fn other_nodes_by_free_memory(&self, node: &NodeName) -> Vec<&'a NodeName> {
-        let others = self.memory.iter().filter(|(other, _)| **other != node);
-        let mut others: Vec<_> = others.map(|(other, room)| (-room.left_by_size(), *other)).collect();
+        let mut others: Vec<_> = self.ranked_other_nodes(node).collect();
         others.sort();
         others.into_iter().map(|(_, other)| other).collect()
+    }
+
+    /// Returns the first of [`Self::other_nodes_by_free_memory`] without sorting.
+    pub fn other_node_with_most_free_memory(&self, node: &NodeName) -> Option<&'a NodeName> {
+        self.ranked_other_nodes(node).min().map(|(_, other)| other)
+    }
+
+    fn ranked_other_nodes(&self, node: &NodeName) -> impl Iterator<Item = (i128, &'a NodeName)> {
+        let others = self.memory.iter().filter(move |(other, _)| **other != node);
+        others.map(|(other, room)| (-room.left_by_size(), *other))
     }
 
     pub fn is_in_service(&self, node: &NodeName) -> bool {
@@ -117,16 +126,7 @@ impl<'a> RecoveryCapacity<'a> {
         needs
     }
 
-    /// Returns why the guest would not start on `node` after a restore. The caller has already found a storage for its
-    /// disks.
-    pub fn obstacle_after_restore(
-        &self,
-        recovery_info: &GuestRecoveryInfo,
-        node: &NodeName,
-    ) -> Option<UnmetRequirement> {
-        self.start_obstacle(recovery_info, &self.guest_needs_after_restore(recovery_info), node)
-    }
-
+    /// Returns what the guest needs in order to start after a restore, apart from a storage for its disks.
     pub fn guest_needs_after_restore<'w>(&self, recovery_info: &'w GuestRecoveryInfo) -> GuestNeeds<'w>
     where
         'a: 'w,
@@ -144,15 +144,20 @@ impl<'a> RecoveryCapacity<'a> {
         needs: &GuestNeeds,
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
-        placement::find_binding(needs).or_else(|| self.unmet_requirement(needs, node)).or_else(|| {
-            let demand = self.memory_demand(recovery_info);
-            let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::available_for_plan);
-            let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
-            let reason = format!("{node} lacks {} of memory", format_size(short));
-            let key = self.memory.get(node).and_then(|room| room.setting_that_may_help(demand.by_use));
-            let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
-            Some(UnmetRequirement { reason, remedy, is_certain: true })
-        })
+        placement::find_binding(needs)
+            .or_else(|| self.unmet_requirement(needs, node))
+            .or_else(|| self.memory_obstacle(recovery_info, node))
+    }
+
+    /// Returns the memory that `node` lacks for the guest, if any. A stopped guest needs none.
+    pub fn memory_obstacle(&self, recovery_info: &GuestRecoveryInfo, node: &NodeName) -> Option<UnmetRequirement> {
+        let demand = self.memory_demand(recovery_info);
+        let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::available_for_plan);
+        let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
+        let reason = format!("{node} lacks {} of memory", format_size(short));
+        let key = self.memory.get(node).and_then(|room| room.setting_that_may_help(demand.by_use));
+        let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
+        Some(UnmetRequirement { reason, remedy, is_certain: true })
     }
 
     /// Returns a requirement that `node` does not meet. Free memory is not considered.
@@ -208,18 +213,30 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// Reserves the memory, devices and storage that this guest's recovery will use.
     pub fn reserve_for_guest(&mut self, GuestRestore { recovery_info, restore_plan, end, .. }: &GuestRestore) {
-        let by_ha =
-            || (restore_plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
-        let Some(target) = restore_plan.target.clone().or_else(by_ha).filter(|_| end.is_none()) else { return };
-        if recovery_info.runs && restore_plan.obstacle.is_none() {
+        if end.is_none() {
+            self.reserve_for_plan(recovery_info, restore_plan);
+        }
+    }
+
+    /// Reserves on the plan's target, or on the node that HA is expected to choose.
+    pub fn reserve_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
+        let by_ha = || (plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
+        if let Some(target) = plan.target.clone().or_else(by_ha) {
+            self.reserve_on_node(recovery_info, plan, &target);
+        }
+    }
+
+    /// Reserves on `target`, whichever node the plan names.
+    pub fn reserve_on_node(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
+        if recovery_info.runs && plan.obstacle.is_none() {
             let demand = self.memory_demand(recovery_info);
-            if let Some(room) = self.memory.get_mut(&target) {
+            if let Some(room) = self.memory.get_mut(target) {
                 room.reserve_memory(demand);
             }
-            self.reserve_devices(recovery_info, &target);
+            self.reserve_devices(recovery_info, target);
         }
-        if let RestoreMethod::Restore { to, .. } = &restore_plan.way {
-            let booked = self.reserved_bytes.entry(self.storage_key(&target, to)).or_default();
+        if let RestoreMethod::Restore { to, .. } = &plan.way {
+            let booked = self.reserved_bytes.entry(self.storage_key(target, to)).or_default();
             *booked = booked.saturating_add(recovery_info.restore_bytes());
         }
     }

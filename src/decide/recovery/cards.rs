@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore};
+use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore, Outage};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::capacity::RecoveryCapacity;
@@ -16,18 +16,23 @@ use super::{forecast, plan};
 pub fn guest_cards(only: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
     let (rooms, mut cards) = (RecoveryCapacity::new(facts), Vec::new());
     for node in facts.nodes.keys().filter(|node| only.is_none_or(|only| only == *node)) {
-        let plan = plan::hypothetical_outage(node, &rooms, facts);
-        let back = forecast::forecast_recovery(&plan, &[], plan.since, facts);
-        cards.extend(plan.lines.into_iter().map(|restore| {
-            let back_in =
-                back.get(&restore.recovery_info.guest).map(|at| Period::rounded_up_to_minutes(age_at(*at, plan.since)));
-            build_card(restore, back_in, plan.since, &rooms, facts)
-        }));
+        cards.extend(cards_of_outage(plan::hypothetical_outage(node, &rooms, facts), &rooms, facts));
     }
     cards.sort_by_key(|card| {
         (card.colour, card.findings.first().map(|finding| finding.kind), card.back_in.map(Reverse), card.guest)
     });
     cards
+}
+
+/// The cards of the guests in a hypothetical outage.
+pub fn cards_of_outage(outage: Outage, capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Vec<GuestCard> {
+    let (forecast, since) = (forecast::forecast_recovery(&outage, &[], outage.since, facts), outage.since);
+    let to_card = |restore: GuestRestore| {
+        let back_at = forecast.get(&restore.recovery_info.guest);
+        let back_in = back_at.map(|at| Period::rounded_up_to_minutes(age_at(*at, since)));
+        build_card(restore, back_in, since, capacity, facts)
+    };
+    outage.lines.into_iter().map(to_card).collect()
 }
 
 fn build_card(

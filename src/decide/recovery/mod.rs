@@ -1,4 +1,4 @@
-//! Recovery from a dead node or storage. `wills` saves the guests' recovery info, which a dead node cannot provide;
+//! Recovery from a dead node or storage. `catalog` saves the guests' recovery info, which a dead node cannot provide;
 //! `plan` makes a recovery plan from it; `outages` tracks the plan during an outage. A guest's card is its entry in the
 //! plan for a hypothetical failure of its node. This module produces no steps: people run the commands.
 
@@ -9,6 +9,7 @@ mod backup_notes;
 mod backup_reading;
 mod backups;
 mod capacity;
+mod card_cache;
 mod cards;
 mod catalog;
 mod commands;
@@ -39,6 +40,8 @@ pub(super) mod verdict;
 use std::cmp::Reverse;
 
 pub use backup_reading::backups_requested_at;
+pub(crate) use card_cache::CardSummary;
+pub use card_cache::{CardCache, CardWork};
 pub use catalog::{CatalogReadPlan, CatalogReadings};
 use facts::RecoveryFacts;
 pub(super) use failback::old_cloudinit_warnings;
@@ -70,10 +73,15 @@ pub fn decide_catalog_update(
     state: &StoredState,
     seen: &Observed,
     rules: &Rules,
+    cards: &mut CardCache,
 ) -> TurnDecision {
     let (view, mut out) = (DecisionView::new(state, seen, rules), TurnDecision::default());
+    if readings.survey.is_some() || readings.layout.is_some() {
+        // All cards depend on the storages, jobs and machines that were just read.
+        *cards = CardCache::default();
+    }
     let Some(mut new) = catalog::updated_catalog(old, readings, &view) else { return out };
-    red_cards::alert_on_red_cards(&mut new, &view, &mut out);
+    red_cards::alert_on_red_cards(&mut new, cards, &view, &mut out);
     restore_test::remind_of_restore_test(&mut new, &view, &mut out);
     out.records.extend((new.cluster != old.cluster).then(|| new.cluster.to_write()));
     let changed =

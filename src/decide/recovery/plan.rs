@@ -27,7 +27,7 @@ pub fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &Re
 }
 
 /// Finds restore plans for the guests that have none. Existing plans stay unchanged, because an operator may be running
-/// their commands.
+/// their commands. `card_cache` replays the two passes of this function, so a change here must be made there too.
 pub fn complete_restore_plans(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: &RecoveryFacts, reorder: bool) {
     let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
     let wanting = |restore: &GuestRestore| restore.end.is_none() && !restore.has_restore_method();

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{CardColour, CardCounts, GuestCard, GuestRecoveryInfo, RecoveryCatalog, RecoveryView};
+use pitlane_model::recovery::{CardCounts, GuestRecoveryInfo, RecoveryCatalog};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Time, age_at};
 
-use super::cards;
+use super::card_cache::{CardCache, CardSummary};
 use super::facts::RecoveryFacts;
 use crate::notices;
 use crate::view::DecisionView;
@@ -22,8 +22,13 @@ const REALERT_AFTER: Duration = Duration::from_secs(8 * 24 * 3600);
 /// hour.
 const SETTLE_TIME: Duration = Duration::from_secs(3600);
 
-pub fn alert_on_red_cards(catalog: &mut RecoveryCatalog, view: &DecisionView, out: &mut TurnDecision) {
-    let all = cards::guest_cards(None, &RecoveryFacts::new(catalog, view));
+pub fn alert_on_red_cards(
+    catalog: &mut RecoveryCatalog,
+    cards: &mut CardCache,
+    view: &DecisionView,
+    out: &mut TurnDecision,
+) {
+    let all = cards.update_summaries(&RecoveryFacts::new(catalog, view));
     let mut counts = CardCounts { read_at: catalog.cluster.read_at, cards: BTreeMap::new() };
     all.iter().for_each(|card| *counts.cards.entry(card.colour).or_default() += 1);
     out.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
@@ -33,7 +38,7 @@ pub fn alert_on_red_cards(catalog: &mut RecoveryCatalog, view: &DecisionView, ou
     if !std::mem::replace(&mut catalog.cluster.pages, pages) && pages {
         catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
     }
-    let (disturbed, mut turned_red) = (is_cluster_disturbed(view), RecoveryView::default());
+    let (disturbed, mut turned_red) = (is_cluster_disturbed(view), Vec::new());
     let down: Vec<_> = view
         .state
         .outages
@@ -49,13 +54,13 @@ pub fn alert_on_red_cards(catalog: &mut RecoveryCatalog, view: &DecisionView, ou
         };
         // During an outage the guest's replication is disabled on purpose until its failback.
         let disturbed = disturbed || view.state.is_in_outage(recovery_info.guest);
-        card.findings.retain(|finding| {
+        card.red_findings.retain(|finding| {
             let passing =
                 disturbed && finding.kind.depends_on_other_nodes() && !recovery_info.paged.contains_key(&finding.kind);
-            card.colour == CardColour::Red && finding.kind.is_red() && !passing
+            !passing
         });
         retain_new_findings(&mut card, recovery_info, view.now);
-        turned_red.cards.extend((!card.findings.is_empty()).then_some(card));
+        turned_red.extend((!card.red_findings.is_empty()).then_some(card));
     }
     notices::recovery::notify_red_cards(&turned_red, view, out);
 }
@@ -68,8 +73,8 @@ fn is_cluster_disturbed(view: &DecisionView) -> bool {
 }
 
 /// Keeps only the findings that were not alerted yet, and records them as alerted.
-fn retain_new_findings(card: &mut GuestCard, recovery_info: &mut GuestRecoveryInfo, now: Time) {
-    recovery_info.red_since = recovery_info.red_since.or(Some(now)).filter(|_| !card.findings.is_empty());
+fn retain_new_findings(card: &mut CardSummary, recovery_info: &mut GuestRecoveryInfo, now: Time) {
+    recovery_info.red_since = recovery_info.red_since.or(Some(now)).filter(|_| !card.red_findings.is_empty());
     recovery_info.paged.retain(|_, fixed_at| age_at(now, *fixed_at.get_or_insert(now)) < REALERT_AFTER);
-    card.findings.retain(|finding| recovery_info.paged.insert(finding.kind, None).is_none());
+    card.red_findings.retain(|finding| recovery_info.paged.insert(finding.kind, None).is_none());
 }

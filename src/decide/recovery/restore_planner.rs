@@ -1,5 +1,6 @@
 //! Chooses how one guest is recovered: from its shared disks, else from its replica, else from its backup.
 
+mod first_choice;
 mod lost_disks;
 mod restore_target;
 

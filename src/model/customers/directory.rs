@@ -16,7 +16,7 @@ use crate::time::Period;
 const ID_MAX: usize = 64;
 
 /// A customer's ID, in lower case like Proxmox tags. It appears in store keys and URLs.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct CustomerId(String);
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::time::Time;
 
 /// The parts of a configuration that a restore keeps and a new guest does not have.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GuestIdentity {
     /// The `ctime` of the `meta` option. A clone inherits its template's, and a container has none.

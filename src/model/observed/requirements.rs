@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeName;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GuestRequirements {
     /// The processor model: `host`, `x86-64-v2-AES`. `None` for Proxmox's default, and for containers.
@@ -28,7 +28,7 @@ pub struct GuestRequirements {
     pub mappings: BTreeMap<String, ResourceMapping>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FileRole {
     CdImage,
@@ -40,7 +40,7 @@ pub enum FileRole {
 }
 
 /// A device or directory that the guest names by one of the datacenter's resource mappings.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ResourceMapping {
     pub name: String,
     /// Several guests can use it at once: a directory, or a mediated device.

@@ -8,7 +8,7 @@ use super::GuestIdentity;
 use crate::ids::{GuestId, NodeName};
 
 /// The configuration needed to recover a guest. Proxmox returns it only while the guest's node is up.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GuestSetup {
     #[serde(default, skip_serializing_if = "GuestIdentity::is_empty")]
     pub identity: GuestIdentity,
@@ -43,7 +43,7 @@ pub struct GuestSetup {
     pub customer: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GuestDisk {
     /// The configuration key, such as `scsi0` or `rootfs`.
     pub key: String,

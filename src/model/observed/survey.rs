@@ -33,7 +33,7 @@ impl NodeSurvey {
 }
 
 /// A replication job.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReplicationJob {
     /// The job's ID, such as `101-0`.
     pub job: String,
@@ -99,7 +99,7 @@ impl StorageDefinition {
 }
 
 /// A backup, as its storage lists it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GuestBackup {
     pub guest: GuestId,
     /// When the backup started.
@@ -138,7 +138,7 @@ impl GuestBackup {
 }
 
 /// What a node offers to guests: processor, versions, bridges and storages.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NodeCapabilities {
     pub model: String,
     /// The processor's features, as Linux names them.

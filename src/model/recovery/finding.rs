@@ -15,7 +15,7 @@ pub struct RecoveryFinding {
 }
 
 /// The kinds of finding, most harmful first. Those before `BackupsUnseen` make a card red.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FindingKind {
     NoWayBack,

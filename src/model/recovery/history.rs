@@ -9,7 +9,7 @@ use super::GuestRecoveryInfo;
 use crate::observed::{GuestIdentity, GuestKind};
 use crate::time::Time;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GuestHistory {
     /// The guest's earlier names, newest first.

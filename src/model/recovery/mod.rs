@@ -26,5 +26,5 @@ pub use rules::{DeclaredRate, RecoveryRules};
 pub use vendor::{VendorCase, VendorEntry};
 pub use view::{
     GuestCard, GuestRestoreState, GuestRestoreView, NodeOffEvidence, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
-    RecoveryView, RestoreTestPlan,
+    RecoveryView, RestoreTestPlan, group_findings,
 };

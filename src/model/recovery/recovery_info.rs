@@ -24,7 +24,7 @@ pub struct RecoveryCatalog {
 }
 
 /// What is needed to recover one guest. The leader writes it in a background task.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct GuestRecoveryInfo {
     pub guest: GuestId,
     pub name: String,
@@ -51,7 +51,7 @@ pub struct GuestRecoveryInfo {
     pub red_since: Option<Time>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BackupCopy {
     /// The storage, such as `pbs`, or `local@pve2` for a node-local one.
     pub store: String,

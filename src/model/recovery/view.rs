@@ -134,17 +134,25 @@ impl RecoveryView {
 
     /// Each distinct finding with its guests: those of red cards first, then by severity.
     pub fn grouped_findings(&self) -> Vec<(CardColour, &RecoveryFinding, Vec<GuestId>)> {
-        let mut all = BTreeMap::new();
-        for card in &self.cards {
-            for finding in &card.findings {
-                let colour = if finding.kind.is_red() { card.colour } else { CardColour::Yellow };
-                let key = (colour, finding.kind, &finding.text, &finding.remedy);
-                all.entry(key).or_insert((colour, finding, Vec::new())).2.push(card.guest);
-            }
-        }
-        all.values_mut().for_each(|(.., guests)| guests.sort());
-        all.into_values().collect()
+        group_findings(self.cards.iter().map(|card| (card.guest, card.colour, card.findings.as_slice())))
     }
+}
+
+/// Groups the findings of cards, each given as its guest, colour and findings: those of red cards first, then by
+/// severity.
+pub fn group_findings<'a>(
+    cards: impl Iterator<Item = (GuestId, CardColour, &'a [RecoveryFinding])>,
+) -> Vec<(CardColour, &'a RecoveryFinding, Vec<GuestId>)> {
+    let mut all = BTreeMap::new();
+    for (guest, card_colour, findings) in cards {
+        for finding in findings {
+            let colour = if finding.kind.is_red() { card_colour } else { CardColour::Yellow };
+            let key = (colour, finding.kind, &finding.text, &finding.remedy);
+            all.entry(key).or_insert((colour, finding, Vec::new())).2.push(guest);
+        }
+    }
+    all.values_mut().for_each(|(.., guests)| guests.sort());
+    all.into_values().collect()
 }
 
 impl RecoveryInstruction {

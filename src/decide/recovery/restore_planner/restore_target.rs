@@ -9,36 +9,48 @@ use super::RestorePlanner;
 use crate::recovery::adjustments::has_storage;
 
 impl RestorePlanner<'_> {
-    /// A storage must have room for the total size of the disks. One that the guest used before is preferred.
+    /// Prefers a node on which the guest starts, then a storage that it used before, then the most free memory.
     pub(super) fn find_restore_target(&self, store: &str) -> Option<(&NodeName, &String)> {
-        let stores = &self.facts.cluster.stores;
-        let (source, before, bytes) = (stores.get(store)?, self.will.setup.disk_storages(), self.will.restore_bytes());
+        let needs = self.capacity.guest_needs_after_restore(self.will);
+        let nodes = self.capacity.other_nodes_by_free_memory(&self.loss.node).into_iter();
+        let mut best = None;
+        for node in nodes.filter(|node| self.can_reach_backup(node, store)) {
+            let Some(storage) = self.best_restore_storage(node) else { continue };
+            let cannot_start = self.capacity.start_obstacle(self.will, &needs, node).is_some();
+            let drawbacks = (cannot_start, !self.has_disk_on(storage));
+            if drawbacks == (false, false) {
+                return Some((node, storage));
+            }
+            if best.is_none_or(|(fewest, _)| drawbacks < fewest) {
+                best = Some((drawbacks, (node, storage)));
+            }
+        }
+        best.map(|(_, place)| place)
+    }
+
+    pub(super) fn can_reach_backup(&self, node: &NodeName, store: &str) -> bool {
+        // Some tokens see a backup storage only in the configuration, and not in the nodes' lists.
+        let is_listed = self.facts.nodes.get(node).is_some_and(|row| row.storages.contains_key(storage_of(store)));
+        self.facts.cluster.stores.get(store).is_some_and(|source| source.is_available_on(node))
+            && (!is_listed || has_storage(node, storage_of(store), self.loss, self.facts))
+    }
+
+    /// A storage must have room for the total size of the disks. One that the guest used before is preferred.
+    pub(super) fn best_restore_storage(&self, node: &NodeName) -> Option<&String> {
+        let (stores, bytes) = (&self.facts.cluster.stores, self.will.restore_bytes());
         let content = if self.will.kind == GuestKind::Lxc { "rootdir" } else { "images" };
         let takes_disks = |name: &&String| {
             stores.get(*name).is_some_and(|one| one.content.contains(content)) && !self.loss.storages.contains(*name)
         };
-        // Some tokens see a backup storage only in the configuration, and not in the nodes' lists.
-        let reaches_backup = |node: &&NodeName| {
-            let is_listed = self.facts.nodes.get(*node).is_some_and(|row| row.storages.contains_key(storage_of(store)));
-            source.is_available_on(node) && (!is_listed || has_storage(node, storage_of(store), self.loss, self.facts))
-        };
-        let places =
-            self.capacity.other_nodes_by_free_memory(&self.loss.node).into_iter().filter(reaches_backup).filter_map(
-                |node| {
-                    let names = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks);
-                    let roomy = names.filter_map(|name| {
-                        Some((
-                            before.contains(name),
-                            self.capacity.free_space(node, name).filter(|free| *free >= bytes)?,
-                            name,
-                        ))
-                    });
-                    roomy.max().map(|(.., name)| (node, name))
-                },
-            );
-        places.min_by_key(|(node, name)| {
-            (self.capacity.obstacle_after_restore(self.will, node).is_some(), !before.contains(*name))
-        })
+        let roomy = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks).filter_map(|name| {
+            let free = self.capacity.free_space(node, name).filter(|free| *free >= bytes)?;
+            Some((self.has_disk_on(name), free, name))
+        });
+        roomy.max().map(|(.., name)| name)
+    }
+
+    fn has_disk_on(&self, storage: &str) -> bool {
+        self.will.setup.disks.iter().any(|disk| disk.storage_name() == storage)
     }
 
     /// `to` is the storage that receives the restored disks.

@@ -1,0 +1,184 @@
+//! Keeps the colours and red findings of the cards between updates of the recovery catalog, so that a changed guest
+//! costs only the cards of its own node.
+//!
+//! The plans of all nodes share the cluster's free memory and storage, so any change may give their guests other
+//! targets. A card's colour rarely depends on the target. Each update therefore replays the reservations of every cached
+//! node against the current capacity, and makes the node's cards again only if a guest's plan comes out differently.
+
+mod shared_inputs;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore, RecoveryFinding, RestoreMethod, RestorePlan};
+use pitlane_model::time::Time;
+use shared_inputs::{SharedInputs, group_identical_nodes};
+
+use super::backups::LostResources;
+use super::capacity::RecoveryCapacity;
+use super::facts::RecoveryFacts;
+use super::restore_planner::RestorePlanner;
+use super::{cards, plan};
+
+/// The cards of one cluster's last catalog update. It changes only the cost of an update, never its result.
+#[derive(Default)]
+pub struct CardCache {
+    shared_inputs: Option<SharedInputs>,
+    nodes: BTreeMap<NodeName, NodeCards>,
+    last_work: CardWork,
+}
+
+/// What one update had to compute.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CardWork {
+    pub cards_made: usize,
+    /// Guests of cached nodes that needed the planner, because they do not fit every node or room is short.
+    pub guests_replanned: usize,
+}
+
+/// The part of a card that alerts and counts need.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct CardSummary {
+    pub guest: GuestId,
+    pub colour: CardColour,
+    /// The findings that make the card red; empty for other colours.
+    pub red_findings: Vec<RecoveryFinding>,
+}
+
+struct NodeCards {
+    /// A hash, because a copy of the guests' recovery info would keep the whole catalog in memory.
+    guests_hash: u64,
+    loss: LostResources,
+    at: Time,
+    /// In the order of recovery.
+    plans: Vec<CachedPlan>,
+    summaries: Vec<CardSummary>,
+}
+
+struct CachedPlan {
+    guest: GuestId,
+    plan: RestorePlan,
+    is_same_on_all_nodes: bool,
+}
+
+impl CardCache {
+    pub fn last_work(&self) -> CardWork {
+        self.last_work
+    }
+
+    /// Returns the summaries of all cards, in no particular order.
+    pub(super) fn update_summaries(&mut self, facts: &RecoveryFacts) -> Vec<CardSummary> {
+        let capacity = RecoveryCapacity::new(facts);
+        let shared_inputs = Some(SharedInputs::new(&capacity, facts));
+        if shared_inputs != self.shared_inputs {
+            *self = Self { shared_inputs, ..Self::default() };
+        }
+        let (hashes, node_groups) = (hash_guests_by_node(facts), group_identical_nodes(&capacity, facts));
+        let (mut work, mut summaries) = (CardWork::default(), Vec::new());
+        for node in facts.nodes.keys() {
+            let guests_hash = hashes.get(node).map_or(0, Hasher::finish);
+            if let Some(cached) = self.nodes.get(node)
+                && cached.guests_hash == guests_hash
+                && cached.are_plans_unchanged(&capacity, facts, &mut work.guests_replanned)
+            {
+                summaries.extend_from_slice(&cached.summaries);
+                continue;
+            }
+            let others = node_groups.iter().filter_map(|group| group.iter().copied().find(|other| *other != node));
+            let made = NodeCards::new(node, guests_hash, &others.collect::<Vec<_>>(), &capacity, facts);
+            work.cards_made += made.summaries.len();
+            summaries.extend_from_slice(&made.summaries);
+            // A replay confirms the order of recovery only if that order follows from the cached plans.
+            if made.are_plans_unchanged(&capacity, facts, &mut 0) {
+                self.nodes.insert(node.clone(), made);
+            } else {
+                self.nodes.remove(node);
+            }
+        }
+        self.last_work = work;
+        summaries
+    }
+}
+
+impl NodeCards {
+    /// `others` holds one node of each kind that can take this node's guests.
+    fn new(
+        node: &NodeName,
+        guests_hash: u64,
+        others: &[&NodeName],
+        capacity: &RecoveryCapacity,
+        facts: &RecoveryFacts,
+    ) -> Self {
+        let outage = plan::hypothetical_outage(node, capacity, facts);
+        let (loss, at) = (facts.loss_in_outage(&outage), outage.since);
+        let to_cached = |GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore| {
+            let planner = RestorePlanner { will: recovery_info, loss: &loss, at, failed: &[], capacity, facts };
+            CachedPlan {
+                guest: recovery_info.guest,
+                plan: RestorePlan { notes: Vec::new(), ..restore_plan.clone() },
+                is_same_on_all_nodes: planner.is_same_on_all(restore_plan, others),
+            }
+        };
+        let plans = outage.lines.iter().map(to_cached).collect();
+        let summaries = cards::cards_of_outage(outage, capacity, facts).into_iter().map(CardSummary::from).collect();
+        Self { guests_hash, loss, at, plans, summaries }
+    }
+
+    /// Replays both passes of [`plan::complete_restore_plans`]: each guest alone, which decides the order, and each
+    /// after the guests before it. Counts the guests that needed the planner in `replanned`.
+    fn are_plans_unchanged(&self, capacity: &RecoveryCapacity, facts: &RecoveryFacts, replanned: &mut usize) -> bool {
+        let mut remaining = capacity.clone();
+        for CachedPlan { guest, plan: cached, is_same_on_all_nodes } in &self.plans {
+            let Some(guest) = facts.guests.get(guest) else { return false };
+            let alone = RestorePlanner { will: guest, loss: &self.loss, at: self.at, failed: &[], capacity, facts };
+            let in_turn = RestorePlanner { capacity: &remaining, ..alone };
+            if *is_same_on_all_nodes
+                && alone.first_choice_with_room(cached).is_some()
+                && let Some(target) = in_turn.first_choice_with_room(cached)
+            {
+                remaining.reserve_on_node(guest, cached, &target);
+                continue;
+            }
+            *replanned += 1;
+            let current = in_turn.best_plan(guest.ha);
+            if !has_same_rank(&alone.best_plan(guest.ha), cached) || !has_same_findings(&current, cached) {
+                return false;
+            }
+            remaining.reserve_for_plan(guest, &current);
+        }
+        true
+    }
+}
+
+/// Whether both plans give the guest the same place in the order of recovery.
+fn has_same_rank(one: &RestorePlan, other: &RestorePlan) -> bool {
+    let rank = |plan: &RestorePlan| (plan.way == RestoreMethod::Ha, plan.takes, plan.target.is_some());
+    rank(one) == rank(other)
+}
+
+/// Whether both plans lead to the same colour, red findings and recovery times. Any doubt makes a card yellow, whatever
+/// its text.
+fn has_same_findings(one: &RestorePlan, other: &RestorePlan) -> bool {
+    let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, target: _, data: _, notes: _ } = one;
+    (way, takes, basis, without) == (&other.way, &other.takes, &other.basis, &other.without)
+        && (obstacle, remedy, doubts.is_empty()) == (&other.obstacle, &other.remedy, other.doubts.is_empty())
+}
+
+fn hash_guests_by_node<'a>(facts: &RecoveryFacts<'a>) -> BTreeMap<&'a NodeName, DefaultHasher> {
+    let mut hashers = BTreeMap::<_, DefaultHasher>::new();
+    for guest in facts.guests.values() {
+        guest.hash(hashers.entry(&guest.node).or_default());
+    }
+    hashers
+}
+
+impl From<GuestCard> for CardSummary {
+    fn from(GuestCard { guest, colour, mut findings, .. }: GuestCard) -> Self {
+        findings.retain(|finding| colour == CardColour::Red && finding.kind.is_red());
+        findings.shrink_to_fit();
+        Self { guest, colour, red_findings: findings }
+    }
+}

@@ -1,0 +1,91 @@
+//! What the cards of all nodes depend on, apart from their own guests and from free memory and storage.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{HaRules, NodeCapabilities};
+use pitlane_model::recovery::RestoreTest;
+use pitlane_model::rules::Rules;
+use pitlane_model::time::Time;
+
+use crate::recovery::capacity::RecoveryCapacity;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::node_loss::NodeLosses;
+
+/// If any of these changes, all cards are made again.
+#[derive(PartialEq)]
+pub(super) struct SharedInputs {
+    /// Stands for the catalog's storages, jobs, privileges and machines, which change only with a new reading.
+    read_at: Option<Time>,
+    rules: Rules,
+    /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
+    observed_ha_rules: Option<HaRules>,
+    restore_tests: Vec<RestoreTest>,
+    /// A hash of what each node offers, and of what the cluster loses with it.
+    nodes_hash: u64,
+}
+
+impl SharedInputs {
+    pub(super) fn new(capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Self {
+        let (view, mut hasher) = (facts.view, DefaultHasher::new());
+        for node in facts.nodes.keys() {
+            (node, NodeTraits::new(node, capacity, facts)).hash(&mut hasher);
+        }
+        let NodeLosses { servers, quorum, ceph, votes: _ } = &facts.losses;
+        (servers, quorum, ceph).hash(&mut hasher);
+        for server in facts.servers.values() {
+            let listed = view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&server.guest));
+            (server, listed.map(|row| &row.node)).hash(&mut hasher);
+        }
+        Self {
+            read_at: facts.cluster.read_at,
+            rules: view.rules.clone(),
+            observed_ha_rules: view.ha_rules().ok().cloned(),
+            restore_tests: view.state.trials.clone(),
+            nodes_hash: hasher.finish(),
+        }
+    }
+}
+
+/// Everything about a node that decides whether a guest can be recovered on it, except its name and its free room.
+#[derive(PartialEq, Hash)]
+struct NodeTraits<'a> {
+    is_in_service: bool,
+    threads: Option<u32>,
+    machine: Option<&'a NodeCapabilities>,
+    /// The storages that the node lists, and whether each is inactive.
+    listed_storages: Vec<(&'a str, bool)>,
+    /// The shared storages that are configured for the node.
+    shared_storages: Vec<&'a str>,
+}
+
+impl<'a> NodeTraits<'a> {
+    fn new(node: &NodeName, capacity: &RecoveryCapacity, facts: &RecoveryFacts<'a>) -> Self {
+        let row = facts.nodes.get(node);
+        let listed = row.into_iter().flat_map(|row| &row.storages);
+        let configured = facts.cluster.stores.iter().filter(|(_, store)| store.shared && store.is_available_on(node));
+        Self {
+            is_in_service: capacity.is_in_service(node),
+            threads: row.and_then(|row| row.capacity).map(|capacity| capacity.cores),
+            machine: facts.cluster.machines.get(node),
+            listed_storages: listed.map(|(name, storage)| (name.as_str(), storage.inactive)).collect(),
+            shared_storages: configured.map(|(name, _)| name.as_str()).collect(),
+        }
+    }
+}
+
+/// Groups the nodes in service that offer the same, so that a guest is checked against one node of each group.
+pub(super) fn group_identical_nodes<'a>(
+    capacity: &RecoveryCapacity,
+    facts: &RecoveryFacts<'a>,
+) -> Vec<Vec<&'a NodeName>> {
+    let mut groups: Vec<(NodeTraits, Vec<&NodeName>)> = Vec::new();
+    for node in facts.nodes.keys().filter(|node| capacity.is_in_service(node)) {
+        let traits = NodeTraits::new(node, capacity, facts);
+        match groups.iter_mut().find(|(known, _)| *known == traits) {
+            Some((_, nodes)) => nodes.push(node),
+            None => groups.push((traits, vec![node])),
+        }
+    }
+    groups.into_iter().map(|(_, nodes)| nodes).collect()
+}

@@ -1,0 +1,58 @@
+//! Confirms an existing plan without planning again. The planner takes its first choice of node, the one that HA will
+//! choose or that has the most free memory, if nothing speaks against it. For a guest that fits every node, only a lack
+//! of room can speak against it.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{RestoreMethod, RestorePlan};
+
+use super::RestorePlanner;
+use crate::placement::{ArrivalMethod, GuestNeeds};
+use crate::recovery::adjustments::has_storage;
+
+impl RestorePlanner<'_> {
+    /// Whether the plan has neither obstacle nor doubt, and would be the same on each of `nodes` that has room.
+    pub fn is_same_on_all(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
+        let (guest, capacity) = (self.will, self.capacity);
+        // A mapping names single nodes, and guests compete for its devices.
+        if plan.obstacle.is_some() || !plan.doubts.is_empty() || !guest.setup.requirements.mappings.is_empty() {
+            return false;
+        }
+        let starts_on_all = |needs: GuestNeeds| {
+            nodes.iter().all(|node| {
+                capacity.unmet_requirement(&needs, node).is_none() && capacity.start_doubts(&needs, node).is_empty()
+            })
+        };
+        match (&plan.way, &plan.target) {
+            (RestoreMethod::Ha, _) => starts_on_all(capacity.guest_needs(guest, ArrivalMethod::StartByHa)),
+            (RestoreMethod::Move, _) => {
+                plan.without.is_empty()
+                    && nodes.iter().all(|node| capacity.can_reach_disks(guest, node))
+                    && starts_on_all(capacity.guest_needs(guest, ArrivalMethod::StartByHand))
+            }
+            (RestoreMethod::Restore { from, to, .. }, Some(target)) => {
+                let storages = guest.setup.disk_storages();
+                let has = |node: &NodeName, storage: &str| has_storage(node, storage, self.loss, self.facts);
+                let is_like_target = |node: &NodeName| storages.iter().all(|name| has(node, name) == has(target, name));
+                guest.replicas.is_empty()
+                    && storages.contains(to)
+                    && self.facts.cluster.is_shared(from)
+                    && nodes.iter().all(|node| self.can_reach_backup(node, from) && is_like_target(node))
+                    && starts_on_all(capacity.guest_needs_after_restore(guest))
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns the planner's first choice of node, if it has room for this plan.
+    pub fn first_choice_with_room(&self, plan: &RestorePlan) -> Option<NodeName> {
+        let node = match plan.way {
+            RestoreMethod::Ha => self.capacity.expected_ha_target(self.will)?,
+            _ => self.capacity.other_node_with_most_free_memory(&self.loss.node)?.clone(),
+        };
+        let has_disk_space = match &plan.way {
+            RestoreMethod::Restore { to, .. } => self.best_restore_storage(&node) == Some(to),
+            _ => true,
+        };
+        (has_disk_space && self.capacity.memory_obstacle(self.will, &node).is_none()).then_some(node)
+    }
+}
