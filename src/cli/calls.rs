@@ -6,7 +6,7 @@ use super::Printer;
 use super::screen::{render_table, table_with_header};
 
 pub fn print_calls(calls: &[ExternalCall], printer: Printer) {
-    printer.print_result(&calls, || render_calls_table(calls));
+    printer.print_result(calls, || render_calls_table(calls));
 }
 
 fn render_calls_table(calls: &[ExternalCall]) -> String {

@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use bytes::Bytes;
 use pitlane_config::{ServiceAddress, read_secret, validate_cluster_name};
+use pitlane_model::json::{FromJson, ToJson};
 use pitlane_net::http::{self, HttpAuth, HttpCallError, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
+use reqwest::header::CONTENT_TYPE;
 use reqwest::{Method, StatusCode, Url};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use super::args::GlobalArgs;
 use super::exit::{CliError, CliExit};
@@ -88,18 +89,19 @@ impl ServiceClient {
 
     /// # Errors
     /// The service returned an error or did not respond.
-    pub async fn get_json<T: DeserializeOwned>(&self, path: &str) -> Result<T, CliError> {
-        self.send_request(Method::GET, path, None::<&()>, None).await.map_err(|failed| failed.stop)
+    pub async fn get_json<T: FromJson>(&self, path: &str) -> Result<T, CliError> {
+        let response = self.send_request(Method::GET, path, None, None).await.map_err(|failed| failed.stop)?;
+        self.parse_response(&response)
     }
 
     /// Posts `body`. Calls with the same idempotency `key` count as one request.
     ///
     /// # Errors
     /// As for [`Self::get_json`].
-    pub async fn post_json<T: DeserializeOwned>(
+    pub async fn post_json<T: FromJson>(
         &self,
         path: &str,
-        body: &impl Serialize,
+        body: &(impl ToJson + ?Sized),
         key: &str,
     ) -> Result<T, CliError> {
         self.try_post_json(path, body, key).await.map_err(|failed| failed.stop)
@@ -107,25 +109,30 @@ impl ServiceClient {
 
     /// # Errors
     /// As for [`Self::post_json`]; the error also tells whether the service may have received the request.
-    pub async fn try_post_json<T: DeserializeOwned>(
+    pub async fn try_post_json<T: FromJson>(
         &self,
         path: &str,
-        body: &impl Serialize,
+        body: &(impl ToJson + ?Sized),
         key: &str,
     ) -> Result<T, ServiceCallError> {
-        self.send_request(Method::POST, path, Some(body), Some(key)).await
+        let body = body
+            .to_json()
+            .map_err(|why| CliError::new(CliExit::Failed, format!("the request cannot be written: {why}")))?;
+        let response = self.send_request(Method::POST, path, Some(body), Some(key)).await?;
+        Ok(self.parse_response(&response)?)
     }
 
-    async fn send_request<T: DeserializeOwned>(
+    /// Returns the body of a successful response.
+    async fn send_request(
         &self,
         method: Method,
         path: &str,
-        body: Option<&impl Serialize>,
+        body: Option<String>,
         key: Option<&str>,
-    ) -> Result<T, ServiceCallError> {
+    ) -> Result<Bytes, ServiceCallError> {
         let mut request = self.http.build_request(method, format!("{}{path}", self.base));
         if let Some(body) = body {
-            request = request.json(body);
+            request = request.header(CONTENT_TYPE, "application/json").body(body);
         }
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
@@ -145,12 +152,16 @@ impl ServiceClient {
                 may_have_arrived,
             });
         }
-        serde_json::from_slice(answer.body()).map_err(|error| {
+        Ok(answer.into_body())
+    }
+
+    fn parse_response<T: FromJson>(&self, body: &[u8]) -> Result<T, CliError> {
+        T::from_json(body).map_err(|error| {
             let text = format!(
                 "{} answered what this pitlane does not understand ({error}); is it the same version?",
                 self.base
             );
-            CliError::new(CliExit::Failed, text).into()
+            CliError::new(CliExit::Failed, text)
         })
     }
 
@@ -214,7 +225,7 @@ fn read_token(file: Option<&Path>) -> Result<String, CliError> {
 }
 
 fn parse_error_message(body: &[u8]) -> Option<String> {
-    serde_json::from_slice::<serde_json::Value>(body).ok()?["error"].as_str().map(str::to_owned)
+    serde_json::Value::from_json(body).ok()?["error"].as_str().map(str::to_owned)
 }
 
 /// Converts an error response to an error with the service's message and the matching exit status.

@@ -8,8 +8,8 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::Shells;
+use pitlane_model::json::FromJson;
 use pitlane_model::views::{CaseListEntry, ServiceStatus};
-use serde::de::DeserializeOwned;
 
 use super::args::{CliArgs, GlobalArgs};
 use super::client::ServiceClient;
@@ -80,7 +80,7 @@ fn completion_candidate(value: impl ToString, help: Option<String>) -> Completio
     CompletionCandidate::new(value.to_string()).help(help.map(Into::into))
 }
 
-fn try_fetch_from_service<T: DeserializeOwned>(path: &str) -> Option<T> {
+fn try_fetch_from_service<T: FromJson>(path: &str) -> Option<T> {
     let client = ServiceClient::new(&parse_global_args(std::env::args_os())?).ok()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
     runtime.block_on(async { tokio::time::timeout(COMPLETION_TIMEOUT, client.get_json(path)).await.ok()?.ok() })

@@ -87,7 +87,7 @@ pub async fn run_customers_command(client: &ServiceClient, command: &CustomersCo
         }
         CustomersCommand::Test { case, customer } => {
             let to: CustomerRoute =
-                client.post_json(&format!("{}/{customer}/test", of(case).await?), &(), &key).await?;
+                client.post_json(&format!("{}/{customer}/test", of(case).await?), &json!(null), &key).await?;
             printer.print_result(&to, || format!("Sent to {to}.\n"));
         }
         CustomersCommand::Answer { case, customer, answer, text } => {
@@ -101,7 +101,8 @@ pub async fn run_customers_command(client: &ServiceClient, command: &CustomersCo
             Printer { json: true }.print_result(&data, String::new);
         }
         CustomersCommand::Forget { customer } => {
-            let letters: usize = client.post_json(&format!("/api/v1/customers/{customer}/forget"), &(), &key).await?;
+            let letters: usize =
+                client.post_json(&format!("/api/v1/customers/{customer}/forget"), &json!(null), &key).await?;
             let words = || {
                 format!(
                     "Forgotten, with {}. Your list of customers and older backups are not changed.\n",

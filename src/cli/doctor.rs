@@ -7,6 +7,7 @@ mod privileges;
 use std::path::Path;
 
 use pitlane_config::{ClusterConfig, shipped};
+use pitlane_model::impl_to_json;
 use pitlane_model::time::Time;
 use pitlane_model::views::ServiceStatus;
 use pitlane_model::words::format_list;
@@ -27,6 +28,8 @@ struct DoctorFindings {
     too_much: Vec<String>,
     could_be_added: Vec<String>,
 }
+
+impl_to_json!(DoctorFindings);
 
 pub async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {

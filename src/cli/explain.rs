@@ -6,6 +6,7 @@ use std::path::Path;
 
 use pitlane_decide::{decide, judge_node};
 use pitlane_model::ids::NodeName;
+use pitlane_model::json::ToJson;
 use pitlane_model::plan::Plan;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::{OnOff, Step, StepAction};
@@ -38,7 +39,7 @@ pub fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> CliResu
              it, or record while a case of it is open."
         ));
     }
-    let value = json!({"decision": decision, "judged": judged});
+    let value = json!({"decision": decision.to_json_value(), "judged": judged.to_json_value()});
     printer.print_result(&value, || render_decision(&recorded, &decision, &judged));
     Ok(CliExit::Done)
 }

@@ -9,6 +9,7 @@ use std::{fs, io};
 use bundled::BundledFile;
 pub use bundled::HELPER_SCRIPT;
 use clap::Args;
+use pitlane_model::impl_to_json;
 use serde::Serialize;
 
 use super::exit::{CliExit, CliResult};
@@ -33,6 +34,8 @@ struct FilesReport {
     differ: Vec<PathBuf>,
     failed: Vec<FileWriteFailure>,
 }
+
+impl_to_json!(FilesReport);
 
 #[derive(Debug, Serialize)]
 struct FileWriteFailure {

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::CaseId;
+use pitlane_model::json::ToJson;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::sanitize::one_line;
 use pitlane_model::time::Period;
@@ -82,7 +83,7 @@ async fn poll_case_until_goal(
                     after = line.seq;
                     bar.print_event(
                         &format!("{}  {}", format_time_for_people(line.at), line.text),
-                        || json!({"event": "story", "line": line}),
+                        || json!({"event": "story", "line": line.to_json_value()}),
                     );
                 }
                 bar.show_case(&view);

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use pitlane_config::{ReadTextError, read_piped_text, read_text_limited};
+use pitlane_model::json::FromJson;
 
 use super::exit::{CliError, CliExit};
 
@@ -37,12 +38,12 @@ pub fn read_text(file: &Path) -> Result<String, CliError> {
 ///
 /// # Errors
 /// As [`read_text`]; or the content does not match `T`, reported with line and column.
-pub fn read_json<T: serde::de::DeserializeOwned>(file: &Path, want: &str) -> Result<T, CliError> {
+pub fn read_json<T: FromJson>(file: &Path, want: &str) -> Result<T, CliError> {
     let text = read_text(file)?;
     if text.trim().is_empty() {
         return Err(CliError::new(CliExit::Usage, format!("{} is empty; {want}", display_name(file))));
     }
-    serde_json::from_str(&text).map_err(|e| {
+    T::from_json(text.as_bytes()).map_err(|e| {
         let place = format!("{}:{}:{}", display_name(file), e.line(), e.column().max(1));
         CliError::new(CliExit::Usage, format!("{place}: {e}; {want}"))
     })

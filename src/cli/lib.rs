@@ -61,6 +61,7 @@ use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::coverage::SensorCoverage;
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
+use pitlane_model::json::{ToJson, indent_json};
 use pitlane_model::notice::ChannelName;
 use pitlane_model::observed::{HelperVersion, TokenPrivileges};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
@@ -193,9 +194,9 @@ pub struct Printer {
 
 impl Printer {
     /// Prints the command's result: `value` in JSON mode, otherwise `text`. A closed pipe is ignored.
-    fn print_result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
+    fn print_result(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
         let out = if self.json {
-            let json = serde_json::to_string_pretty(value).map(|json| json + "\n").unwrap_or_default();
+            let json = value.to_json().map(|json| indent_json(&json) + "\n").unwrap_or_default();
             self.escape_for_terminal(&json)
         } else {
             screen::colorize_verdicts(&self.escape_for_terminal(&text()))

@@ -3,6 +3,7 @@
 
 use pitlane_config::StoreLocation;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::impl_to_json;
 use pitlane_model::seen::PortError;
 use pitlane_model::views::OwedView;
 use serde::Serialize;
@@ -57,6 +58,8 @@ struct OwedToCluster {
     #[serde(flatten)]
     view: OwedView,
 }
+
+impl_to_json!(OwedToCluster);
 
 /// Prints what is owed in every cluster. An unreadable database does not hide the others, and is never reported as
 /// "nothing is owed".

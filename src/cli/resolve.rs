@@ -8,6 +8,7 @@ use pitlane_decide::{ResolveStep, ResolverCluster, explain_resolution, map_alert
 use pitlane_model::address;
 use pitlane_model::fault::UnmappedReason;
 use pitlane_model::ids::NodeName;
+use pitlane_model::impl_to_json;
 use pitlane_model::matcher::Labels;
 use pitlane_model::observed::{CephView, ClusterSnapshot, NodeStatus};
 use pitlane_model::rules::{Rules, is_datasource_error};
@@ -49,6 +50,8 @@ struct AlertResolution {
     /// The alert cannot be read, or a policy matches it but its node cannot be determined.
     lost: bool,
 }
+
+impl_to_json!(AlertResolution);
 
 /// Resolves and prints every alert in the file.
 pub fn run_resolve(file: &Path, context: &ResolveContext, printer: Printer) -> CliResult {

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::PlanHash;
+use pitlane_model::json::ToJson;
 use pitlane_model::request::RequestKind;
 use pitlane_model::round::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, check_round_name};
 use pitlane_model::sanitize::one_line;
@@ -175,7 +176,7 @@ async fn follow_round(client: &ServiceClient, path: &str, to_the_end: bool, prin
             continue;
         }
         if let Some(changes) = describe_round_changes(&view, last.as_ref()) {
-            printer.print_event(changes.trim_end(), || json!({"event": "round", "round": view}));
+            printer.print_event(changes.trim_end(), || json!({"event": "round", "round": view.to_json_value()}));
         }
         match view.end.as_ref().map(|end| end.how) {
             Some(RoundEnding::Finished) => return Ok(CliExit::Done),

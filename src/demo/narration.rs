@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::json::ToJson;
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::Verdict;
@@ -98,7 +99,7 @@ impl DemoNarrator {
                 out!(
                     self,
                     "{}",
-                    json!({"at": entry.at, "who": "pitlane", "case": entry.case, "text": entry.what.to_string(), "note": entry.what})
+                    json!({"at": entry.at, "who": "pitlane", "case": entry.case, "text": entry.what.to_string(), "note": entry.what.to_json_value()})
                 );
             } else {
                 self.print_event("pitlane", &entry.what.to_string());
@@ -133,7 +134,7 @@ impl DemoNarrator {
 
     fn print_checks(&self, verdict: &Verdict) {
         if self.json {
-            out!(self, "{}", json!({"at": verdict.at, "who": "verdict", "verdict": verdict}));
+            out!(self, "{}", json!({"at": verdict.at, "who": "verdict", "verdict": verdict.to_json_value()}));
             return;
         }
         out!(self, "\n          May {} leave now? Yes.", verdict.node);

@@ -20,6 +20,7 @@ pub mod hex;
 pub mod icalendar;
 pub mod ids;
 pub mod jobs;
+pub mod json;
 pub mod labels;
 pub mod mail;
 pub mod maintenance;

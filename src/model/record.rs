@@ -4,12 +4,12 @@
 //! Writing a key again replaces its document, so each record must have one writer at a time, which its type's
 //! documentation names.
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::ids::CaseId;
+use super::json::{FromJson, ToJson};
 
-pub trait Record: Serialize + DeserializeOwned {
+pub trait Record: FromJson + ToJson {
     /// The kind under which documents are stored. It must never change.
     const KIND: &'static str;
 
@@ -28,7 +28,7 @@ pub trait Record: Serialize + DeserializeOwned {
 
     /// Returns the write that stores this record.
     fn to_write(&self) -> RecordWrite {
-        let doc = serde_json::to_string(self).expect("texts, numbers and times always serialise");
+        let doc = self.to_json().expect("texts, numbers and times always serialise");
         RecordWrite { doc: Some(doc), ..self.to_removal() }
     }
 

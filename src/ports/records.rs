@@ -20,7 +20,7 @@ impl dyn RecordPort + '_ {
     pub async fn read_records<R: Record>(&self, select: RecordFilter) -> Result<Vec<R>, PortError> {
         let unreadable = |why| PortError::BadResponse(format!("a stored {} cannot be read: {why}", R::KIND));
         let documents = self.read_documents(R::KIND, select).await?;
-        documents.iter().map(|doc| serde_json::from_str(doc).map_err(unreadable)).collect()
+        documents.iter().map(|doc| R::from_json(doc.as_bytes()).map_err(unreadable)).collect()
     }
 
     /// # Errors

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::IntoResponse;
@@ -27,6 +26,7 @@ use super::WebState;
 use super::auth::Caller;
 use super::error::HttpRefusal;
 use super::extract::{Path, Query};
+use crate::json::Json;
 
 /// The overall deadline for a fresh verdict; the individual reads have shorter ones.
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(15);

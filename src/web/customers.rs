@@ -5,16 +5,17 @@
 
 use std::sync::Arc;
 
+use axum::Router;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::routing::{get, post};
-use axum::{Json, Router};
 use pitlane_model::customers::{
     AnswerHistory, AnswerLink, Correspondence, CustomerAnswer, CustomerData, CustomerId, CustomerLedger,
     CustomerLetter, CustomerRoute, LetterMessage, LetterOccasion, LetterPreview, LinkOpened, RecordedAnswer,
     RouteOutcome, has_worse_harm,
 };
 use pitlane_model::ids::CaseId;
+use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::PortError;
@@ -24,6 +25,7 @@ use super::auth::Caller;
 use super::error::HttpRefusal;
 use super::extract::Path;
 use super::{WebContext, WebState};
+use crate::json::Json;
 
 /// Replaces the customer's token in a preview, so that an operator cannot answer as the customer.
 const PREVIEW_TOKEN: &str = "preview";
@@ -156,7 +158,8 @@ async fn post_customer_answer(
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
     let wrong =
         |why| HttpRefusal::Malformed(format!("this is no answer ({why}); write for example {{\"answer\": \"read\"}}"));
-    record_answer_by_operator(&shared, &who, CaseId(case), &id, &serde_json::from_slice(&body).map_err(wrong)?).await?;
+    record_answer_by_operator(&shared, &who, CaseId(case), &id, &RecordedAnswer::from_json(&body).map_err(wrong)?)
+        .await?;
     get_customer_ledger(State(shared), Path(case)).await
 }
 

@@ -2,13 +2,14 @@
 
 use std::any::Any;
 
-use axum::Json;
 use axum::extract::rejection::BytesRejection;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use pitlane_model::ids::ClusterName;
 use pitlane_model::seen::PortError;
 use serde_json::json;
+
+use crate::json::Json;
 
 /// Why a request is refused. The message is meant for the caller and reveals no internals.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -7,13 +7,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use axum::Router;
 use axum::extract::{DefaultBodyLimit, FromRef, Request, State};
 use axum::http::uri::PathAndQuery;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use axum::{Json, Router};
 use maud::{Markup, html};
 use pitlane_model::access::AccessRight::{DeliverAlerts, Operate, View};
 use pitlane_model::ids::ClusterName;
@@ -32,6 +32,7 @@ use super::console::{self, ConsoleUser, StatusMark};
 use super::error::{self, HttpRefusal};
 use super::requests::reload_configuration;
 use super::{BODY_MAX, RESPONSE_TIMEOUT, RateLimiter, add_security_headers, health};
+use crate::json::Json;
 
 /// The access table of the fleet's own routes. Each cluster guards its routes under `/clusters/NAME` itself.
 pub const FLEET_ROUTE_ACCESS: [(&str, &str, RouteAccess); 13] = [

@@ -14,6 +14,7 @@ mod events;
 mod extract;
 mod fleet;
 mod health;
+mod json;
 mod news;
 mod photos;
 pub mod public;

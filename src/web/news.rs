@@ -1,12 +1,12 @@
 //! The operators' API for the status page: posts and shifts. They are stored immediately without a turn, so they also
 //! work while the cluster cannot be observed.
 
-use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::HeaderMap;
 use pitlane_model::hex;
+use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::status_page::{
     ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, find_names_in,
@@ -14,7 +14,6 @@ use pitlane_model::status_page::{
 use pitlane_model::words::format_list;
 use pitlane_ports::random_hex;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -22,6 +21,7 @@ use super::WebState;
 use super::auth::Caller;
 use super::error::HttpRefusal;
 use super::requests::parse_idempotency_key;
+use crate::json::Json;
 
 const SHIFTS_SHOWN: usize = 10;
 
@@ -157,8 +157,8 @@ fn idempotent_record_id(who: &Caller, draft: &impl Serialize, key: Option<&str>)
     hex::encode(&hash[..ID_BYTES])
 }
 
-pub fn parse_json_body<T: DeserializeOwned>(body: RequestBody, example: &str) -> Result<T, HttpRefusal> {
-    serde_json::from_slice(&body?)
+pub fn parse_json_body<T: FromJson>(body: RequestBody, example: &str) -> Result<T, HttpRefusal> {
+    T::from_json(&body?)
         .map_err(|why| HttpRefusal::Malformed(format!("the body cannot be read ({why}); send for example {example}")))
 }
 

@@ -1,6 +1,5 @@
 //! The API for recovery cards and plans. Changes to a recovery go through the ordinary request endpoint.
 
-use axum::Json;
 use axum::extract::State;
 use pitlane_model::access::AccessRight;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
@@ -9,6 +8,7 @@ use super::WebState;
 use super::auth::Caller;
 use super::error::HttpRefusal;
 use super::extract::Query;
+use crate::json::Json;
 
 pub async fn get_recovery(
     State(shared): State<WebState>,

@@ -1,7 +1,6 @@
 //! The report API: one case in full, or a summary of each case in a period. Reports are built from the journal on
 //! request.
 
-use axum::Json;
 use axum::extract::State;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
@@ -14,6 +13,7 @@ use super::WebState;
 use super::api::{LIST_MAX, load_case_journal};
 use super::error::HttpRefusal;
 use super::extract::{Path, Query};
+use crate::json::Json;
 
 /// The period that is used if the request gives none.
 const SPAN_DEFAULT: &str = "30d";

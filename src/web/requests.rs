@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Json;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
@@ -11,16 +10,19 @@ use axum::http::{HeaderMap, StatusCode};
 use pitlane_model::access::AccessRight;
 use pitlane_model::hex;
 use pitlane_model::ids::{PlanHash, RequestId};
+use pitlane_model::json::{FromJson, ToJson};
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::round::{RoundRequest, check_round_name};
 use pitlane_model::views::{ActiveConfig, RequestReceipt, RequestStatus};
 use pitlane_ports::{ConfigPort, random_hex};
+use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::WebState;
 use super::auth::Caller;
 use super::error::HttpRefusal;
 use super::extract::Path;
+use crate::json::Json;
 
 /// The most characters of a reason, a note or similar text, as in the forms. Carriage returns, which browsers add to
 /// line breaks, are not counted.
@@ -38,7 +40,7 @@ pub async fn post_request(
     body: Result<Bytes, BytesRejection>,
 ) -> Result<(StatusCode, Json<RequestReceipt>), HttpRefusal> {
     let body = body?;
-    let kind: RequestKind = serde_json::from_slice(&body).map_err(|error| {
+    let kind = RequestKind::from_json(&body).map_err(|error| {
         HttpRefusal::Malformed(format!(
             "this is no request ({error}); write for example {{\"ask\": \"drain\", \"node\": \"pve1\", \"reason\": \
              \"fan\", \"yes\": false}}"
@@ -88,7 +90,7 @@ pub async fn submit_request(
     validate_request(&kind)?;
     let id = RequestId(match key {
         Some(key) => {
-            let what = serde_json::to_vec(&(&who.name, key, &kind)).unwrap_or_default();
+            let what = json!([who.name, key, kind.to_json_value()]).to_string();
             hex::encode(&Sha256::digest(what)[..16])
         }
         None => random_hex::<16>(),

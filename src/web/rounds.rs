@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use axum::Router;
 use axum::body::Bytes;
 use axum::extract::rejection::BytesRejection;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::StatusCode;
 use axum::routing::{get, post};
-use axum::{Json, Router};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::report::CaseReport;
 use pitlane_model::round::{Round, RoundFile, RoundReport, RoundView};
@@ -17,6 +17,7 @@ use super::api::load_case_journal;
 use super::error::HttpRefusal;
 use super::extract::Path;
 use super::{BODY_MAX, WebState};
+use crate::json::Json;
 
 /// Planning a round can be slow, because it examines every guest of every node.
 const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);

@@ -4,9 +4,9 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use pitlane_model::json::FromJson;
 use pitlane_model::status_page::{POSTS_DIR, STATE_FILE, StatusPageData, StatusPost};
 use pitlane_model::translations::is_language_code;
-use serde::de::DeserializeOwned;
 
 const STATE_BYTES_MAX: u64 = 32 << 20;
 const POST_BYTES_MAX: u64 = 64 << 10;
@@ -46,17 +46,13 @@ fn validate_state_file(site: &StatusPageData) -> Vec<String> {
     codes.chain(site.posts.iter().flat_map(StatusPost::validation_errors)).collect()
 }
 
-fn read_validated_json<T: DeserializeOwned>(
-    path: &Path,
-    max: u64,
-    mistakes: fn(&T) -> Vec<String>,
-) -> Result<T, String> {
+fn read_validated_json<T: FromJson>(path: &Path, max: u64, mistakes: fn(&T) -> Vec<String>) -> Result<T, String> {
     let read = || -> Result<T, Box<dyn std::error::Error>> {
         let metadata = fs::symlink_metadata(path)?;
         if !metadata.is_file() || metadata.len() > max {
             return Err(format!("it is no plain file of at most {max} bytes").into());
         }
-        let value = serde_json::from_slice(&fs::read(path)?)?;
+        let value = T::from_json(&fs::read(path)?)?;
         let mistakes = mistakes(&value);
         if mistakes.is_empty() { Ok(value) } else { Err(mistakes.join("; ").into()) }
     };

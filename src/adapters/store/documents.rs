@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use pitlane_model::json::{FromJson, ToJson};
 use pitlane_model::time::Time;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use super::error::StoreError;
 
@@ -27,12 +26,12 @@ pub(super) fn parse_timestamp(what: &str, text: &str) -> Result<Time, StoreError
     text.parse().map_err(|e| StoreError::invalid_document(what, e))
 }
 
-pub(super) fn to_json<T: Serialize>(what: &str, value: &T) -> Result<String, StoreError> {
-    serde_json::to_string(value).map_err(|e| StoreError::invalid_document(what, e))
+pub(super) fn to_json(what: &str, value: &impl ToJson) -> Result<String, StoreError> {
+    value.to_json().map_err(|e| StoreError::invalid_document(what, e))
 }
 
-pub(super) fn from_json<T: DeserializeOwned>(what: &str, text: &str) -> Result<T, StoreError> {
-    serde_json::from_str(text).map_err(|e| StoreError::invalid_document(what, e))
+pub(super) fn from_json<T: FromJson>(what: &str, text: &str) -> Result<T, StoreError> {
+    T::from_json(text.as_bytes()).map_err(|e| StoreError::invalid_document(what, e))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 //! kept, so that the rest can still be verified.
 
 use pitlane_model::note::Note;
+use pitlane_model::{impl_from_json, impl_to_json};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -26,6 +27,9 @@ pub struct JournalHead {
     #[serde(default, skip_serializing_if = "is_zero")]
     pub begins_after: u64,
 }
+
+impl_from_json!(JournalHead);
+impl_to_json!(JournalHead);
 
 fn is_zero(entries: &u64) -> bool {
     *entries == 0

@@ -4,13 +4,13 @@
 //! It never repairs anything: the store records what is owed to the cluster, and guessing that would do harm. Checking
 //! pages and indexes is left to the database.
 
+use pitlane_model::json::FromJson;
 use pitlane_model::note::Note;
 use pitlane_model::notice::Notice;
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::step::StepOutcome;
 use pitlane_model::time::Time;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use super::documents::from_json;
 use super::error::StoreError;
@@ -86,7 +86,7 @@ fn verify_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreError> {
 }
 
 /// Checks that every document in the query's result parses as `T`, and returns their number.
-fn verify_documents<T: DeserializeOwned>(
+fn verify_documents<T: FromJson>(
     tx: &mut dyn SqlTransaction,
     what: &str,
     documents: SqlQuery,

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
+use pitlane_model::impl_from_json;
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{CardCounts, Outage, RestoreTest};
@@ -126,6 +127,8 @@ struct ArchivedCaseDoc {
     phase: ArchivedPhaseDoc,
     origin: ArchivedOriginDoc,
 }
+
+impl_from_json!(ArchivedCaseDoc);
 
 #[derive(Deserialize)]
 struct ArchivedPhaseDoc {

@@ -9,6 +9,7 @@ use pitlane_config::shipped::{
 };
 use pitlane_config::{ConfigFile, TokensFile, schema_of, texts};
 use pitlane_model::calendar::Calendar;
+use pitlane_model::impl_to_json;
 use pitlane_model::round::RoundFile;
 use pitlane_model::rules::Policy;
 use schemars::JsonSchema;
@@ -24,6 +25,8 @@ pub struct BundledFile {
     #[serde(skip)]
     pub program: bool,
 }
+
+impl_to_json!(BundledFile);
 
 /// Embeds these files from `docs`, as pairs of path and contents.
 macro_rules! docs {

@@ -6,6 +6,7 @@ use std::path::Path;
 
 pub use args::NewsCommand;
 use args::NewsTransfer;
+use pitlane_model::json::ToJson;
 use pitlane_model::status_page::{
     ID_BYTES, OperatorShift, PostDraft, STATE_FILE, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
 };
@@ -145,10 +146,10 @@ async fn export_site(
 async fn merge_copy_posts(client: &ServiceClient, copy: &dyn SiteCopy, printer: Printer) -> Result<(), CliError> {
     let StatusPageView { site, .. } = client.get_json(NEWS_PATH).await?;
     let posts = unmerged_posts(copy, &site, printer)?;
-    let largest = posts.iter().map(|post| json!(post).to_string().len()).max().unwrap_or(1);
+    let largest = posts.iter().map(|post| post.to_json().unwrap_or_default().len()).max().unwrap_or(1);
     let mut added = 0;
     for some in posts.chunks((MERGE_MAX / largest).max(1)) {
-        let answer: Value = client.post_json("/api/v1/news/merge", &some, "merge").await?;
+        let answer: Value = client.post_json("/api/v1/news/merge", some, "merge").await?;
         added += answer["added"].as_u64().unwrap_or_default() as usize;
     }
     printer.print_result(&json!({"added": added}), || format!("Merged {}.\n", format_count(added, "new post")));

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
 use axum::routing::{get, post};
-use axum::{Form, Json, Router};
+use axum::{Form, Router};
 use maud::{Markup, html};
 use pitlane_model::access::AccessRight;
 use pitlane_model::customers::{ContactStatus, CustomerAnswer, CustomerId, CustomerLedgerRow, RecordedAnswer};
@@ -21,6 +21,7 @@ use crate::auth::Caller;
 use crate::customers::{self as api, CaseCustomerPath};
 use crate::error::HttpRefusal;
 use crate::extract::Path;
+use crate::json::Json;
 
 pub fn customer_page_routes() -> Router<WebState> {
     Router::new()

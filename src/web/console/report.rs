@@ -1,7 +1,6 @@
 //! The report pages, written for readers outside operations: what was done, what users could notice, and which promises
 //! were kept.
 
-use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -25,6 +24,7 @@ use crate::WebState;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
+use crate::json::Json;
 use crate::reports::{ReportPeriodQuery, load_case_report, load_period_reports};
 
 /// A format in which a report can be downloaded, to be sent or attached to a ticket.

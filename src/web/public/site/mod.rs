@@ -9,13 +9,13 @@ mod parts;
 mod statuspage;
 
 use maud::{Markup, html};
+use pitlane_model::json::ToJson;
 use pitlane_model::maintenance::PublicMaintenance;
 use pitlane_model::status_page::{
     POSTS_DIR, STATE_FILE, StatusIncident, StatusPageData, StatusPageFiles, StatusWording,
 };
 use pitlane_model::time::Time;
 use pitlane_model::translations::LanguageTexts;
-use serde_json::json;
 
 use super::PublicLayout;
 use crate::console::STYLE;
@@ -24,10 +24,12 @@ pub fn render_site_files(site: &StatusPageData, now: Time) -> StatusPageFiles {
     let incidents = site.incidents();
     let view = SiteRenderer { site, incidents: &incidents, words: site.settings.default_wording(), now };
     let mut files = StatusPageFiles::from([
-        (STATE_FILE.to_owned(), json!(site).to_string()),
+        (STATE_FILE.to_owned(), site.to_json().unwrap_or_default()),
         ("badge.svg".to_owned(), feeds::render_status_badge(&view)),
     ]);
-    files.extend(site.posts.iter().map(|post| (format!("{POSTS_DIR}/{}.json", post.id), json!(post).to_string())));
+    files.extend(
+        site.posts.iter().map(|post| (format!("{POSTS_DIR}/{}.json", post.id), post.to_json().unwrap_or_default())),
+    );
     files.extend(statuspage::render_statuspage_files(&view));
     for language in view.all_languages() {
         let translated =

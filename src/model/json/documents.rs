@@ -1,0 +1,110 @@
+//! The types that are stored, served by the API or printed as whole JSON documents.
+
+use serde_json::Value;
+
+use crate::call_catalog::ExternalCall;
+use crate::case::Case;
+use crate::customers::{
+    AnswerHistory, AnswerLink, CustomerData, CustomerLedger, CustomerLedgerRow, CustomerLetter, CustomerRoute,
+    LetterPreview, LinkOpened, RecordedAnswer,
+};
+use crate::labels::Labels;
+use crate::maintenance::PublicMaintenance;
+use crate::note::{Note, Noted};
+use crate::notice::Notice;
+use crate::rates::MeasuredMigration;
+use crate::recovery::{
+    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, RecoveryView, RestoreTest, RestoreTestPlan, VendorCase,
+};
+use crate::report::{CaseReport, CaseReportList};
+use crate::request::{OperatorRequest, RequestKind, RequestReply};
+use crate::round::{Round, RoundFile, RoundReport, RoundView};
+use crate::rules::Policy;
+use crate::state::{OperatorPause, TurnDecision};
+use crate::status_page::{
+    OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
+};
+use crate::step::{StepOutcome, WorkOrder};
+use crate::verdict::Verdict;
+use crate::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory,
+    RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
+};
+use crate::{impl_from_json, impl_to_json};
+
+macro_rules! impl_from_and_to_json {
+    ($($document:ty),+ $(,)?) => {
+        impl_from_json!($($document),+);
+        impl_to_json!($($document),+);
+    };
+}
+
+impl_from_and_to_json!(Value, usize);
+
+// Stored in tables of their own.
+impl_from_and_to_json!(
+    Case,
+    Labels,
+    MeasuredMigration,
+    Note,
+    Notice,
+    OperatorPause,
+    OperatorRequest,
+    RequestReply,
+    StepOutcome,
+    WorkOrder,
+);
+
+// Stored as records.
+impl_from_and_to_json!(
+    AnswerHistory,
+    AnswerLink,
+    CardCounts,
+    ClusterSetup,
+    CustomerLetter,
+    GuestRecoveryInfo,
+    LinkOpened,
+    OperatorShift,
+    Outage,
+    PublicMaintenance,
+    RestoreTest,
+    Round,
+    SentReminder,
+    StatusPost,
+    VendorCase,
+);
+
+// The state file of a status page's copy.
+impl_from_and_to_json!(StatusPageData);
+
+// Bodies of API requests.
+impl_from_and_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft);
+
+// Bodies of API responses.
+impl_from_and_to_json!(
+    ActiveConfig,
+    CaseReport,
+    CaseReportList,
+    CaseView,
+    CustomerData,
+    CustomerLedger,
+    CustomerRoute,
+    LetterPreview,
+    RecordedTurn,
+    RecoveryView,
+    RequestReceipt,
+    RequestStatus,
+    RoundReport,
+    RoundView,
+    ServiceStatus,
+    StatusPageView,
+    UnreadableDeliveries,
+    VerdictWithPlan,
+);
+
+// Lists. Writing one needs only the writer of its items.
+impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
+impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
+
+// Only printed.
+impl_to_json!(CustomerLedgerRow, ExternalCall, Noted, Policy, RestoreTestPlan, TurnDecision, Verdict);

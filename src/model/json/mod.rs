@@ -1,0 +1,91 @@
+//! The one way into and out of JSON for pitlane's own types.
+//!
+//! serde compiles a type's reader and writer again for every format variant (`from_str`, `from_slice`, `to_value`,
+//! pretty printing) and in every crate that calls one. The methods of [`FromJson`] and [`ToJson`] are not generic, so
+//! each is compiled once, in the crate of its type. `documents.rs` lists the types of this crate that have them.
+
+mod documents;
+mod indent;
+
+pub use indent::indent_json;
+pub use serde_json::Error as JsonError;
+use serde_json::Value;
+
+/// A type that is read from JSON. Implement it with [`impl_from_json`](crate::impl_from_json).
+pub trait FromJson: Sized {
+    /// # Errors
+    /// The text is not JSON, or does not match the type. The error has the line and column.
+    fn from_json(json: &[u8]) -> Result<Self, JsonError>;
+}
+
+/// A type that is written as JSON. Implement it with [`impl_to_json`](crate::impl_to_json).
+pub trait ToJson {
+    /// Returns compact JSON.
+    ///
+    /// # Errors
+    /// The value holds something that JSON cannot express, such as a path that is not UTF-8.
+    fn to_json(&self) -> Result<String, JsonError>;
+
+    /// Returns the value for use inside `json!`, or null if it cannot be written.
+    fn to_json_value(&self) -> Value {
+        self.to_json().and_then(|json| Value::from_json(json.as_bytes())).unwrap_or_default()
+    }
+}
+
+impl<T: ToJson> ToJson for [T] {
+    fn to_json(&self) -> Result<String, JsonError> {
+        let mut json = String::from("[");
+        for (index, item) in self.iter().enumerate() {
+            if index > 0 {
+                json.push(',');
+            }
+            json.push_str(&item.to_json()?);
+        }
+        json.push(']');
+        Ok(json)
+    }
+}
+
+impl<T: ToJson> ToJson for Vec<T> {
+    fn to_json(&self) -> Result<String, JsonError> {
+        self.as_slice().to_json()
+    }
+}
+
+/// Implements [`FromJson`] for types that implement `Deserialize`.
+#[macro_export]
+macro_rules! impl_from_json {
+    ($($document:ty),+ $(,)?) => {$(
+        impl $crate::json::FromJson for $document {
+            fn from_json(json: &[u8]) -> Result<Self, $crate::json::JsonError> {
+                ::serde_json::from_slice(json)
+            }
+        }
+    )+};
+}
+
+/// Implements [`ToJson`] for types that implement `Serialize`.
+#[macro_export]
+macro_rules! impl_to_json {
+    ($($document:ty),+ $(,)?) => {$(
+        impl $crate::json::ToJson for $document {
+            fn to_json(&self) -> Result<String, $crate::json::JsonError> {
+                ::serde_json::to_string(self)
+            }
+        }
+    )+};
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_list_is_written_as_serde_writes_it() {
+        for list in [vec![], vec![json!(1)], vec![json!({"a": [1]}), json!("b,"), json!(null)]] {
+            assert_eq!(list.to_json().expect("JSON"), Value::from(list).to_string());
+        }
+    }
+}
