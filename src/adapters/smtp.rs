@@ -11,7 +11,7 @@ mod connection;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
 use connection::SmtpServer;
@@ -23,6 +23,7 @@ use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
 use pitlane_model::hex;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::mail::{MailLogin, MailTls};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
@@ -301,8 +302,7 @@ impl SmtpClient {
     }
 
     fn lock_partly_delivered(&self) -> std::sync::MutexGuard<'_, Vec<(String, BTreeSet<Address>)>> {
-        // Ignore poisoning: a panic in another thread leaves the list valid.
-        self.partly_delivered.lock().unwrap_or_else(PoisonError::into_inner)
+        self.partly_delivered.lock_ignoring_poison()
     }
 
     fn recipients_reached(&self, id: &str) -> BTreeSet<Address> {

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use minijinja::value::Value as TemplateValue;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use minijinja::{AutoEscape, Environment, Output, State, UndefinedBehavior};
 use pitlane_model::ticket_template::JsonPointer;
 use pitlane_net::http::percent_encode;
@@ -67,7 +68,7 @@ fn template_environment(escape: AutoEscape) -> Environment<'static> {
     let mut env = Environment::new();
     env.set_undefined_behavior(UndefinedBehavior::Strict);
     env.set_auto_escape_callback(move |_| escape);
-    env.add_filter("base64", |text: String| encode_base64(text.as_bytes()));
+    env.add_filter("base64", |text: String| BASE64_STANDARD.encode(text));
     env.add_filter("cut", |text: String, max: usize| truncate_with_marker(&text, max));
     env
 }
@@ -77,20 +78,6 @@ fn write_percent_encoded(out: &mut Output, _state: &State, value: &TemplateValue
         return Err(minijinja::ErrorKind::UndefinedError.into());
     }
     Ok(out.write_str(&percent_encode(&value.to_string()))?)
-}
-
-/// Base64 as in RFC 4648 §4, for `Authorization: Basic`.
-fn encode_base64(bytes: &[u8]) -> String {
-    const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::new();
-    for group in bytes.chunks(3) {
-        let all = group.iter().fold(0_u32, |all, byte| all << 8 | u32::from(*byte)) << (8 * (3 - group.len()));
-        for i in 0..4 {
-            let letter = ALPHABET[(all >> (18 - 6 * i)) as usize & 63] as char;
-            text.push(if i > group.len() { '=' } else { letter });
-        }
-    }
-    text
 }
 
 /// The value at `pointer` in a response body, unless it is missing or null.
@@ -152,7 +139,8 @@ mod tests {
     #[test]
     fn base64_as_in_the_standard() {
         for (plain, coded) in [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy")] {
-            assert_eq!(encode_base64(plain.as_bytes()), coded);
+            let context = TemplateContext::default().with_variable("plain", TemplateValue::from(plain));
+            assert_eq!(context.render_text("{{ plain | base64 }}").expect("a text"), coded);
         }
     }
 }

@@ -1,11 +1,12 @@
 //! `--wait`: prints a case's journal entries as they appear, until the goal is reached.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::json::ToJson;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::sanitize::one_line;
 use pitlane_model::time::Period;
@@ -101,7 +102,7 @@ async fn poll_case_until_goal(
                     });
                 }
                 reported = subject;
-                *last.lock().unwrap_or_else(PoisonError::into_inner) = Some(view.case);
+                *last.lock_ignoring_poison() = Some(view.case);
             }
             Err(error) if until.has_passed() && error.exit == CliExit::Unseen => {}
             Err(error) if error.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => {}
@@ -126,7 +127,7 @@ pub fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
 
 /// Like `describe_unattended_case`, for the case as it was last read, if it ever was.
 fn describe_last_seen_case(id: CaseId, goal: WaitGoal, last: &LastSeenCase) -> String {
-    match last.lock().unwrap_or_else(PoisonError::into_inner).as_ref() {
+    match last.lock_ignoring_poison().as_ref() {
         Some(case) => describe_unattended_case(case, goal),
         None => format!("case {id} could not be seen. What was asked for stays asked for. Look: pitlane show {id}"),
     }

@@ -22,6 +22,7 @@ pub mod ids;
 pub mod jobs;
 pub mod json;
 pub mod labels;
+pub mod locks;
 pub mod mail;
 pub mod maintenance;
 pub mod matcher;

@@ -1,10 +1,11 @@
 //! The clock of a running service. A cluster's turns, background tasks, adapters, store and pages all share it, so none
 //! of them sees a jump of the machine's clock that the members have not confirmed.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use pitlane_model::clock::{ClockCheck, ClockCorrection, ClockStatus};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::time::{Time, time_after};
 
 /// The source of the current time. Stories provide their own.
@@ -49,7 +50,7 @@ impl CorrectedClock {
 
     /// Reads the machine's clocks under the lock, so that the readings of two threads cannot be applied out of order.
     fn read_and_lock(&self) -> (Time, MutexGuard<'_, ClockCorrection>) {
-        let mut correction = self.correction.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut correction = self.correction.lock_ignoring_poison();
         (correction.record_reading(self.machine.now(), self.machine.monotonic_elapsed()), correction)
     }
 }

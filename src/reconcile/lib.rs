@@ -34,7 +34,7 @@ mod turn_gap;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
@@ -43,6 +43,7 @@ use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::{Fingerprint, NodeName};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::note::Noted;
 use pitlane_model::observed::{Observed, StoreBackupFailure};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
@@ -188,7 +189,7 @@ impl Reconciler {
 
     /// Records whether backups of the store are failing. The next turn notifies the operators.
     pub fn set_backup_failure(&self, fails: Option<StoreBackupFailure>) {
-        *self.backup_failure.lock().unwrap_or_else(PoisonError::into_inner) = fails;
+        *self.backup_failure.lock_ignoring_poison() = fails;
         self.wake.notify_one();
     }
 
@@ -218,7 +219,7 @@ impl Reconciler {
         let mut observed = observe::observe_all(ports, rules, &self.store_cache, &read_plan, &state, &before.observed)
             .await
             .map_err(TurnError::Load)?;
-        observed.backup_fails = self.backup_failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, &state, &mut observed).await;
         let decision = budget_slots::decide_and_claim(ports, rules, &state, &mut observed).await?;
         if !has_nothing_to_write(&decision) {

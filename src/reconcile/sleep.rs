@@ -1,8 +1,8 @@
 //! How long the loop sleeps between two turns, and what wakes it.
 
-use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
+use pitlane_model::locks::MutexExt;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::views::{SAFE_FOR, TurnSnapshot};
 use tokio::sync::Notify;
@@ -71,7 +71,7 @@ impl Reconciler {
 
     fn record_heartbeat(&self, stop_max: Duration) {
         let now = Instant::now();
-        let mut heartbeat = self.heartbeat.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut heartbeat = self.heartbeat.lock_ignoring_poison();
         if let Some(what) = heartbeat.get_or_insert_with(|| Heartbeat::starting_at(now)).record_beat(now, stop_max) {
             warn!("{what}");
         }

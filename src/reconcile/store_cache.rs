@@ -3,10 +3,11 @@
 //! The store counts its writes. Each access first fetches that counter and reloads if it has changed. A store without a
 //! counter is read every time. The cache exists only in memory.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
@@ -108,7 +109,7 @@ impl StoreCache {
     }
 
     fn lock_cache(&self) -> MutexGuard<'_, CachedData> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock_ignoring_poison()
     }
 }
 

@@ -1,13 +1,14 @@
 //! One cluster's service: its store, loop, notices and routes. A fleet runs several of them in one process,
 //! independently of each other.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use pitlane_adapters::alertmanager;
 use pitlane_adapters::store::{self, PostgresFleet, SqliteStore};
 use pitlane_cli::CliError;
 use pitlane_config::ClusterConfig;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::locks::MutexExt;
 use pitlane_ports::{Clock, ConfigPort, CorrectedClock, SharedBudgetPort};
 use pitlane_reconcile::store_outage_alerts;
 use tokio::sync::{Notify, watch};
@@ -138,8 +139,7 @@ impl ClusterService {
 
     /// Locks the cluster's identity according to the current configuration.
     pub fn lock_identity(&self) -> MutexGuard<'_, ClusterIdentity> {
-        // Ignore poisoning: a panic in another thread leaves the identity valid.
-        self.identity.lock().unwrap_or_else(PoisonError::into_inner)
+        self.identity.lock_ignoring_poison()
     }
 
     /// Spawns the cluster's loop and its background tasks.

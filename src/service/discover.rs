@@ -10,6 +10,7 @@ use pitlane_cli::{CliError, CliExit, DiscoverArgs, DiscoveredCeph, DiscoveredClu
 use pitlane_config::read_secret;
 use pitlane_decide::REQUIRED_PRIVILEGES;
 use pitlane_model::seen::Seen;
+use pitlane_net::format_error_chain;
 use pitlane_ports::{Clock, PvePort};
 
 use crate::service::usage_error;
@@ -38,10 +39,10 @@ pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Res
         (None, None) => TlsTrust::System,
     };
     let token = || ApiToken::new(id, secret);
-    let node = fetch_node_name(&args.endpoint, &trust, token()).await.map_err(|e| unseen(describe_error_chain(&e)))?;
+    let node = fetch_node_name(&args.endpoint, &trust, token()).await.map_err(|e| unseen(format_error_chain(&e)))?;
     let member = ProxmoxMember { node: node.clone(), url: args.endpoint.clone(), trust };
     let pve = ProxmoxAdapter::with_https(ProxmoxOptions::new(vec![member], token()), clock)
-        .map_err(|e| unseen(describe_error_chain(&e)))?;
+        .map_err(|e| unseen(format_error_chain(&e)))?;
     let (no_nodes, no_guests) = (BTreeSet::new(), BTreeSet::new());
     let (view, ceph, version) =
         tokio::join!(pve.observe_cluster(&no_nodes, &no_guests, &no_nodes), pve.detect_ceph(), pve.fetch_version(),);
@@ -74,14 +75,4 @@ pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Res
         },
         lacking,
     })
-}
-
-fn describe_error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text.push_str(&format!(": {cause}"));
-        source = cause.source();
-    }
-    text
 }

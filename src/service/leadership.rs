@@ -3,10 +3,11 @@
 //! Each lease gets a new loop, which knows nothing of the previous one, as after a restart, and ends with the lease.
 //! The adapters and the displayed state outlive it.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::round::{Round, RoundFile};
@@ -153,8 +154,7 @@ impl Leadership {
     }
 
     fn lock_setup(&self) -> MutexGuard<'_, CurrentSetup> {
-        // Ignore poisoning: a panic in another thread leaves the configuration valid.
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock_ignoring_poison()
     }
 }
 

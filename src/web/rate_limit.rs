@@ -10,10 +10,11 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use pitlane_model::access::Role;
+use pitlane_model::locks::MutexExt;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::auth::{AcceptedTokens, Caller};
@@ -139,7 +140,7 @@ impl LimiterState {
 impl RateLimiter {
     fn lock_state(&self) -> std::sync::MutexGuard<'_, LimiterState> {
         // Poisoning is harmless: the state holds only counters.
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock_ignoring_poison()
     }
 
     /// Checks a token and counts wrong ones against `peer`.

@@ -2,11 +2,12 @@
 //! at a time; otherwise the cluster gets no extra queries.
 
 use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::Verdict;
 use pitlane_model::views::{LastVerdict, NodeDisplayState, NodeSummary};
@@ -25,12 +26,12 @@ pub struct RecentVerdicts {
 
 impl RecentVerdicts {
     pub fn store_verdict(&self, verdict: &Verdict) {
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock_ignoring_poison();
         last.insert(verdict.node.clone(), LastVerdict::from(verdict));
     }
 
     pub fn last_verdict(&self, node: &NodeName) -> Option<LastVerdict> {
-        self.last.lock().unwrap_or_else(PoisonError::into_inner).get(node).cloned()
+        self.last.lock_ignoring_poison().get(node).cloned()
     }
 }
 

@@ -4,13 +4,14 @@ use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use pitlane_model::encoding::strip_byte_order_mark;
+use pitlane_model::locks::MutexExt;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -227,7 +228,7 @@ struct ConnectionSlot {
 
 impl ConnectionCounts {
     fn try_acquire_slot(&self, peer: PeerAddress, max: usize) -> Option<ConnectionSlot> {
-        let mut taken = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.0.lock_ignoring_poison();
         let here = taken.entry(peer).or_default();
         if *here >= max {
             return None;
@@ -239,7 +240,7 @@ impl ConnectionCounts {
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        let mut taken = self.counts.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.counts.0.lock_ignoring_poison();
         match taken.get_mut(&self.peer) {
             Some(here) if *here > 1 => *here -= 1,
             _ => drop(taken.remove(&self.peer)),

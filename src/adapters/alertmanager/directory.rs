@@ -5,10 +5,11 @@
 //! is never guessed, because names such as pve1 occur in most clusters.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, RwLock};
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::locks::RwLockExt;
 use pitlane_model::matcher::Labels;
 use pitlane_model::observed::AlarmsView;
 use pitlane_model::seen::{PortError, Seen};
@@ -104,11 +105,11 @@ pub struct SharedDirectory(Arc<RwLock<Arc<ClusterDirectory>>>);
 
 impl SharedDirectory {
     pub fn replace_directory(&self, directory: ClusterDirectory) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(directory);
+        *self.0.write_ignoring_poison() = Arc::new(directory);
     }
 
     pub fn current_directory(&self) -> Arc<ClusterDirectory> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.read_ignoring_poison().clone()
     }
 }
 

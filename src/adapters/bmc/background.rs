@@ -3,9 +3,10 @@
 //! Callers get the last complete result, with the time at which its read began. The decision checks whether that is too
 //! old.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Period;
 use pitlane_ports::Clock;
@@ -45,7 +46,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
     where
         F: Future<Output = Seen<T>> + Send + 'static,
     {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock_ignoring_poison();
         let ReaderState { last, reading } = &mut *state;
         if let Some(answer) = reading.as_ref().and_then(|reading| reading.answer.get()) {
             last.clone_from(answer);
@@ -69,7 +70,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
 
     /// Drops the last result and any read in progress. Call it after a change that makes them wrong.
     pub fn invalidate(&self) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock_ignoring_poison();
         *state = ReaderState { last: Seen::NotAsked, reading: None };
     }
 }

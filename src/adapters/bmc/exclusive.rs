@@ -4,7 +4,9 @@
 //! locks are therefore process-wide, keyed by address.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
+
+use pitlane_model::locks::MutexExt;
 
 /// Held for one request and its response. The lock is fair, so a long parts list does not delay an LED switch for long.
 pub(super) type BmcLock = tokio::sync::Mutex<()>;
@@ -12,7 +14,7 @@ pub(super) type BmcLock = tokio::sync::Mutex<()>;
 static LOCKS_BY_ADDRESS: Mutex<BTreeMap<String, Weak<BmcLock>>> = Mutex::new(BTreeMap::new());
 
 pub(super) fn lock_for_address(address: &str) -> Arc<BmcLock> {
-    let mut controllers = LOCKS_BY_ADDRESS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut controllers = LOCKS_BY_ADDRESS.lock_ignoring_poison();
     if let Some(known) = controllers.get(address).and_then(Weak::upgrade) {
         return known;
     }

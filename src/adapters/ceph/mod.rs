@@ -20,13 +20,14 @@ mod view;
 mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
 pub use command::CephCommand;
 pub use error::CephError;
 use pitlane_model::ids::{HostName, OsdId};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
@@ -216,7 +217,7 @@ impl CephClient {
         if daemons.is_empty() {
             return BTreeMap::new();
         }
-        let cached = self.daemon_host_cache.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let cached = self.daemon_host_cache.lock_ignoring_poison().clone();
         if let Some(cached) = cached.filter(|k| k.daemons == daemons && k.read_at.elapsed() < DAEMON_HOST_TTL) {
             return cached.machines;
         }
@@ -227,7 +228,7 @@ impl CephClient {
             found.extend(daemon_machines(kind, names, &answer.unwrap_or_default()));
         }
         let cache = DaemonHostCache { read_at: Instant::now(), daemons, machines: found.clone() };
-        *self.daemon_host_cache.lock().unwrap_or_else(PoisonError::into_inner) = complete.then_some(cache);
+        *self.daemon_host_cache.lock_ignoring_poison() = complete.then_some(cache);
         found
     }
 
@@ -241,7 +242,7 @@ impl CephClient {
     ) -> Result<MapCache, CephError> {
         let starts: Option<Vec<(i64, u64)>> = dump.osds.iter().map(|o| Some((o.osd, o.up_from?))).collect();
         let map_version = dump.crush_version.zip(starts);
-        let cached = self.map_cache.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let cached = self.map_cache.lock_ignoring_poison().clone();
         if let Some(cached) = cached.filter(|cached| Some(&cached.map_version) == map_version.as_ref()) {
             return Ok(cached);
         }
@@ -252,7 +253,7 @@ impl CephClient {
         let unversioned = map_version.is_none();
         let fresh = MapCache { map_version: map_version.unwrap_or_default(), rules, metadata };
         let keep = (!unversioned).then(|| fresh.clone());
-        *self.map_cache.lock().unwrap_or_else(PoisonError::into_inner) = keep;
+        *self.map_cache.lock_ignoring_poison() = keep;
         Ok(fresh)
     }
 
@@ -402,7 +403,7 @@ impl CephPort for CephClient {
         let at = self.clock.now();
         match self.read_view().await {
             Ok(mut view) => {
-                self.noout_tracker.lock().unwrap_or_else(PoisonError::into_inner).update_noout_times(&mut view, at);
+                self.noout_tracker.lock_ignoring_poison().update_noout_times(&mut view, at);
                 Seen::known(view, at)
             }
             Err(error) => PortError::from(error).into(),

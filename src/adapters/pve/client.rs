@@ -8,11 +8,13 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 
 use bytes::Bytes;
+use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_net::http::HttpCallError;
 use serde::de::DeserializeOwned;
 use tokio::{
@@ -60,8 +62,8 @@ pub struct MemberRoute {
 
 impl MemberRoute {
     /// Allows every member except these nodes.
-    pub fn avoiding<N: Into<String>>(nodes: impl IntoIterator<Item = N>) -> MemberRoute {
-        MemberRoute { avoid: nodes.into_iter().map(Into::into).collect(), only: None }
+    pub fn avoiding<'a>(nodes: impl IntoIterator<Item = &'a NodeName>) -> MemberRoute {
+        MemberRoute { avoid: nodes.into_iter().map(NodeName::to_string).collect(), only: None }
     }
 
     /// Returns a copy of the route that allows only this member.
@@ -117,13 +119,13 @@ impl PveClient {
 
     /// Returns the configured endpoints in their order, followed by the discovered ones.
     pub fn endpoints(&self) -> Arc<[PveEndpoint]> {
-        self.endpoints.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.endpoints.lock_ignoring_poison().clone()
     }
 
     /// Replaces the discovered endpoints, which are used in addition to the configured ones.
     pub(super) fn set_discovered_endpoints(&self, found: Vec<PveEndpoint>) {
         let all: Vec<PveEndpoint> = self.configured.iter().cloned().chain(found).collect();
-        *self.endpoints.lock().unwrap_or_else(PoisonError::into_inner) = all.into();
+        *self.endpoints.lock_ignoring_poison() = all.into();
     }
 
     /// Sends the call and decodes its response.
@@ -204,7 +206,7 @@ impl PveClient {
         let now = Instant::now();
         let mut endpoints: Vec<PveEndpoint> =
             self.endpoints().iter().filter(|e| route.allows_endpoint(e)).cloned().collect();
-        let unreachable = self.unreachable.lock().unwrap_or_else(PoisonError::into_inner);
+        let unreachable = self.unreachable.lock_ignoring_poison();
         endpoints.sort_by_key(|e| unreachable.get(&e.base).is_some_and(|until| *until > now));
         endpoints
     }
@@ -219,7 +221,7 @@ impl PveClient {
     }
 
     fn set_unreachable_until(&self, endpoint: &PveEndpoint, unreachable_until: Option<Instant>) {
-        let mut unreachable = self.unreachable.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unreachable = self.unreachable.lock_ignoring_poison();
         match unreachable_until {
             Some(until) => unreachable.insert(endpoint.base.clone(), until),
             None => unreachable.remove(&endpoint.base),
@@ -227,7 +229,7 @@ impl PveClient {
     }
 
     fn call_slots_of_node(&self, node: &str) -> Arc<Semaphore> {
-        let mut slots = self.call_slots.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = self.call_slots.lock_ignoring_poison();
         let new = || Arc::new(Semaphore::new(self.limits.calls_per_node));
         slots.entry(node.to_owned()).or_insert_with(new).clone()
     }

@@ -12,7 +12,7 @@ use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter};
 const MEMBERS_MAX: usize = 5;
 
 pub(super) async fn read_clock_offsets(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     let mut questions = Vec::new();
     for endpoint in pve.client.ordered_endpoints(&route).into_iter().take(MEMBERS_MAX) {
         let route = route.only_through(&endpoint.node);

@@ -9,10 +9,11 @@ use std::{
     collections::BTreeMap,
     net::{IpAddr, SocketAddr},
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
 };
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::TokenPrivileges;
 use pitlane_net::tls::{CertificateFingerprint, TlsTrust};
 
@@ -87,7 +88,7 @@ impl MemberDiscovery {
             }
         }
         client.set_discovered_endpoints(found);
-        *self.excluded.lock().unwrap_or_else(PoisonError::into_inner) = not_asked;
+        *self.excluded.lock_ignoring_poison() = not_asked;
     }
 
     /// Registers an endpoint for this member, or returns why it cannot be used.
@@ -114,7 +115,7 @@ impl MemberDiscovery {
     }
 
     pub(super) fn excluded_members(&self) -> BTreeMap<NodeName, String> {
-        self.excluded.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.excluded.lock_ignoring_poison().clone()
     }
 }
 

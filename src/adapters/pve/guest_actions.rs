@@ -4,9 +4,8 @@
 //! next turn observes again. Success here only means "accepted": Proxmox answers 200 even to a start of a locked guest
 //! or a migration to a dead node.
 
-use std::sync::PoisonError;
-
 use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::PortError;
@@ -32,7 +31,7 @@ const SHUTDOWN_SECS_MAX: u32 = 180;
 
 impl ProxmoxAdapter {
     pub(super) async fn request_migration(&self, order: &MigrationRequest) -> Result<Upid, PortError> {
-        let route = MemberRoute::avoiding([order.avoid.as_str()]);
+        let route = MemberRoute::avoiding([&order.avoid]);
         let at = GuestOnNode { node: order.from.as_str(), kind: order.kind, vmid: order.guest.0 };
         let preconditions = self.recheck_preconditions(at, order, &route).await?;
         let conntrack = self.conntrack_option(order, preconditions.as_ref(), &route).await;
@@ -118,7 +117,7 @@ impl ProxmoxAdapter {
 
     /// Returns the current Unix time by the node's clock, as far as its offset is known.
     fn node_time_secs(&self, node: &NodeName) -> i64 {
-        let ahead = self.clock_offsets.lock().unwrap_or_else(PoisonError::into_inner);
+        let ahead = self.clock_offsets.lock_ignoring_poison();
         self.clock.now().as_second() + ahead.get(node).copied().unwrap_or(0)
     }
 
@@ -128,7 +127,7 @@ impl ProxmoxAdapter {
         if name.node != on.as_str() {
             return Err(PortError::BadResponse(format!("task {task} does not run on {on}")));
         }
-        match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::avoiding([avoid.as_str()])).await {
+        match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::avoiding([avoid])).await {
             // A task whose log is gone ended long ago.
             Ok(_) | Err(PveError::NoSuchTask { .. }) => Ok(()),
             Err(e) => Err(e.into()),
@@ -142,7 +141,7 @@ impl ProxmoxAdapter {
         on: &NodeName,
         avoid: &NodeName,
     ) -> Result<(), PortError> {
-        let route = MemberRoute::avoiding([avoid.as_str()]);
+        let route = MemberRoute::avoiding([avoid]);
         let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
         let current =
             self.client.send_call(&calls::guest_current(at), &route).await.map_err(error_before_request)?.value;
@@ -164,7 +163,7 @@ impl ProxmoxAdapter {
         on: &NodeName,
         avoid: &NodeName,
     ) -> Result<(), PortError> {
-        let route = MemberRoute::avoiding([avoid.as_str()]);
+        let route = MemberRoute::avoiding([avoid]);
         let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
         let current =
             self.client.send_call(&calls::guest_current(at), &route).await.map_err(error_before_request)?.value;

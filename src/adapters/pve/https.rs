@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use pitlane_model::locks::RwLockExt;
 use pitlane_net::http::{self, HttpCallError, HttpClient};
 use pitlane_net::tls::TlsTrust;
 
@@ -84,18 +85,18 @@ impl HttpsTransport {
                 None => true,
             })
         };
-        if known(&self.clients.read().unwrap_or_else(PoisonError::into_inner)) {
+        if known(&self.clients.read_ignoring_poison()) {
             return Ok(());
         }
         let client = build_client(endpoint, Some(at), trust, self.limits)?;
         self.pins.add_member(endpoint, Some(at), trust);
-        let mut clients = self.clients.write().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.clients.write_ignoring_poison();
         clients.insert(endpoint.base.clone(), EndpointClient { client, discovered: Some((at, trust.clone())) });
         Ok(())
     }
 
     fn client_for_url(&self, base: &str) -> Option<Arc<HttpClient>> {
-        let clients = self.clients.read().unwrap_or_else(PoisonError::into_inner);
+        let clients = self.clients.read_ignoring_poison();
         clients.get(base).map(|found| found.client.clone())
     }
 }

@@ -34,7 +34,7 @@ async fn fetch_part_lists(
     node: &NodeName,
     avoid: &BTreeSet<NodeName>,
 ) -> Result<PartInventory, PortError> {
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     let name = node.as_str();
     let (disks, network, status) = (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
     let lists = async {

@@ -12,7 +12,7 @@ pub(super) async fn read_cluster_layout(
     pve: &ProxmoxAdapter,
     avoid: &BTreeSet<NodeName>,
 ) -> Result<ClusterLayout, PortError> {
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     // The calls run in sequence, so that a concurrent observation still gets a connection to the member.
     let storages = pve.client.send_call(&calls::storages(), &route).await?.value;
     let members = pve.client.send_call(&calls::cluster_members(), &route).await?.value;
@@ -33,7 +33,7 @@ pub(super) async fn read_interface_addresses(
     node: &NodeName,
     avoid: &BTreeSet<NodeName>,
 ) -> Result<AddressSet, PortError> {
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     let rows = pve.client.send_call(&calls::node_network(node.as_str()), &route).await?.value;
     Ok(rows.iter().flat_map(|row| present_addresses([&row.address, &row.address6])).collect())
 }

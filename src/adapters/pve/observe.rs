@@ -39,7 +39,7 @@ pub(super) async fn observe_cluster(
     guests: &BTreeSet<GuestId>,
     avoid: &BTreeSet<NodeName>,
 ) -> PveView {
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
     let mut view = reader.read_cluster_facts(!nodes.is_empty()).await;
     if !nodes.is_empty() || !guests.is_empty() {
@@ -50,7 +50,7 @@ pub(super) async fn observe_cluster(
 
 /// Reads only HA's rules, for the recovery cards; an idle observation does not include them.
 pub(super) async fn read_ha_rules(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError> {
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
     let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
     if !rules.resources.is_empty() {

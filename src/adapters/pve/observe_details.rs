@@ -4,13 +4,11 @@
 //! entries of dead nodes. The state of the guests on such a node comes from the node's own list, which saves a call per
 //! guest.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::PoisonError,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, future::join_all, stream};
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{
     ClusterSnapshot, Guest, GuestDetail, GuestLiveState, NodeDetail, PveView, ReplicationJob,
 };
@@ -142,7 +140,7 @@ impl ObservationReader<'_> {
             version: version.value,
         };
         let detail = detail::node_detail(name, &answers, clock_read);
-        let mut ahead = self.pve.clock_offsets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ahead = self.pve.clock_offsets.lock_ignoring_poison();
         ahead.insert(name.clone(), detail.clock_ahead);
         Ok(((detail, answers.live_states()), at))
     }

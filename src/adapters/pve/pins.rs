@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};
 
 use super::endpoint::PveEndpoint;
@@ -67,6 +68,6 @@ impl PinMonitor {
     }
 
     fn lock_state(&self) -> MutexGuard<'_, PinMonitorState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock_ignoring_poison()
     }
 }

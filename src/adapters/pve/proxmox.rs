@@ -177,7 +177,7 @@ impl PvePort for ProxmoxAdapter {
         guest: &Guest,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<GuestSetup, PortError> {
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         let at = calls::GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
         let mut setup = super::setup::parse_guest_setup(
             guest.kind,
@@ -197,7 +197,7 @@ impl PvePort for ProxmoxAdapter {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<Vec<ReplicationJob>, PortError> {
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         let rows = self.client.send_call(&calls::replication_jobs(node.as_str()), &route).await?.value;
         Ok(rows.iter().filter_map(super::survey::replica_from_row).collect())
     }
@@ -207,7 +207,7 @@ impl PvePort for ProxmoxAdapter {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<String>, PortError> {
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         let rows = self.client.send_call(&calls::node_storages(node.as_str()), &route).await?.value;
         Ok(super::wire::StorageStatusRow::inactive_storage_names(rows.into_iter()))
     }
@@ -217,7 +217,7 @@ impl PvePort for ProxmoxAdapter {
     }
 
     async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         Ok(self
             .client
             .send_call(&calls::backup_jobs(), &route)
@@ -246,13 +246,13 @@ impl PvePort for ProxmoxAdapter {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<GuestId>, PortError> {
         let filter = TaskFilter { active_only: true, ..TaskFilter::default() };
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         let rows = self.client.send_call(&calls::tasks(node.as_str(), &filter), &route).await?.value;
         Ok(views::migrating_guests(&rows))
     }
 
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         let rows = self.client.send_call(&calls::cluster_tasks(), &route).await?.value;
         Ok(rows
             .iter()

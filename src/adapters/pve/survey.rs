@@ -41,7 +41,7 @@ pub(super) async fn read_node_survey(
 ) -> NodeSurvey {
     let at = pve.clock.now();
     let until = Instant::now() + pve.observation_timeout;
-    let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+    let route = MemberRoute::avoiding(avoid);
     // Stop the lists a tenth before the deadline, so that one that hangs becomes unknown and the rest can still be
     // assembled.
     let listed_until = until - pve.observation_timeout / 10;

@@ -19,7 +19,7 @@ impl ProxmoxAdapter {
     pub(super) async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
         let name: upid::ParsedUpid =
             task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
-        let route = MemberRoute::avoiding(avoid.iter().map(NodeName::as_str));
+        let route = MemberRoute::avoiding(avoid);
         let whole = HEAD_LINES + TAIL_LINES;
         let head = self.client.send_call(&calls::task_log(&name, 0, whole), &route).await?;
         let total = head.total.unwrap_or(0).min(u64::from(u32::MAX)) as u32;

@@ -1,7 +1,8 @@
 //! A cache of the migration rates.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
+use pitlane_model::locks::MutexExt;
 use pitlane_model::rates::{MeasuredMigration, MigrationRates};
 use pitlane_model::time::Time;
 
@@ -15,17 +16,17 @@ const HOUR: i64 = 3600;
 
 impl RatesCache {
     pub(super) fn cached_rates(&self, now: Time) -> Option<MigrationRates> {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.0.lock_ignoring_poison();
         known.as_ref().filter(|(hour, _)| *hour == now.as_second() / HOUR).map(|(_, rates)| rates.clone())
     }
 
     pub(super) fn recompute_rates(&self, all: &[MeasuredMigration], now: Time) -> MigrationRates {
         let rates = MigrationRates::from_measurements(all, now);
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((now.as_second() / HOUR, rates.clone()));
+        *self.0.lock_ignoring_poison() = Some((now.as_second() / HOUR, rates.clone()));
         rates
     }
 
     pub(super) fn invalidate(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.0.lock_ignoring_poison() = None;
     }
 }

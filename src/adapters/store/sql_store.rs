@@ -2,12 +2,13 @@
 //! implemented only once.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::note::Note;
 use pitlane_model::notice::{ChannelName, NoticeId, UndeliveredNotice};
 use pitlane_model::rates::{MeasuredMigration, MigrationRates};
@@ -65,7 +66,7 @@ impl<D: SqlDatabase> SqlStore<D> {
 
     /// Sets how long closed cases and the journal are kept. The default is forever.
     pub fn set_retention(&self, keep: RetentionPeriods) {
-        *self.shared.retention.lock().unwrap_or_else(PoisonError::into_inner) = keep;
+        *self.shared.retention.lock_ignoring_poison() = keep;
     }
 
     /// Verifies the journal's hash chain and returns its head, which can be recorded elsewhere for later comparison.
@@ -126,7 +127,7 @@ impl<D: SqlDatabase> SqlStore<D> {
 
     /// Prunes expired rows. A failure is only logged: old rows take space but do not affect decisions.
     async fn prune_expired(&self, now: Time) {
-        let keep = *self.shared.retention.lock().unwrap_or_else(PoisonError::into_inner);
+        let keep = *self.shared.retention.lock_ignoring_poison();
         let forget = move |tx: &mut dyn SqlTransaction| pruning::prune_expired(tx, keep, now);
         match self.run_transaction(TransactionMode::Decide, "forgetting what is old", forget).await {
             // Without the lease there is nothing to do: its holder prunes.

@@ -2,11 +2,12 @@
 //! interval, or until the system signals a change.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
@@ -35,8 +36,7 @@ impl CachedTickets {
     }
 
     fn lock_cache(&self) -> std::sync::MutexGuard<'_, BTreeMap<CaseId, (Time, Seen<WorkOrderView>)>> {
-        // Ignore poisoning: a panic in another thread leaves the cache valid.
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+        self.seen.lock_ignoring_poison()
     }
 
     fn fresh_cached_view(&self, case: CaseId) -> Option<Seen<WorkOrderView>> {

@@ -11,11 +11,12 @@
 //! A ticket without the case's id is never closed, cancelled or reopened.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
@@ -191,7 +192,7 @@ impl TeamTickets {
     }
 
     fn opened_ticket(&self, case: CaseId) -> Option<OpenedTicket> {
-        lock_ignoring_poison(&self.opened).get(&case).cloned()
+        self.opened.lock_ignoring_poison().get(&case).cloned()
     }
 
     /// Finds all of the case's tickets: those with the id in the correlation field first, each group by ascending
@@ -220,7 +221,7 @@ impl TeamTickets {
         if let Some(first) = found.first_mut().filter(|ticket| ticket.case_link == CaseLink::Id) {
             *first = self.refresh_ticket(first, &id).await?;
             let opened = OpenedTicket { name: first.name.clone(), number: Some(first.number.clone()) };
-            lock_ignoring_poison(&self.opened).insert(case, opened);
+            self.opened.lock_ignoring_poison().insert(case, opened);
         }
         Ok(found)
     }
@@ -295,12 +296,13 @@ impl TeamTickets {
             self.confirm_no_ticket(case).await?;
             match self.api.create_ticket(&ticket).await {
                 Ok(number) => {
-                    lock_ignoring_poison(&self.opened)
+                    self.opened
+                        .lock_ignoring_poison()
                         .insert(case, OpenedTicket { name: number.clone(), number: Some(number) });
                 }
                 Err(error) => {
                     if error.may_have_taken_effect() {
-                        lock_ignoring_poison(&self.uncertain_creates).insert(case, self.clock.now());
+                        self.uncertain_creates.lock_ignoring_poison().insert(case, self.clock.now());
                     }
                     return Err(error);
                 }
@@ -317,7 +319,7 @@ impl TeamTickets {
         if first.title != ticket.title {
             self.api.set_title(&first.number, &ticket.title).await?;
         }
-        lock_ignoring_poison(&self.uncertain_creates).remove(&case);
+        self.uncertain_creates.lock_ignoring_poison().remove(&case);
         Ok(TicketRef(first.name))
     }
 
@@ -325,7 +327,7 @@ impl TeamTickets {
     /// newer than the search index, or if the credentials are rejected.
     async fn confirm_no_ticket(&self, case: CaseId) -> Result<(), TicketError> {
         let lag = self.api.search_lag();
-        let unclear = lock_ignoring_poison(&self.uncertain_creates).get(&case).copied();
+        let unclear = self.uncertain_creates.lock_ignoring_poison().get(&case).copied();
         let since = unclear.map_or(self.started_at, |at| at.max(self.started_at));
         if age_at(self.clock.now(), since) < lag {
             return Err(TicketError::Lagging { system: self.system.clone(), lag });
@@ -402,14 +404,14 @@ impl TicketPort for TeamTickets {
         if !is_finished(ticket.status) {
             self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Closed, text).await?;
         }
-        lock_ignoring_poison(&self.opened).remove(&case);
+        self.opened.lock_ignoring_poison().remove(&case);
         Ok(())
     }
 
     async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
         let name = ticket.0.clone();
         let number = self.api.number_from_name(&name);
-        lock_ignoring_poison(&self.opened).entry(case).or_insert(OpenedTicket { name, number });
+        self.opened.lock_ignoring_poison().entry(case).or_insert(OpenedTicket { name, number });
     }
 
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
@@ -420,11 +422,6 @@ impl TicketPort for TeamTickets {
             Err(error) => PortError::from(error).into(),
         }
     }
-}
-
-/// Locks the mutex and ignores poisoning: a panic in another thread leaves these maps valid.
-fn lock_ignoring_poison<T>(shared: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn is_finished(status: WorkOrderStatus) -> bool {

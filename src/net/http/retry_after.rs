@@ -2,9 +2,10 @@
 //! system are still used.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
+use pitlane_model::locks::MutexExt;
 use reqwest::header::{HeaderMap, RETRY_AFTER};
 use reqwest::{StatusCode, Url};
 use tokio::time::Instant;
@@ -23,7 +24,7 @@ impl HostBackoff {
     /// The URL's host asked for a wait that has not ended yet.
     pub fn check_wait_is_over(&self, url: &Url) -> Result<(), HttpCallError> {
         let now = Instant::now();
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock_ignoring_poison();
         all.retain(|_, until| *until > now);
         all.get(url.authority()).map_or(Ok(()), |until| Err(HttpCallError::RetryAfter(*until - now)))
     }
@@ -35,7 +36,7 @@ impl HostBackoff {
         let value = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok());
         if let Some(wait) = value.and_then(|text| parse_retry_after(text, SystemTime::now())) {
             let until = Instant::now() + wait.min(WAIT_MAX);
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(url.authority().to_owned(), until);
+            self.0.lock_ignoring_poison().insert(url.authority().to_owned(), until);
         }
     }
 }

@@ -10,12 +10,13 @@ mod verifier;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub use expiry::fetch_pin_state;
 pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
 use pitlane_model::encoding::strip_byte_order_mark;
+use pitlane_model::locks::MutexExt;
 pub use reason::describe_tls_error;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
@@ -141,7 +142,7 @@ impl TlsTrust {
 /// reload reads them again.
 fn system_roots() -> Arc<RootCertStore> {
     static CACHE: Mutex<Option<(Instant, Arc<RootCertStore>)>> = Mutex::new(None);
-    let mut read = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut read = CACHE.lock_ignoring_poison();
     if let Some((_, roots)) = read.as_ref().filter(|(at, _)| at.elapsed() < SYSTEM_ROOTS_TTL) {
         return Arc::clone(roots);
     }

@@ -6,11 +6,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hyper::Method;
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use serde_json::Value;
 use tokio::sync::watch;
 
@@ -48,7 +49,7 @@ impl SharedSimCluster {
     }
 
     fn is_revoked(&self, token: &str) -> bool {
-        self.revoked_tokens.lock().unwrap_or_else(PoisonError::into_inner).contains(token)
+        self.revoked_tokens.lock_ignoring_poison().contains(token)
     }
 
     /// Calls `see` with read access to the simulated cluster.
@@ -65,7 +66,7 @@ impl SharedSimCluster {
             Err(panic) => {
                 let text = panic.downcast_ref::<String>().cloned();
                 let text = text.or_else(|| panic.downcast_ref::<&str>().map(|&text| text.to_owned()));
-                let mut message = self.panic_message.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut message = self.panic_message.lock_ignoring_poison();
                 message.get_or_insert(text.unwrap_or_else(|| "a panic without words".to_owned()));
                 drop(message);
                 Err(self.stopped_error())
@@ -74,7 +75,7 @@ impl SharedSimCluster {
     }
 
     fn stopped_error(&self) -> SimStopped {
-        let message = self.panic_message.lock().unwrap_or_else(PoisonError::into_inner);
+        let message = self.panic_message.lock_ignoring_poison();
         SimStopped(message.clone().unwrap_or_else(|| "something unsafe was done to it".to_owned()))
     }
 }

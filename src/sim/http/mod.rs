@@ -31,6 +31,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::time::time_after;
 use pitlane_ports::random_hex;
 pub use response::ErrorTextPlacement;
@@ -186,7 +187,7 @@ impl SimApiServer {
 
     /// Deletes the API token, or recreates it with the same secret.
     pub fn set_token_revoked(&self, token: &str, revoked: bool) {
-        let mut all = self.shared.revoked_tokens.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut all = self.shared.revoked_tokens.lock_ignoring_poison();
         if revoked {
             all.insert(token.to_owned());
         } else {

@@ -4,10 +4,11 @@
 mod other_ports;
 mod pve;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::Clock;
@@ -29,7 +30,7 @@ impl SimulatedPorts {
     /// Locks the simulated cluster, for scripted events and audits. Never hold the guard across an `.await`.
     pub fn lock_cluster(&self) -> MutexGuard<'_, SimCluster> {
         // The cluster can still be read after a safety violation poisoned the lock, and it records the violation.
-        self.world.lock().unwrap_or_else(PoisonError::into_inner)
+        self.world.lock_ignoring_poison()
     }
 
     /// Returns a handle to the same cluster, for the simulated API.

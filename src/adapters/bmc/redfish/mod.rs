@@ -10,13 +10,14 @@ mod locator_led;
 mod parts;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use http::{RedfishHttp, RequestBatch};
 use locator_led::LocatorLed;
 use parts::InventoryBuilder;
 use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
 use pitlane_model::step::OnOff;
 use pitlane_net::tls::TlsTrust;
@@ -155,7 +156,7 @@ impl RedfishClient {
     }
 
     fn with_led_cache<T>(&self, with: impl FnOnce(&mut LedCache) -> T) -> T {
-        with(&mut self.leds.lock().unwrap_or_else(PoisonError::into_inner))
+        with(&mut self.leds.lock_ignoring_poison())
     }
 
     async fn read_resource_tree(&self, batch: &RequestBatch<'_>) -> Result<ResourceTree, BmcError> {

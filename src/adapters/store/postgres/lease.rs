@@ -1,11 +1,12 @@
 //! Leases, one row per cluster. Only the database's clock decides whether a lease has expired. The holder counts from
 //! before it sent its request, so it always stops earlier. See `docs/decisions/leases.md`.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_ports::{FencingToken, Lease, LeaseCheck, LeaseHolder, LeasePort, RenewalResult};
 
@@ -99,10 +100,7 @@ impl LeaseCheck for HeldLease {
     }
 
     fn time_left(&self) -> Duration {
-        self.until
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .map_or(Duration::ZERO, |until| until.time_left(read_both_clocks()))
+        self.until.lock_ignoring_poison().map_or(Duration::ZERO, |until| until.time_left(read_both_clocks()))
     }
 }
 
@@ -147,7 +145,7 @@ impl Lease for HeldLease {
 
 impl HeldLease {
     fn set_deadline(&self, until: Option<LeaseDeadline>) {
-        *self.until.lock().unwrap_or_else(PoisonError::into_inner) = until;
+        *self.until.lock_ignoring_poison() = until;
     }
 }
 

@@ -2,9 +2,10 @@
 //! other reconnect logic.
 
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use pitlane_model::locks::MutexExt;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::super::error::StoreError;
@@ -38,7 +39,7 @@ impl ConnectionPool {
     pub(super) async fn acquire_connection(self: &Arc<Self>) -> Result<PooledConnection, StoreError> {
         let permit = Arc::clone(&self.free).acquire_owned().await.map_err(|_| StoreError::ThreadEnded)?;
         let idle = loop {
-            let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
+            let idle = self.idle.lock_ignoring_poison().pop();
             match idle {
                 Some(conn) if conn.is_closed() || conn.opened_at.elapsed() > IDLE_MAX => drop(conn),
                 found => break found,
@@ -66,7 +67,7 @@ impl PooledConnection {
 
     fn return_to_pool(mut self) {
         self.conn.opened_at = std::time::Instant::now();
-        self.pool.idle.lock().unwrap_or_else(PoisonError::into_inner).push(self.conn);
+        self.pool.idle.lock_ignoring_poison().push(self.conn);
     }
 
     /// Returns the connection to the pool, after a rollback if the attempt failed. Yields the final result, or `None`

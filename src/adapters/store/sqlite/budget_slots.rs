@@ -2,11 +2,12 @@
 //! has locked the fleet's state directory writes to it.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_model::shared_budget::BudgetSlot;
 use pitlane_ports::{SharedBudgetPort, SlotClaimResult};
@@ -69,7 +70,7 @@ impl SqliteFleet {
         let conn = Arc::clone(&self.conn);
         let task = tokio::task::spawn_blocking(move || -> Result<T, StoreError> {
             // Ignore poisoning: a transaction that panicked was rolled back when it was dropped.
-            let mut conn = conn.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut conn = conn.lock_ignoring_poison();
             let tx = conn.transaction_with_behavior(TransactionBehavior::Immediate).map_err(map_sqlite_error(doing))?;
             let done = work(&mut SqliteTransaction::for_cluster(&tx, doing, &cluster.0))?;
             tx.commit().map_err(map_sqlite_error(doing))?;

@@ -1,8 +1,9 @@
 //! An in-memory SQLite store with the same tables, for stories and other tests that need no disk.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
+use pitlane_model::locks::MutexExt;
 use pitlane_ports::Clock;
 use rusqlite::Connection;
 
@@ -40,7 +41,7 @@ impl SqlDatabase for InMemoryDatabase {
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
-        let conn = self.conn.lock().unwrap_or_else(PoisonError::into_inner);
+        let conn = self.conn.lock_ignoring_poison();
         // Dropping `tx` rolls it back if the work fails.
         let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;
         let done = work(&mut SqliteTransaction::new(&tx, doing))?;

@@ -2,9 +2,10 @@
 //! consistent snapshot.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use pitlane_model::locks::MutexExt;
 use rusqlite::Connection;
 use tokio::sync::Semaphore;
 
@@ -42,7 +43,7 @@ impl ReaderPool {
                 let _permit = permit;
                 let conn = take_idle_connection(&idle).ok_or(StoreError::ThreadEnded)?;
                 let answer = read_in_snapshot(&conn, doing, work);
-                idle.lock().unwrap_or_else(PoisonError::into_inner).push(conn);
+                idle.lock_ignoring_poison().push(conn);
                 answer
             });
             task.await.map_err(|_| StoreError::ThreadEnded)?
@@ -54,7 +55,7 @@ impl ReaderPool {
 
 fn take_idle_connection(idle: &Mutex<Vec<Connection>>) -> Option<Connection> {
     // Ignore poisoning: the list is only pushed to and popped from, so a panic leaves it valid.
-    idle.lock().unwrap_or_else(PoisonError::into_inner).pop()
+    idle.lock_ignoring_poison().pop()
 }
 
 fn read_in_snapshot<T>(

@@ -1,8 +1,9 @@
 //! Runs the store's statements on one SQLite connection.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
+use pitlane_model::locks::MutexExt;
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, params_from_iter};
 
@@ -83,7 +84,7 @@ impl SqlTransaction for SqliteTransaction<'_> {
 /// runs several.
 fn cached_translation(text: &'static str) -> Arc<str> {
     static TRANSLATIONS: Mutex<BTreeMap<&str, Arc<str>>> = Mutex::new(BTreeMap::new());
-    let mut all = TRANSLATIONS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut all = TRANSLATIONS.lock_ignoring_poison();
     Arc::clone(all.entry(text).or_insert_with(|| translate_to_sqlite(text).into()))
 }
 

@@ -34,7 +34,7 @@ struct FakeTicketSystem(Arc<Mutex<FakeSystemState>>);
 
 impl FakeTicketSystem {
     fn lock_state(&self) -> std::sync::MutexGuard<'_, FakeSystemState> {
-        lock_ignoring_poison(&self.0)
+        self.0.lock_ignoring_poison()
     }
 
     fn ticket_status(&self, number: usize) -> WorkOrderStatus {
@@ -147,7 +147,7 @@ struct ManualClock(Mutex<Time>);
 
 impl Clock for ManualClock {
     fn now(&self) -> Time {
-        *lock_ignoring_poison(&self.0)
+        *self.0.lock_ignoring_poison()
     }
 }
 
@@ -247,7 +247,7 @@ async fn where_the_search_lags_a_new_process_waits_before_it_creates() {
     assert!(matches!(open_work_order(&tickets).await, Err(PortError::TooSlow(_))));
     assert_eq!(system.lock_state().tickets.len(), 0);
     let later = pitlane_model::time::time_after(tickets.clock.now(), Duration::from_secs(30));
-    *lock_ignoring_poison(&time.0) = later;
+    *time.0.lock_ignoring_poison() = later;
     assert!(open_work_order(&tickets).await.is_ok());
     // The ticket is not in the search index yet, so it is read by its number.
     system.lock_state().hidden.insert("1".into());
