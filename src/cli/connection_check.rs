@@ -10,33 +10,29 @@ use pitlane_model::seen::PortError;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{CliError, CliExit, CliResult, GlobalArgs, LocalBackend, Printer, TicketCheckResult, local};
+use super::{
+    CliError, CliExit, CliResult, ConnectionTestResults, GlobalArgs, LocalBackend, Printer, SystemChecks,
+    TicketCheckResult, local,
+};
 use crate::ConfigCommand;
 
 type ChannelTestResult = (ChannelName, Result<(), PortError>);
 type HelperTestResult = (NodeName, Result<HelperVersion, PortError>);
 
 /// Checks the configuration, then tests every channel and outside system that it names.
-pub async fn check_connections(global: &GlobalArgs, here: &dyn LocalBackend, printer: Printer) -> CliResult {
+pub async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
         return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
     };
     let cluster_config =
         service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
-    let (told, tickets, rights, ceph, helpers, sensors, alertmanager) = tokio::join!(
-        here.test_channels(cluster_config),
-        here.test_tickets(cluster_config),
-        here.test_token_rights(cluster_config),
-        here.test_ceph_rights(cluster_config),
-        here.test_helpers(cluster_config),
-        here.test_sensors(cluster_config),
-        here.test_alertmanager(cluster_config)
-    );
-    let all: Vec<_> = told
+    let ConnectionTestResults { systems, channels, alertmanager } = backend.test_connections(cluster_config).await;
+    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
+    let all: Vec<_> = channels
         .iter()
         .map(|(name, sent)| json!({"channel": name, "error": sent.as_ref().err().map(ToString::to_string)}))
         .collect();
-    let failed = told.iter().any(|(_, sent)| sent.is_err())
+    let failed = channels.iter().any(|(_, sent)| sent.is_err())
         || tickets.as_ref().is_some_and(|tickets| !tickets.lacks.is_empty())
         || matches!(&rights, Some(Ok(found)) if !found.lacks.is_empty())
         || matches!(&alertmanager, Some(Err(PortError::Refused(_))))
@@ -57,7 +53,7 @@ pub async fn check_connections(global: &GlobalArgs, here: &dyn LocalBackend, pri
         "alertmanager": alertmanager.as_ref().map(|answer| json!({"error": answer.as_ref().err().map(ToString::to_string)})),
     });
     printer.print_result(&answer, || {
-        format_channel_results(&told)
+        format_channel_results(&channels)
             + &format_ticket_result(tickets.as_ref())
             + &format_token_result(rights.as_ref())
             + &format_ceph_result(ceph.as_ref())
@@ -85,14 +81,14 @@ fn helper_result_to_json((node, asked): &HelperTestResult) -> Value {
     })
 }
 
-fn format_channel_results(told: &[ChannelTestResult]) -> String {
+fn format_channel_results(channels: &[ChannelTestResult]) -> String {
     let line = |(name, sent): &ChannelTestResult| match sent {
         Ok(()) => format!("{name}: a test notice was taken.\n"),
         Err(why) => format!("{name}: {why}.\n"),
     };
-    match told.is_empty() {
-        true => "There is no channel; add notify.channels to be told of anything.\n".to_owned(),
-        false => told.iter().map(line).collect(),
+    match channels.is_empty() {
+        true => "There is no channel; add notify.channels to be channels of anything.\n".to_owned(),
+        false => channels.iter().map(line).collect(),
     }
 }
 
@@ -157,8 +153,8 @@ fn format_sensor_result(asked: Option<&Result<SensorCoverage, PortError>>) -> St
     }
 }
 
-fn format_ticket_result(told: Option<&TicketCheckResult>) -> String {
-    let Some(TicketCheckResult { saw, lacks }) = told else {
+fn format_ticket_result(channels: Option<&TicketCheckResult>) -> String {
+    let Some(TicketCheckResult { saw, lacks }) = channels else {
         return "tickets: the built-in board alone, which needs nobody.\n".to_owned();
     };
     let lines = saw.iter().map(|line| format!("tickets: {line}.\n"));

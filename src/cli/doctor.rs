@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
-use super::{GlobalArgs, LocalBackend, Printer, local, systemd_unit};
+use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, local, systemd_unit};
 use crate::ConfigCommand;
 
 /// The doctor's findings by category. Each is one sentence, with its remedy if it needs one.
@@ -94,17 +94,9 @@ async fn check_running_service(global: &GlobalArgs) -> Vec<String> {
 
 /// Checks every external system that the configuration names.
 async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBackend, findings: &mut DoctorFindings) {
-    let (rights, ceph, helpers, sensors, tickets, answers, granted, pins, unrouted) = tokio::join!(
-        backend.test_token_rights(config),
-        backend.test_ceph_rights(config),
-        backend.test_helpers(config),
-        backend.test_sensors(config),
-        backend.test_tickets(config),
-        backend.test_reachability(config),
-        backend.test_privileges(config),
-        backend.test_certificate_pins(config),
-        backend.test_alert_route(config),
-    );
+    let Diagnosis { systems, reachability: answers, privileges: granted, pins, unrouted_alerts: unrouted } =
+        backend.diagnose_systems(config).await;
+    let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
     let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
     match rights {
         Some(Ok(mut found)) => {

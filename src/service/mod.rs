@@ -1,24 +1,21 @@
 //! The running program: which parts it consists of, and the order in which they start and stop.
 
 mod backups;
-mod ceph_rights;
+mod checks;
 mod cluster_service;
 mod customers;
 mod discover;
 mod fleet;
-mod helpers;
-mod inspection;
 mod leadership;
 mod lease_loop;
 mod lease_watch;
+mod local_backend;
 mod notify;
 mod offline_recovery;
 mod program;
-mod reachability;
 mod reload;
 mod rights;
 mod running;
-mod sensors;
 mod standalone;
 pub mod status_page;
 mod store_command;
@@ -30,36 +27,24 @@ mod unserved;
 mod wakes;
 mod wiring;
 
-use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use async_trait::async_trait;
 use cluster_service::ClusterService;
 use fleet::build_service_router;
 use leadership::Leadership;
+use local_backend::InProcessBackend;
 use notify::build_channels;
 use pitlane_adapters::alertmanager::{self, IntakeOutcome, WebhookIntake, WebhookState};
-use pitlane_adapters::store;
-use pitlane_cli::{
-    self, CliCommand, CliError, CliExit, CliResult, CommandOutput, DiscoverArgs, DiscoveredCluster, DrainArgs,
-    GlobalArgs, LocalBackend, StoreCommand, TicketCheckResult,
-};
-use pitlane_config::{ClusterConfig, LogFormat, ServiceConfig, StoreLocation};
+use pitlane_cli::{CliCommand, CliError, CliExit, CliResult, DrainArgs, GlobalArgs};
+use pitlane_config::{ClusterConfig, LogFormat, ServiceConfig};
 use pitlane_model::access::{KnownToken, Role};
-use pitlane_model::coverage::SensorCoverage;
-use pitlane_model::ids::{CaseId, ClusterName, NodeName};
+use pitlane_model::ids::ClusterName;
 use pitlane_model::jobs::JobSheetSettings;
-use pitlane_model::notice::ChannelName;
-use pitlane_model::observed::HelperVersion;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rights::{CephRights, TokenRights};
-use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
-use pitlane_model::views::VerdictWithPlan;
-use pitlane_ports::{ArchivePort, Clock, ConfigPort, random_hex};
+use pitlane_ports::{Clock, ConfigPort, random_hex};
 use pitlane_web::{AcceptedTokens, CertificateClients, WebContext};
 pub use program::run_program;
 use running::{FleetParts, RunningService};
@@ -80,145 +65,6 @@ impl Clock for SystemClock {
         // Truncate to milliseconds: people read these timestamps, and nothing needs finer precision.
         let now = Time::now();
         Time::from_millisecond(now.as_millisecond()).unwrap_or(now)
-    }
-}
-
-/// Implements the commands that the CLI runs in its own process, without a service.
-struct InProcessBackend;
-
-#[async_trait]
-impl LocalBackend for InProcessBackend {
-    async fn open_archive(&self, state: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError> {
-        Ok(match state {
-            StoreLocation::Dir(dir) => Arc::new(store::open_store_read_only(dir, Arc::new(SystemClock), true)?),
-            StoreLocation::Database { database, cluster, .. } => {
-                Arc::new(store_handles::open_postgres_reader(database, cluster).await?)
-            }
-        })
-    }
-
-    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError> {
-        let head = match state {
-            StoreLocation::Dir(dir) => {
-                store::open_store_read_only(dir, Arc::new(SystemClock), false)?.verify_journal().await?
-            }
-            StoreLocation::Database { database, cluster, .. } => {
-                store_handles::open_postgres_reader(database, cluster).await?.verify_journal().await?
-            }
-        };
-        let gone = match head.begins_after {
-            0 => String::new(),
-            last => format!(" Those up to number {last} were let go (store.keep)."),
-        };
-        Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
-    }
-
-    async fn journal_lines(
-        &self,
-        state: &StoreLocation,
-        case: Option<CaseId>,
-        after: u64,
-        limit: usize,
-    ) -> Result<Vec<(u64, String)>, PortError> {
-        Ok(match state {
-            StoreLocation::Dir(dir) => {
-                store::open_store_read_only(dir, Arc::new(SystemClock), false)?
-                    .export_journal_lines(case, after, limit)
-                    .await?
-            }
-            StoreLocation::Database { database, cluster, .. } => {
-                store_handles::open_postgres_reader(database, cluster)
-                    .await?
-                    .export_journal_lines(case, after, limit)
-                    .await?
-            }
-        })
-    }
-
-    async fn run_store_command(
-        &self,
-        state: &StoreLocation,
-        command: &StoreCommand,
-    ) -> Result<CommandOutput, CliError> {
-        store_command::run_store_command(state, command).await
-    }
-
-    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError> {
-        discover::discover_cluster(at, Arc::new(SystemClock)).await
-    }
-
-    async fn test_channels(&self, config: &ClusterConfig) -> Vec<(ChannelName, Result<(), PortError>)> {
-        notify::send_test_notices(config).await
-    }
-
-    async fn test_token_rights(&self, config: &ClusterConfig) -> Option<Result<TokenRights, PortError>> {
-        rights::check_token_rights(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_ceph_rights(&self, config: &ClusterConfig) -> Option<Result<CephRights, PortError>> {
-        ceph_rights::check_ceph_rights(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_helpers(&self, config: &ClusterConfig) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
-        helpers::fetch_helper_versions(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_reachability(&self, config: &ClusterConfig) -> BTreeMap<String, Result<(), PortError>> {
-        reachability::check_reachability(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_privileges(&self, config: &ClusterConfig) -> Option<pitlane_model::observed::TokenPrivileges> {
-        inspection::fetch_privileges(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_certificate_pins(
-        &self,
-        config: &ClusterConfig,
-    ) -> BTreeMap<String, pitlane_model::certificate_pin::PinState> {
-        inspection::check_certificate_pins(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_alert_route(&self, config: &ClusterConfig) -> std::collections::BTreeSet<String> {
-        inspection::find_unrouted_alerts(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_alertmanager(&self, config: &ClusterConfig) -> Option<Result<(), PortError>> {
-        reachability::check_alertmanager(config, Arc::new(SystemClock)).await
-    }
-
-    async fn test_sensors(&self, config: &ClusterConfig) -> Option<Result<SensorCoverage, PortError>> {
-        sensors::check_sensor_coverage(config, Arc::new(SystemClock)).await
-    }
-
-    async fn compute_verdicts(
-        &self,
-        config: &ClusterConfig,
-        state: Option<&StoreLocation>,
-        only: Option<&NodeName>,
-    ) -> Result<Vec<VerdictWithPlan>, CliError> {
-        standalone::compute_verdicts(config, state, only).await
-    }
-
-    async fn offline_recovery_view(
-        &self,
-        state: &StoreLocation,
-        config: Option<&ClusterConfig>,
-        query: &RecoveryQuery,
-    ) -> Result<RecoveryView, CliError> {
-        offline_recovery::offline_recovery_view(state, config, query).await
-    }
-
-    fn open_status_page_copy(&self, dir: &std::path::Path) -> Box<dyn pitlane_cli::SiteCopy> {
-        Box::new(status_page::LocalStatusPageCopy::open_and_lock(dir))
-    }
-
-    fn list_calls(&self) -> Vec<pitlane_model::call_catalog::ExternalCall> {
-        pitlane_adapters::list_calls()
-    }
-
-    async fn test_tickets(&self, config: &ClusterConfig) -> Option<TicketCheckResult> {
-        let survey = tickets::check_ticket_setup(config, Arc::new(SystemClock)).await?;
-        Some(TicketCheckResult { saw: survey.confirmed, lacks: survey.problems })
     }
 }
 

@@ -3,12 +3,9 @@
 
 use std::sync::Arc;
 
-use pitlane_config::ClusterConfig;
 use pitlane_decide::REQUIRED_PRIVILEGES;
 use pitlane_model::rights::TokenRights;
-use pitlane_model::seen::PortError;
 use pitlane_model::views::TurnSnapshot;
-use pitlane_ports::Clock;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -34,20 +31,4 @@ pub async fn log_privilege_and_pin_warnings(mut snapshot: watch::Receiver<Arc<Tu
             changed = snapshot.changed() => if changed.is_err() { return },
         }
     }
-}
-
-/// Queries the token's privileges. Returns `None` if no Proxmox cluster is configured.
-pub async fn check_token_rights(
-    config: &ClusterConfig,
-    clock: Arc<dyn Clock>,
-) -> Option<Result<TokenRights, PortError>> {
-    let proxmox = config.proxmox.as_ref()?;
-    let request = async {
-        let unfit = |why: String| PortError::NotConfigured(why);
-        let settings = super::wiring::proxmox_settings(proxmox).map_err(|stop| unfit(stop.to_string()))?;
-        let pve =
-            pitlane_adapters::pve::ProxmoxAdapter::with_https(settings, clock).map_err(|e| unfit(e.to_string()))?;
-        Ok(TokenRights::from_privileges(&pve.fetch_privileges().await?, &REQUIRED_PRIVILEGES))
-    };
-    Some(request.await)
 }

@@ -167,7 +167,7 @@ async fn perform_setup(
 async fn warn_about_pin_expiry(global: &GlobalArgs, local: &dyn LocalBackend, printer: Printer) {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else { return };
     let Ok(config) = service.find_cluster(global.cluster.as_deref()) else { return };
-    let pins = local.test_certificate_pins(config).await;
+    let pins = local.check_certificate_pins(config).await;
     let first = pins.iter().min_by_key(|(_, pin)| match pin {
         PinState::Matches { expires_at, .. } => Some(*expires_at),
         PinState::Replaced { .. } => None,

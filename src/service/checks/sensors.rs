@@ -34,9 +34,7 @@ pub async fn check_sensor_coverage(
 /// The cluster's members or, if it cannot be queried, the configured endpoints.
 async fn member_names(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<NodeName> {
     let Some(proxmox) = &config.proxmox else { return BTreeSet::new() };
-    if let Ok(settings) = super::wiring::proxmox_settings(proxmox)
-        && let Ok(pve) = pitlane_adapters::pve::ProxmoxAdapter::with_https(settings, clock)
-    {
+    if let Some(pve) = super::inspection::connect_proxmox(config, clock) {
         let nobody = Default::default();
         let view = pve.observe_cluster(&nobody, &Default::default(), &Default::default()).await;
         if let Some(snapshot) = view.first.last_value() {

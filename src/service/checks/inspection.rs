@@ -15,7 +15,7 @@ use pitlane_ports::Clock;
 
 use super::wiring;
 
-fn connect_proxmox(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxAdapter> {
+pub(super) fn connect_proxmox(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxAdapter> {
     ProxmoxAdapter::with_https(wiring::proxmox_settings(config.proxmox.as_ref()?).ok()?, clock).ok()
 }
 

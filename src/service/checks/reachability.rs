@@ -12,8 +12,8 @@ use pitlane_config::ClusterConfig;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{Clock, CustomerSource as _, random_hex};
 
-use super::customers::CustomerListSource;
-use super::{failure_error, wiring};
+use crate::service::customers::CustomerListSource;
+use crate::service::{failure_error, wiring};
 
 /// The result of each check, keyed by its section of the configuration.
 pub type ReachabilityResults = BTreeMap<String, Result<(), PortError>>;

@@ -1,0 +1,130 @@
+//! The work that needs adapters and no running service. The root crate implements it, so that the command line depends
+//! on no adapter and cannot act on a cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_model::call_catalog::ExternalCall;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::coverage::SensorCoverage;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::{HelperVersion, TokenPrivileges};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::rights::{CephRights, TokenRights};
+use pitlane_model::seen::PortError;
+use pitlane_model::views::VerdictWithPlan;
+use pitlane_ports::ArchivePort;
+use serde::Serialize;
+
+use super::{CliError, DiscoverArgs, DiscoveredCluster, SiteCopy, StoreCommand};
+
+/// The operations that the command line runs in its own process, without the service.
+#[async_trait]
+pub trait LocalBackend: Send + Sync {
+    /// Opens the store for reading; the service may keep running.
+    async fn open_archive(&self, state: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError>;
+
+    /// Verifies the journal's hash chain, and returns a summary for the operator.
+    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError>;
+
+    /// Exports the journal entries numbered above `after` as JSON lines with their hashes.
+    async fn journal_lines(
+        &self,
+        state: &StoreLocation,
+        case: Option<CaseId>,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, String)>, PortError>;
+
+    /// Runs a `pitlane store` subcommand, and returns its result as text and as JSON.
+    async fn run_store_command(&self, state: &StoreLocation, command: &StoreCommand)
+    -> Result<CommandOutput, CliError>;
+
+    /// Queries a cluster that is not configured yet, through one of its members.
+    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError>;
+
+    /// For `config check --send`: queries the configured systems, and sends a test notice to every channel.
+    async fn test_connections(&self, config: &ClusterConfig) -> ConnectionTestResults;
+
+    /// For `doctor`: queries the configured systems, and sends no notice.
+    async fn diagnose_systems(&self, config: &ClusterConfig) -> Diagnosis;
+
+    /// Checks the certificate of each server that has a pin. The results are keyed by member name or configuration key.
+    async fn check_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
+
+    /// Observes the cluster once, in this process, and computes the verdict for one node or all. `state` is where a
+    /// service on this machine keeps its cases.
+    async fn compute_verdicts(
+        &self,
+        config: &ClusterConfig,
+        state: Option<&StoreLocation>,
+        only: Option<&NodeName>,
+    ) -> Result<Vec<VerdictWithPlan>, CliError>;
+
+    /// Computes recovery cards and plans from the store, without the service. Pass `config` if it is usable.
+    async fn offline_recovery_view(
+        &self,
+        state: &StoreLocation,
+        config: Option<&ClusterConfig>,
+        query: &RecoveryQuery,
+    ) -> Result<RecoveryView, CliError>;
+
+    /// Opens the static copy of a status page in `dir`.
+    fn open_status_page_copy(&self, dir: &Path) -> Box<dyn SiteCopy>;
+
+    /// Lists every call that this program can make to other systems.
+    fn list_calls(&self) -> Vec<ExternalCall>;
+}
+
+/// The checks that both `doctor` and `config check --send` make. A system that is not configured has no result.
+pub struct SystemChecks {
+    pub token_rights: Option<Result<TokenRights, PortError>>,
+    pub ceph_rights: Option<Result<CephRights, PortError>>,
+    /// The helper's version on each configured member.
+    pub helpers: Vec<(NodeName, Result<HelperVersion, PortError>)>,
+    /// Which nodes the policies' sensor queries cover.
+    pub sensors: Option<Result<SensorCoverage, PortError>>,
+    /// `None` if only the built-in board is used.
+    pub tickets: Option<TicketCheckResult>,
+}
+
+/// What `config check --send` found.
+pub struct ConnectionTestResults {
+    pub systems: SystemChecks,
+    /// Whether each channel accepted the test notice.
+    pub channels: Vec<(ChannelName, Result<(), PortError>)>,
+    /// Whether every Alertmanager responds and has the receiver; `None` if none is configured.
+    pub alertmanager: Option<Result<(), PortError>>,
+}
+
+/// What `doctor` found out about the configured systems.
+pub struct Diagnosis {
+    pub systems: SystemChecks,
+    /// Whether every BMC, Alertmanager and the customer list respond, keyed by configuration section.
+    pub reachability: BTreeMap<String, Result<(), PortError>>,
+    /// The token's privileges on each path; `None` if the cluster does not respond.
+    pub privileges: Option<TokenPrivileges>,
+    /// As from [`LocalBackend::check_certificate_pins`].
+    pub pins: BTreeMap<String, PinState>,
+    /// If the configured receiver gets no alerts, the names of the firing alerts about members.
+    pub unrouted_alerts: BTreeSet<String>,
+}
+
+/// A command's result, as text and as JSON.
+#[derive(Clone, Debug)]
+pub struct CommandOutput {
+    pub text: String,
+    pub json: serde_json::Value,
+}
+
+/// The result of checking a ticket system's setup.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct TicketCheckResult {
+    pub saw: Vec<String>,
+    /// What is missing or wrong, and what to do.
+    pub lacks: Vec<String>,
+}

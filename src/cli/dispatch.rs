@@ -1,0 +1,233 @@
+//! Hands each command to its module. Commands that only fetch and print one answer are written out here.
+
+use std::path::PathBuf;
+
+use pitlane_config::StoreLocation;
+use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::report::{CaseReport, CaseReportList, PostMortem};
+use pitlane_model::request::RequestKind;
+use pitlane_model::time::Time;
+use pitlane_model::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, RecordedTurn, ServiceStatus, UnreadableDeliveries,
+    VerdictWithPlan,
+};
+use serde_json::json;
+
+use super::args::{AuditCommand, CliCommand, ConfigCommand, DrainArgs, GlobalArgs, PolicyCommand, StoreCommand};
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::{
+    CASES_MAX, LocalBackend, Printer, calls, check, cluster_config_file, complete, connection_check, customers,
+    discover, doctor, explain, files, init, journal_lines, local, news, owed, parse_node_name, planner, recovery,
+    request, resolve, round, schedule, store_location, text, vendor,
+};
+
+/// The most deliveries that `alerts --unreadable` shows.
+const UNREADABLE_MAX: usize = 20;
+
+pub async fn dispatch_command(
+    global: &GlobalArgs,
+    command: &CliCommand,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
+    let client = || ServiceClient::new(global);
+    match command {
+        CliCommand::Check { node, all, standalone } => {
+            let question = check::CheckOptions { node: node.as_deref(), all: *all, standalone: *standalone };
+            check::run_check(global, &question, local, printer).await
+        }
+        CliCommand::Doctor => doctor::run_doctor(global, local, printer).await,
+        CliCommand::Init(args) => init::run_init(global, args, local, printer).await,
+        CliCommand::Plan { node } | CliCommand::Drain(DrainArgs { node, dry_run: true, .. }) => {
+            let judged: VerdictWithPlan =
+                client()?.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await?;
+            let judged = if matches!(command, CliCommand::Plan { .. }) { &judged } else { judged.for_manual_drain() };
+            printer.print_result(judged, || text::format_plan(judged) + &text::format_plan_blockers(judged));
+            Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
+        }
+        CliCommand::Drain(args) => match args.date.at {
+            Some(at) => schedule::schedule_drain(&client()?, args, at, printer).await,
+            None => request::request_drain(&client()?, args, printer).await,
+        },
+        CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
+        CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, local, printer).await,
+        CliCommand::Vendor(args) => vendor::run_vendor_command(&client()?, args, printer).await,
+        CliCommand::Round(command) => round::run_round_command(client, command, printer).await,
+        CliCommand::Customers(command) => customers::run_customers_command(&client()?, command, printer).await,
+        CliCommand::Status => {
+            let status: ServiceStatus = client()?.get_json("/api/v1/status").await?;
+            printer.print_result(&status, || text::format_status(&status));
+            Ok(if status.ready { CliExit::Done } else { CliExit::Unseen })
+        }
+        CliCommand::Clusters => {
+            let all: Vec<ClusterSummary> = ServiceClient::for_fleet(global)?.get_json("/api/v1/clusters").await?;
+            printer.print_result(&all, || text::format_cluster_list(&all));
+            Ok(if all.iter().all(|line| line.well) { CliExit::Done } else { CliExit::Unseen })
+        }
+        CliCommand::Alerts { unreadable: true } => {
+            let all: UnreadableDeliveries =
+                client()?.get_json(&format!("/api/v1/alerts/unreadable?limit={UNREADABLE_MAX}")).await?;
+            printer.print_result(&all, || text::format_unreadable_deliveries(&all));
+            Ok(CliExit::Done)
+        }
+        CliCommand::Alerts { unreadable: false } => {
+            let status: ServiceStatus = client()?.get_json("/api/v1/status").await?;
+            let alerts = json!({
+                "faults": status.faults, "unplaced": status.unplaced, "unreadable": status.unreadable,
+                "unseen": status.alerts_unseen,
+            });
+            printer.print_result(&alerts, || text::format_alerts_report(&status));
+            Ok(if status.ready && status.alerts_unseen.is_empty() { CliExit::Done } else { CliExit::Unseen })
+        }
+        CliCommand::Reload => {
+            let config: ActiveConfig =
+                ServiceClient::for_fleet(global)?.post_json("/api/v1/reload", &json!({}), "reload").await?;
+            printer.print_result(&config, || text::format_reload_result(&config, Time::now()));
+            Ok(if config.refused.is_none() { CliExit::Done } else { CliExit::Usage })
+        }
+        CliCommand::Cases => {
+            let cases: Vec<CaseListEntry> = client()?.get_json(&format!("/api/v1/cases?limit={CASES_MAX}")).await?;
+            printer.print_result(&cases, || text::format_case_list(&cases));
+            Ok(CliExit::Done)
+        }
+        CliCommand::Show { case } => {
+            let client = client()?;
+            let view: CaseView =
+                client.get_json(&format!("/api/v1/cases/{}", case.resolve_latest_case(&client).await?)).await?;
+            printer.print_result(&view, || text::format_case(&view));
+            Ok(CliExit::Done)
+        }
+        CliCommand::Report { case: Some(case), post_mortem, .. } => {
+            let client = client()?;
+            let report: CaseReport =
+                client.get_json(&format!("/api/v1/cases/{}/report", case.resolve_latest_case(&client).await?)).await?;
+            printer.print_result(&report, || match post_mortem {
+                true => PostMortem(&report).to_string(),
+                false => report.to_string(),
+            });
+            Ok(CliExit::Done)
+        }
+        CliCommand::Report { since, .. } => {
+            // clap requires `--since` if no case is given.
+            let since = since.map(|since| format!("?since={since}")).unwrap_or_default();
+            let reports: CaseReportList = client()?.get_json(&format!("/api/v1/reports{since}")).await?;
+            printer.print_result(&reports, || reports.to_string());
+            Ok(CliExit::Done)
+        }
+        CliCommand::Approve { case, plan } => {
+            let client = client()?;
+            request::approve_plan(&client, case.resolve_open_case(&client).await?, plan, printer).await
+        }
+        CliCommand::Undrain { case, reason, wait } => {
+            request::run_undrain(&client()?, case, reason, wait, printer).await
+        }
+        CliCommand::Abort { case, reason, wait } => {
+            let what = |case| RequestKind::Abort { case, reason: reason.clone() };
+            request::request_for_case(&client()?, case, what, Some(wait), printer).await
+        }
+        CliCommand::Done { case, note, hands_off, wait } => {
+            let what = |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off };
+            request::request_for_case(&client()?, case, what, Some(wait), printer).await
+        }
+        CliCommand::Note { case, text, call } => {
+            let what = |case| RequestKind::Note { case, text: text.clone(), call: *call };
+            request::request_for_case(&client()?, case, what, None, printer).await
+        }
+        CliCommand::Retire { case, reason } => {
+            let what = |case| RequestKind::Retire { case, reason: reason.clone() };
+            request::request_for_case(&client()?, case, what, None, printer).await
+        }
+        CliCommand::Accept { case, part, reason } => {
+            let what = |case| RequestKind::Accept { case, part: part.clone(), reason: reason.clone() };
+            request::request_for_case(&client()?, case, what, None, printer).await
+        }
+        CliCommand::Heal { case } => {
+            request::request_for_case(&client()?, case, |case| RequestKind::Heal { case }, None, printer).await
+        }
+        CliCommand::Retry { case, guest } => {
+            let what = |case| RequestKind::Retry { case, guest: guest.map(GuestId) };
+            request::request_for_case(&client()?, case, what, None, printer).await
+        }
+        CliCommand::Pause { reason } => {
+            request::request_and_await_reply(&client()?, &RequestKind::Pause { reason: reason.clone() }, None, printer)
+                .await?;
+            Ok(CliExit::Done)
+        }
+        CliCommand::Resume => {
+            request::request_and_await_reply(&client()?, &RequestKind::Resume, None, printer).await?;
+            Ok(CliExit::Done)
+        }
+        CliCommand::News(command) => news::run_news_command(global, command, local, printer).await,
+        CliCommand::Owed { offline } => owed::run_owed(global, *offline, local, printer).await,
+        CliCommand::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
+            resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
+        }
+        CliCommand::Resolve { file, members } => {
+            resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
+        }
+        CliCommand::Policy(command) => local::run_policy_command(command, &cluster_config_file(global)?, printer),
+        CliCommand::Config(ConfigCommand::Discover(args)) => {
+            let found = local.discover_cluster(args).await?;
+            discover::print_discovered_config(&found, args, printer);
+            Ok(CliExit::Done)
+        }
+        CliCommand::Config(ConfigCommand::Check { send: true }) => {
+            connection_check::check_connections(global, local, printer).await
+        }
+        CliCommand::Config(command) => local::run_config_command(command, global, printer),
+        CliCommand::Explain { observed, node } => explain::run_explain(observed, node.as_deref(), printer),
+        CliCommand::Planner { instance, output, canary } => {
+            planner::run_planner(instance, output.as_deref(), *canary, printer)
+        }
+        CliCommand::Audit(AuditCommand::Verify) => {
+            let words = local
+                .verify_journal(&store_location(global)?)
+                .await
+                .map_err(|t| CliError::new(CliExit::Failed, t.message()))?;
+            printer.print_result(&json!({"verified": words}), || format!("{words}\n"));
+            Ok(CliExit::Done)
+        }
+        CliCommand::Audit(AuditCommand::Export { case }) => {
+            journal_lines::print_journal(local, &store_location(global)?, case.map(CaseId)).await
+        }
+        CliCommand::Calls => {
+            calls::print_calls(&local.list_calls(), printer);
+            Ok(CliExit::Done)
+        }
+        CliCommand::Store(command) => {
+            let state = match command {
+                // Verifying a standalone file needs no configuration.
+                StoreCommand::Verify { file: Some(_) } => StoreLocation::Dir(PathBuf::new()),
+                _ => store_location(global)?,
+            };
+            let told = local.run_store_command(&state, command).await?;
+            printer.print_result(&told.json, || told.text.clone());
+            Ok(CliExit::Done)
+        }
+        CliCommand::Completions { shell } => complete::print_completion_script(*shell),
+        CliCommand::Man { dir } => local::write_man_pages(dir),
+        CliCommand::Files(args) => files::run_files_command(args, printer),
+        CliCommand::Run | CliCommand::Demo(_) => {
+            Err(CliError::new(CliExit::Usage, "this command is not asked of a service"))
+        }
+    }
+}
+
+/// The members and rules to match alerts against: from `--members` and the local configuration, or else from the
+/// running service.
+async fn load_resolve_context(global: &GlobalArgs, members: Option<&str>) -> Result<resolve::ResolveContext, CliError> {
+    if let Some(members) = members {
+        let rules = local::load_policy_rules(&cluster_config_file(global)?)?;
+        return Ok(resolve::ResolveContext { members: resolve::parse_members(members)?, ceph: None, rules });
+    }
+    let recorded: RecordedTurn = ServiceClient::new(global)?.get_json("/api/v1/observed").await?;
+    let Some(members) = recorded.observed.pve.first.last_value() else {
+        return Err(CliError::new(CliExit::Unseen, "the service cannot see the cluster; write --members pve1,pve2"));
+    };
+    Ok(resolve::ResolveContext {
+        members: members.clone(),
+        ceph: recorded.observed.ceph.last_value().cloned(),
+        rules: recorded.rules,
+    })
+}

@@ -1,0 +1,61 @@
+//! Prints results to standard output and hints to standard error, with untrusted text made safe for a terminal.
+
+use std::io::Write as _;
+
+use pitlane_model::json::{ToJson, indent_json};
+use pitlane_model::sanitize::{is_deceptive_char, sanitize_for_terminal};
+
+use super::screen;
+
+/// Prints a command's output as text or as JSON.
+#[derive(Clone, Copy, Debug)]
+pub struct Printer {
+    pub json: bool,
+}
+
+impl Printer {
+    /// Prints the command's result: `value` in JSON mode, otherwise `text`. A closed pipe is ignored.
+    pub fn print_result(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
+        let out = if self.json {
+            let json = value.to_json().map(|json| indent_json(&json) + "\n").unwrap_or_default();
+            self.escape_for_terminal(&json)
+        } else {
+            screen::colorize_verdicts(&self.escape_for_terminal(&text()))
+        };
+        let _ = std::io::stdout().write_all(out.as_bytes());
+    }
+
+    /// Escapes characters by which untrusted text could control the terminal. In JSON they occur only inside strings,
+    /// so `\u` escapes keep it valid.
+    pub fn escape_for_terminal(self, out: &str) -> String {
+        if !self.json {
+            return sanitize_for_terminal(out);
+        }
+        let mut safe = String::with_capacity(out.len());
+        for c in out.chars() {
+            match c {
+                '\n' => safe.push(c),
+                c if is_deceptive_char(c) => {
+                    safe.extend(c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")))
+                }
+                c => safe.push(c),
+            }
+        }
+        safe
+    }
+
+    pub fn print_schema(self, schema: &serde_json::Value) {
+        Printer { json: true }.print_result(schema, String::new);
+    }
+
+    /// Prints a progress event as one line of text or JSON.
+    pub fn print_event(self, text: &str, value: impl FnOnce() -> serde_json::Value) {
+        let line = if self.json { value().to_string() } else { text.to_owned() };
+        let _ = writeln!(std::io::stdout(), "{}", self.escape_for_terminal(&line));
+    }
+
+    /// Prints a message for people to standard error, also in JSON mode.
+    pub fn print_hint(self, text: &str) {
+        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(text));
+    }
+}

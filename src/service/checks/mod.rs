@@ -1,0 +1,89 @@
+//! The checks of outside systems behind `doctor` and `config check --send`. They run concurrently, and change nothing
+//! except that `config check --send` sends test notices.
+
+mod inspection;
+mod reachability;
+mod sensors;
+
+use std::sync::Arc;
+
+pub use inspection::check_certificate_pins;
+use pitlane_adapters::pve::ProxmoxAdapter;
+use pitlane_cli::{ConnectionTestResults, Diagnosis, SystemChecks, TicketCheckResult};
+use pitlane_config::ClusterConfig;
+use pitlane_decide::REQUIRED_PRIVILEGES;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::HelperVersion;
+use pitlane_model::rights::{CephRights, TokenRights};
+use pitlane_model::rules::CephSetup;
+use pitlane_model::seen::PortError;
+use pitlane_ports::Clock;
+
+use super::{notify, tickets, wiring};
+
+pub async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ConnectionTestResults {
+    let (channels, systems, alertmanager) = tokio::join!(
+        notify::send_test_notices(config),
+        check_systems(config, clock.clone()),
+        reachability::check_alertmanager(config, clock.clone()),
+    );
+    ConnectionTestResults { systems, channels, alertmanager }
+}
+
+pub async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
+    let (systems, reachability, privileges, pins, unrouted_alerts) = tokio::join!(
+        check_systems(config, clock.clone()),
+        reachability::check_reachability(config, clock.clone()),
+        inspection::fetch_privileges(config, clock.clone()),
+        check_certificate_pins(config, clock.clone()),
+        inspection::find_unrouted_alerts(config, clock.clone()),
+    );
+    Diagnosis { systems, reachability, privileges, pins, unrouted_alerts }
+}
+
+async fn check_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
+    let (token_rights, ceph_rights, helpers, sensors, tickets) = tokio::join!(
+        check_token_rights(config, clock.clone()),
+        check_ceph_rights(config, clock.clone()),
+        fetch_helper_versions(config, clock.clone()),
+        sensors::check_sensor_coverage(config, clock.clone()),
+        tickets::check_ticket_setup(config, clock.clone()),
+    );
+    let tickets = tickets.map(|report| TicketCheckResult { saw: report.confirmed, lacks: report.problems });
+    SystemChecks { token_rights, ceph_rights, helpers, sensors, tickets }
+}
+
+/// Queries the token's privileges. Returns `None` if no Proxmox cluster is configured.
+async fn check_token_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<TokenRights, PortError>> {
+    let proxmox = config.proxmox.as_ref()?;
+    let request = async {
+        let unfit = |why: String| PortError::NotConfigured(why);
+        let settings = wiring::proxmox_settings(proxmox).map_err(|stop| unfit(stop.to_string()))?;
+        let pve = ProxmoxAdapter::with_https(settings, clock).map_err(|e| unfit(e.to_string()))?;
+        Ok(TokenRights::from_privileges(&pve.fetch_privileges().await?, &REQUIRED_PRIVILEGES))
+    };
+    Some(request.await)
+}
+
+/// Tests the key that `ceph.client` names, without changing anything in Ceph. Returns `None` if pitlane does not use
+/// Ceph in this cluster.
+async fn check_ceph_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
+    if config.rules.ceph != CephSetup::Hyperconverged {
+        return None;
+    }
+    let ceph = wiring::build_ceph_client(config, &clock)?;
+    let key = config.ceph.client.as_ref()?.name.clone();
+    Some(ceph.probe_capabilities().await.map(|found| CephRights { key, ..found }))
+}
+
+/// Asks the helper on every member. The loop uses the first one that responds, so a missing one would otherwise go
+/// unnoticed until it is needed.
+async fn fetch_helper_versions(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
+    match wiring::build_ssh_helper(config, &clock) {
+        Some(helper) => helper.installed_versions().await,
+        None => Vec::new(),
+    }
+}

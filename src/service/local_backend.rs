@@ -1,0 +1,124 @@
+//! Implements the commands that the command line runs in its own process, without a service.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pitlane_adapters::store;
+use pitlane_cli::{
+    CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, LocalBackend, SiteCopy,
+    StoreCommand,
+};
+use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_model::call_catalog::ExternalCall;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::seen::PortError;
+use pitlane_model::views::VerdictWithPlan;
+use pitlane_ports::ArchivePort;
+
+use super::{SystemClock, checks, discover, offline_recovery, standalone, status_page, store_command, store_handles};
+
+pub struct InProcessBackend;
+
+#[async_trait]
+impl LocalBackend for InProcessBackend {
+    async fn open_archive(&self, state: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError> {
+        Ok(match state {
+            StoreLocation::Dir(dir) => Arc::new(store::open_store_read_only(dir, Arc::new(SystemClock), true)?),
+            StoreLocation::Database { database, cluster, .. } => {
+                Arc::new(store_handles::open_postgres_reader(database, cluster).await?)
+            }
+        })
+    }
+
+    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError> {
+        let head = match state {
+            StoreLocation::Dir(dir) => {
+                store::open_store_read_only(dir, Arc::new(SystemClock), false)?.verify_journal().await?
+            }
+            StoreLocation::Database { database, cluster, .. } => {
+                store_handles::open_postgres_reader(database, cluster).await?.verify_journal().await?
+            }
+        };
+        let gone = match head.begins_after {
+            0 => String::new(),
+            last => format!(" Those up to number {last} were let go (store.keep)."),
+        };
+        Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
+    }
+
+    async fn journal_lines(
+        &self,
+        state: &StoreLocation,
+        case: Option<CaseId>,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, String)>, PortError> {
+        Ok(match state {
+            StoreLocation::Dir(dir) => {
+                store::open_store_read_only(dir, Arc::new(SystemClock), false)?
+                    .export_journal_lines(case, after, limit)
+                    .await?
+            }
+            StoreLocation::Database { database, cluster, .. } => {
+                store_handles::open_postgres_reader(database, cluster)
+                    .await?
+                    .export_journal_lines(case, after, limit)
+                    .await?
+            }
+        })
+    }
+
+    async fn run_store_command(
+        &self,
+        state: &StoreLocation,
+        command: &StoreCommand,
+    ) -> Result<CommandOutput, CliError> {
+        store_command::run_store_command(state, command).await
+    }
+
+    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError> {
+        discover::discover_cluster(at, Arc::new(SystemClock)).await
+    }
+
+    async fn test_connections(&self, config: &ClusterConfig) -> ConnectionTestResults {
+        checks::test_connections(config, Arc::new(SystemClock)).await
+    }
+
+    async fn diagnose_systems(&self, config: &ClusterConfig) -> Diagnosis {
+        checks::diagnose_systems(config, Arc::new(SystemClock)).await
+    }
+
+    async fn check_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState> {
+        checks::check_certificate_pins(config, Arc::new(SystemClock)).await
+    }
+
+    async fn compute_verdicts(
+        &self,
+        config: &ClusterConfig,
+        state: Option<&StoreLocation>,
+        only: Option<&NodeName>,
+    ) -> Result<Vec<VerdictWithPlan>, CliError> {
+        standalone::compute_verdicts(config, state, only).await
+    }
+
+    async fn offline_recovery_view(
+        &self,
+        state: &StoreLocation,
+        config: Option<&ClusterConfig>,
+        query: &RecoveryQuery,
+    ) -> Result<RecoveryView, CliError> {
+        offline_recovery::offline_recovery_view(state, config, query).await
+    }
+
+    fn open_status_page_copy(&self, dir: &Path) -> Box<dyn SiteCopy> {
+        Box::new(status_page::LocalStatusPageCopy::open_and_lock(dir))
+    }
+
+    fn list_calls(&self) -> Vec<ExternalCall> {
+        pitlane_adapters::list_calls()
+    }
+}
