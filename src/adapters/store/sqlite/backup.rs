@@ -25,7 +25,7 @@ use super::error::{StoreError, map_sqlite_error};
 use super::inspect::{inspect_connection, inspect_file};
 use super::swap::{chown_to_dir_owner, path_exists, swap_database, sync_directory};
 use super::transaction::SqliteTransaction;
-use super::{commit_mark, open};
+use super::{commit_mark, connect, open, schema};
 use crate::store::inspect::InspectionReport;
 use crate::store::meta::MetaTable;
 use crate::store::state;
@@ -93,7 +93,7 @@ pub(super) fn restore_backup_with_hook(
     let _lock = open::acquire_lock_file(&lock)?;
     chown_to_dir_owner(dir, &lock)?;
     let database = dir.join(open::DATABASE_FILE);
-    let source = open::connect_read_only(from)?;
+    let source = connect::connect_read_only(from)?;
     let part = PartialCopy::create_next_to(&database)?;
     part.copy_from(&source)?;
     let found = part.pause_and_skip_case_numbers(read_next_case_number(&database), now)?;
@@ -105,7 +105,7 @@ pub(super) fn restore_backup_with_hook(
 /// The next case number of the store that is being replaced, or 1 if it is unreadable or corrupt.
 fn read_next_case_number(database: &Path) -> u64 {
     let read = || -> Option<u64> {
-        let conn = open::connect_read_only(database).ok()?;
+        let conn = connect::connect_read_only(database).ok()?;
         // Disable the checkpoint on close, so that reading leaves the old store unchanged.
         conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).ok()?;
         MetaTable::load(&mut SqliteTransaction::new(&conn, "reading the next case's number")).ok()?.next_case().ok()
@@ -153,7 +153,7 @@ impl PartialCopy {
         // Turn off WAL mode, so that the copy is a single file that can be read on a read-only file system.
         conn.pragma_update_and_check(None, "journal_mode", "DELETE", |_| Ok(()))
             .map_err(map_sqlite_error("closing the copy"))?;
-        open::upgrade_to_latest_schema(&mut conn, &self.0)?;
+        schema::upgrade_to_latest_schema(&mut conn, &self.0)?;
         let found = inspect_connection(&conn, &self.0)?;
         drop(conn);
         self.sync_to_disk()?;

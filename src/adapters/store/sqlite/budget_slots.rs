@@ -13,8 +13,9 @@ use pitlane_model::shared_budget::BudgetSlot;
 use pitlane_ports::{SharedBudgetPort, SlotClaimResult};
 use rusqlite::{Connection, TransactionBehavior};
 
+use super::connect::classify_open_error;
 use super::error::{StoreError, map_sqlite_error};
-use super::open::{classify_open_error, create_private_file};
+use super::open::create_private_file;
 use super::transaction::SqliteTransaction;
 use crate::store::budget_slots;
 use crate::store::sql::SqlTransaction;

@@ -6,7 +6,7 @@ use rusqlite::Connection;
 
 use super::error::StoreError;
 use super::transaction::SqliteTransaction;
-use super::{commit_mark, open};
+use super::{commit_mark, connect, open, schema};
 use crate::store::inspect::{self, InspectionReport};
 
 /// Inspects a file that no service uses, such as a backup or a damaged store.
@@ -22,7 +22,7 @@ pub fn inspect_file(file: &Path) -> Result<InspectionReport, StoreError> {
     if metadata.len() == 0 {
         return Err(refuse("it is empty; a backup that was interrupted leaves no file at all"));
     }
-    inspect_connection(&open::connect_read_only(file)?, file)
+    inspect_connection(&connect::connect_read_only(file)?, file)
 }
 
 /// Inspects the store in a state directory; the service may keep running.
@@ -34,9 +34,9 @@ pub fn inspect_state_dir(dir: &Path) -> Result<InspectionReport, StoreError> {
 }
 
 pub(super) fn inspect_connection(conn: &Connection, file: &Path) -> Result<InspectionReport, StoreError> {
-    open::ensure_readable_schema(conn, file)?;
+    schema::ensure_readable_schema(conn, file)?;
     // Read one snapshot, so that the counts are consistent while the service writes.
-    let tx = conn.unchecked_transaction().map_err(|e| open::classify_open_error(file, e))?;
+    let tx = conn.unchecked_transaction().map_err(|e| connect::classify_open_error(file, e))?;
     open::check_integrity(&tx, file)?;
     check_foreign_keys(&tx, file)?;
     let found = inspect::inspect_store(&mut SqliteTransaction::new(&tx, "inspecting the store"))?;
@@ -47,7 +47,7 @@ fn check_foreign_keys(conn: &Connection, file: &Path) -> Result<(), StoreError> 
     let lost: Option<String> = conn
         .prepare("PRAGMA foreign_key_check")
         .and_then(|mut ask| ask.query_map([], |row| row.get(0))?.next().transpose())
-        .map_err(|e| open::classify_open_error(file, e))?;
+        .map_err(|e| connect::classify_open_error(file, e))?;
     match lost {
         None => Ok(()),
         Some(table) => {

@@ -7,8 +7,8 @@ use pitlane_model::locks::MutexExt;
 use pitlane_ports::Clock;
 use rusqlite::Connection;
 
+use super::connect;
 use super::error::{StoreError, map_sqlite_error};
-use super::open;
 use super::transaction::SqliteTransaction;
 use crate::store::SqlStore;
 use crate::store::sql::{SqlDatabase, SqlTransaction, TransactionMode};
@@ -25,7 +25,7 @@ impl MemoryStore {
     /// # Panics
     /// If SQLite cannot create an in-memory database.
     pub fn in_memory(clock: Arc<dyn Clock>) -> Self {
-        let conn = open::open_in_memory().expect("SQLite works in memory");
+        let conn = connect::open_in_memory().expect("SQLite works in memory");
         Self::new(InMemoryDatabase { conn: Mutex::new(conn), write_count: AtomicU64::new(0) }, clock)
     }
 }

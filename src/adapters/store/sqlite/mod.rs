@@ -11,11 +11,13 @@ mod backup_directory;
 mod backup_schedule;
 mod budget_slots;
 mod commit_mark;
+mod connect;
 mod export;
 mod inspect;
 mod memory;
 mod open;
 mod reader;
+mod schema;
 mod state_dir;
 mod swap;
 #[cfg(test)]

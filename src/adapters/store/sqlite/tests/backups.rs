@@ -6,6 +6,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::PathBuf;
 
 use super::*;
+use crate::store::sqlite::schema;
 
 async fn store_with_one_case() -> StoreFixture {
     let bench = StoreFixture::new();
@@ -228,7 +229,7 @@ fn a_backup_of_an_older_version_is_upgraded_when_it_is_restored() {
     let backup_dir = tempfile::tempdir().expect("a directory");
     let (file, nothing) = (backup_dir.path().join("old.db"), backup_dir.path().join("nothing.db"));
     let mut conn = Connection::open(&file).expect("opens");
-    open::apply_migrations(&mut conn, &file, &open::MIGRATIONS[..3]).expect("schema 3");
+    schema::apply_migrations(&mut conn, &file, &schema::MIGRATIONS[..3]).expect("schema 3");
     drop(conn);
     let before = fs::read(&file).expect("reads");
     let why = inspect_file(&file).expect_err("is older").full_message();

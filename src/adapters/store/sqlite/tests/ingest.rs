@@ -1,6 +1,7 @@
 //! Tests of storing and pruning episodes, requests and unreadable alert deliveries.
 
 use super::*;
+use crate::store::sqlite::connect;
 
 #[tokio::test]
 async fn a_request_is_made_once_and_answered_once() {
@@ -92,7 +93,7 @@ async fn of_unreadable_deliveries_the_beginning_is_kept() {
 }
 
 fn in_memory_connection() -> Connection {
-    open::open_in_memory().expect("opens")
+    connect::open_in_memory().expect("opens")
 }
 
 fn store_alerts(conn: &Connection, alerts: &[AlertEpisode]) -> IngestCounts {

@@ -1,0 +1,211 @@
+//! A fake store with one case that is handed over. It panics if a front end writes anything but a request.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use async_trait::async_trait;
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::owed::{Debt, Owed, WorkOrderDebt};
+use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::seen::PortError;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
+use pitlane_model::time::Time;
+use pitlane_model::views::{UnreadableDeliveries, UnreadableDelivery};
+use pitlane_model::wait::Wait;
+use pitlane_ports::{ArchivePort, CommitError, IngestCounts, StorePort};
+
+use super::after_noon;
+
+#[derive(Default)]
+pub struct FakeWebStore {
+    requests: Mutex<Vec<OperatorRequest>>,
+    /// Overrides the phase of case 7, which is `HandedOver` by default.
+    pub(super) phase: Mutex<Option<Phase>>,
+    /// Overrides the wait of case 7, unless its phase implies one.
+    pub(super) wait: Mutex<Option<Wait>>,
+    /// Untrusted text to use for every name that comes from outside. If empty, ordinary names are used.
+    pub(super) untrusted_text: Mutex<String>,
+}
+
+impl FakeWebStore {
+    fn untrusted_text(&self) -> String {
+        self.untrusted_text.lock().expect("no test panics holding it").clone()
+    }
+
+    /// Returns case 7 with the overrides applied.
+    pub(super) fn current_case(&self) -> Case {
+        let phase = self.phase.lock().expect("no test panics holding it").clone();
+        let (case, untrusted) = (handed_over_case(), self.untrusted_text());
+        let mut case = Case { phase: phase.unwrap_or(case.phase.clone()), ..case };
+        let wait = match &case.phase {
+            Phase::Preparing { shown: Some(hash), .. } => Some(Wait::Approval { hash: hash.clone() }),
+            _ => self.wait.lock().expect("no test panics holding it").clone(),
+        };
+        if !untrusted.is_empty() {
+            case.origin = CaseOrigin::Person { by: untrusted.as_str().into(), reason: untrusted.clone(), yes: false };
+            case.faults = [FaultKey {
+                node: "pve2".into(),
+                class: untrusted.as_str().into(),
+                component: untrusted.as_str().into(),
+            }]
+            .into();
+            case.wait = Some(Wait::CephHealth { code: untrusted.clone(), summary: untrusted });
+        }
+        case.wait = wait.or(case.wait);
+        case
+    }
+
+    pub fn stored_requests(&self) -> Vec<OperatorRequest> {
+        self.requests.lock().expect("no test panics holding it").clone()
+    }
+}
+
+pub(super) fn handed_over_case() -> Case {
+    let debt =
+        Debt { since: after_noon(0), reason: "case 7".into(), alarm_at: after_noon(3600), seen: true, unsure: false };
+    let order = WorkOrderDebt {
+        warning: None,
+        warned: 0,
+        since: after_noon(0),
+        round: 1,
+        ticket: None,
+        names: Default::default(),
+        why: Default::default(),
+    };
+    Case {
+        id: CaseId(7),
+        node: "pve2".into(),
+        policy: "manual".into(),
+        origin: CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: false },
+        opened_at: after_noon(0),
+        faults: [FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() }].into(),
+        phase: Phase::HandedOver {
+            since: after_noon(0),
+            handover: Handover::Died { at: after_noon(0) },
+            claim: None,
+            cancelled: None,
+        },
+        owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
+        wait: Some(Wait::Technician),
+        overran: false,
+        schedule: Default::default(),
+        work: None,
+        late: false,
+        heal: false,
+        in_place: None,
+        took: Some(DrainTimes {
+            since: after_noon(0),
+            until: Some(after_noon(905)),
+            total_secs: None,
+            planned: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),
+        }),
+        parts: Default::default(),
+        revision: 3,
+    }
+}
+
+#[async_trait]
+impl StorePort for FakeWebStore {
+    async fn load_state(&self) -> Result<StoredState, PortError> {
+        Ok(StoredState::default())
+    }
+
+    async fn load_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
+        Ok(AlertEpisodes::default())
+    }
+
+    async fn commit(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
+        panic!("a front end committed a decision")
+    }
+
+    async fn record_step_outcome(&self, _: &StepId, _: Time, _: &StepOutcome) -> Result<(), PortError> {
+        panic!("a front end took a step")
+    }
+
+    async fn ingest_alerts(&self, _: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
+        Ok(IngestCounts::default())
+    }
+
+    async fn sync_active_alerts(
+        &self,
+        _: Vec<pitlane_model::alert::ListedAlert>,
+        _: Vec<pitlane_model::alert::EpisodeKey>,
+        _: Time,
+    ) -> Result<IngestCounts, PortError> {
+        panic!("a front end synchronized alerts")
+    }
+
+    async fn save_unreadable(&self, _: &[u8], _: &str, _: Time) -> Result<(), PortError> {
+        Ok(())
+    }
+
+    async fn save_measurements(&self, _: Vec<pitlane_model::rates::MeasuredMigration>) -> Result<(), PortError> {
+        panic!("a front end measured something")
+    }
+
+    async fn load_measurements(&self) -> Result<Vec<pitlane_model::rates::MeasuredMigration>, PortError> {
+        Ok(Vec::new())
+    }
+
+    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError> {
+        let mut all = self.requests.lock().expect("no test panics holding it");
+        if all.iter().all(|r| r.id != request.id) {
+            all.push(request.clone());
+        }
+        Ok(())
+    }
+
+    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
+        let known = self.stored_requests().iter().any(|r| &r.id == id);
+        Ok(known.then_some(RequestReply::Accepted { case: Some(CaseId(7)) }))
+    }
+}
+
+#[async_trait]
+impl ArchivePort for FakeWebStore {
+    async fn list_cases(&self, _: usize) -> Result<Vec<Case>, PortError> {
+        Ok(vec![self.current_case()])
+    }
+
+    async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError> {
+        Ok((id == CaseId(7)).then(|| self.current_case()))
+    }
+
+    async fn read_journal(&self, case: Option<CaseId>, after: u64, _: usize) -> Result<Vec<(u64, Note)>, PortError> {
+        let what = Noted::PersonOpened { node: "pve2".into(), by: "alice".into(), reason: "fan".into() };
+        let mut all = vec![what];
+        let untrusted = self.untrusted_text();
+        if !untrusted.is_empty() {
+            let (by, text) = (pitlane_model::ids::Person::from(untrusted.as_str()), untrusted);
+            let technician = || pitlane_model::ids::Person::from("technician at the machine");
+            all.extend([
+                Noted::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },
+                Noted::Remark { by, text: text.clone() },
+                Noted::Remark { by: technician(), text: text.clone() },
+                Noted::ClaimedDone { by: technician(), note: text },
+            ]);
+        }
+        let wanted = after < 1 && case != Some(CaseId(8));
+        let entry = |what| Note { at: after_noon(0), case: Some(CaseId(7)), what };
+        Ok((1..).zip(all.into_iter().map(entry)).filter(|_| wanted).collect())
+    }
+
+    async fn last_journal_sequence(&self) -> Result<u64, PortError> {
+        Ok(1)
+    }
+
+    async fn read_attempt_log(&self, _: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError> {
+        Ok(BTreeMap::new())
+    }
+
+    async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
+        let one = UnreadableDelivery { at: after_noon(0), why: "no JSON".into(), size: 5, beginning: "hello".into() };
+        Ok(UnreadableDeliveries { count: 1, newest: vec![one; newest.min(1)] })
+    }
+}
