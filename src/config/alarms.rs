@@ -9,13 +9,14 @@ use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::files::{Pem, Secret};
+use super::connection::{ClientCertificateSettings, LoginSettings, check_login, check_tls_keys};
+use super::files::Pem;
 use super::formats::{AlertmanagerUrl, Sha256};
 use super::section::SectionChecker;
 
 /// Where sensors are read.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct PrometheusSettings {
     #[schemars(extend(
         "format" = "url",
@@ -23,14 +24,8 @@ pub struct PrometheusSettings {
         "pages" = ["/graph", "/query", "/alerts", "/targets", "/api/v1", "/api/v1/query"]
     ))]
     pub url: String,
-    /// A file with one line: the bearer token to show. Over HTTPS only, except on loopback.
-    #[serde(rename = "token_file")]
-    pub token: Option<Secret>,
-    /// Or a user's name …
-    pub user: Option<String>,
-    /// … and a file with one line: the password.
-    #[serde(rename = "password_file")]
-    pub password: Option<Secret>,
+    #[serde(flatten)]
+    pub login: LoginSettings,
     /// Headers to send with each query, for example `X-Scope-OrgID: lab` to Mimir.
     #[serde(default)]
     pub headers: HashMap<String, String>,
@@ -40,19 +35,14 @@ pub struct PrometheusSettings {
     /// The SHA-256 of the one certificate that the server may show, in place of authorities.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// The certificate (PEM) by which the server knows pitlane, where it asks for one …
-    #[serde(rename = "cert_file")]
-    pub cert: Option<Pem>,
-    /// … and its key (PEM).
-    #[serde(rename = "key_file")]
-    #[schemars(extend("format" = "key-file"))]
-    pub key: Option<Secret>,
+    #[serde(flatten)]
+    pub client_certificate: ClientCertificateSettings,
 }
 
 /// Alertmanager, asked what fires at this moment. Without it only what is delivered is known, and a delivered alarm
 /// is believed without asking back.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct AlertmanagerSettings {
     /// Every member of the pair: alerts are not gossiped between them.
     #[schemars(with = "Vec<AlertmanagerUrl>", length(min = 1, max = 8), extend("uniqueItems" = true))]
@@ -67,21 +57,10 @@ pub struct AlertmanagerSettings {
     #[serde(default)]
     #[schemars(with = "Vec<Sha256>")]
     pub fingerprints: Vec<String>,
-    /// The certificate (PEM) by which the server knows pitlane, where it asks for one …
-    #[serde(rename = "cert_file")]
-    pub cert: Option<Pem>,
-    /// … and its key (PEM).
-    #[serde(rename = "key_file")]
-    #[schemars(extend("format" = "key-file"))]
-    pub key: Option<Secret>,
-    /// A file with one line: the bearer token to show. Over HTTPS only, except on loopback.
-    #[serde(rename = "token_file")]
-    pub token: Option<Secret>,
-    /// Or a user's name …
-    pub user: Option<String>,
-    /// … and a file with one line: the password.
-    #[serde(rename = "password_file")]
-    pub password: Option<Secret>,
+    #[serde(flatten)]
+    pub client_certificate: ClientCertificateSettings,
+    #[serde(flatten)]
+    pub login: LoginSettings,
     /// Silences while a node is drained and serviced. Without it none is ever set.
     pub silences: Option<SilenceSettings>,
 }
@@ -123,18 +102,12 @@ impl SilenceSettings {
 /// Checks the rules that span several keys of `prometheus` and `alertmanager`.
 pub fn check_alarm_sections(file: &mut SectionChecker) {
     if let Some(mut prometheus) = file.subsection("prometheus") {
-        prometheus.require_https_for_secrets("url", &["token_file", "password_file"]);
-        prometheus.require_both_or_none("user", "password_file");
-        prometheus.forbid_both("user", "token_file");
-        prometheus.check_client_certificate();
-        prometheus.forbid_both("ca_file", "fingerprint");
+        check_login(&mut prometheus, "url");
+        check_tls_keys(&mut prometheus, "fingerprint");
     }
     let Some(mut alertmanager) = file.subsection("alertmanager") else { return };
-    alertmanager.require_https_for_secrets("urls", &["token_file", "password_file"]);
-    alertmanager.require_both_or_none("user", "password_file");
-    alertmanager.check_client_certificate();
-    alertmanager.forbid_both("ca_file", "fingerprints");
-    alertmanager.forbid_both("user", "token_file");
+    check_login(&mut alertmanager, "urls");
+    check_tls_keys(&mut alertmanager, "fingerprints");
     let Some(mut silences) = alertmanager.subsection("silences") else { return };
     for (i, name) in silences.get_list("alertnames").iter().enumerate() {
         if let Some(name) = name.as_str().filter(|name| !is_alert_name(name)) {

@@ -36,6 +36,7 @@ mod tokens;
 mod alarms;
 mod bmc;
 mod cluster;
+mod connection;
 pub mod customers;
 pub mod exporters;
 mod file;
@@ -59,6 +60,7 @@ mod locations;
 
 pub use bmc::BmcNode;
 pub use cluster::{HelperMemberSettings, ProxmoxSettings};
+pub use connection::{ClientCertificateSettings, LoginSettings};
 pub use file::{ConfigFile, LogFormat};
 pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
 pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config};

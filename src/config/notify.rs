@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::connection::{ClientCertificateSettings, check_tls_keys};
 use super::files::{self, Pem, Secret};
 use super::formats::{Sha256, is_unencrypted_remote};
 use super::mail::{self, MailSettings};
@@ -34,7 +35,7 @@ pub struct NotifySettings {
 
 /// One channel: `webhook` or `smtp`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct ChannelSettings {
     /// Every notice is posted here as JSON, with the header Idempotency-Key.
     #[schemars(extend("format" = "url", "examples" = ["https://oncall.example/pitlane"]))]
@@ -61,13 +62,8 @@ pub struct ChannelSettings {
     /// The SHA-256 of the one certificate that the server may show, in place of authorities.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// The certificate (PEM) by which the server knows pitlane, where it asks for one …
-    #[serde(rename = "cert_file")]
-    pub cert: Option<Pem>,
-    /// … and its key (PEM).
-    #[serde(rename = "key_file")]
-    #[schemars(extend("format" = "key-file"))]
-    pub key: Option<Secret>,
+    #[serde(flatten)]
+    pub client_certificate: ClientCertificateSettings,
     /// The member of this cluster that the channel runs on, if it does.
     node: Option<NodeName>,
     /// The guest of this cluster that the channel runs in, if it does.
@@ -193,8 +189,7 @@ fn check_channel(channel: &mut SectionChecker) {
     }
     channel.forbid_both("node", "guest");
     channel.require_https_for_secrets("webhook", &["token_file"]);
-    channel.check_client_certificate();
-    channel.forbid_both("ca_file", "fingerprint");
+    check_tls_keys(channel, "fingerprint");
     if channel.get_str("token_file").is_some_and(|token| !token.chars().all(|c| c.is_ascii_graphic())) {
         channel.report_mistake("token_file", "it must hold one line without spaces");
     }

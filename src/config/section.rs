@@ -11,7 +11,6 @@ use serde_json::Value;
 
 use super::formats::is_unencrypted_remote;
 use super::mistakes::Mistakes;
-use super::pem;
 use super::reader::{CheckedDocument, join_key_path};
 use super::yaml_tree::{YamlValue, path_segments};
 
@@ -118,16 +117,6 @@ impl<'a> SectionChecker<'a> {
             if self.has_valid(here) && !self.is_written(lacks) {
                 self.report_mistake(here, format!("it needs {lacks} beside it"));
             }
-        }
-    }
-
-    /// Checks that `cert_file` and `key_file` are set together and match.
-    pub fn check_client_certificate(&mut self) {
-        self.require_both_or_none("cert_file", "key_file");
-        if let (Some(cert), Some(key)) = (self.get_str("cert_file"), self.get_str("key_file"))
-            && let Err(why) = pem::validate_key_pair(cert, key)
-        {
-            self.report_mistake("key_file", why);
         }
     }
 

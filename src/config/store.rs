@@ -7,6 +7,7 @@ use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::connection::check_tls_keys;
 use super::files::{self, Pem, Secret};
 use super::formats::{Sha256, validate_cluster_name};
 use super::section::SectionChecker;
@@ -128,8 +129,7 @@ pub fn check_database(file: &mut SectionChecker) {
         file.report_mistake("store.postgres.url", why);
     }
     if let Some(mut database) = file.subsection("store.postgres") {
-        database.forbid_both("ca_file", "fingerprint");
-        database.check_client_certificate();
+        check_tls_keys(&mut database, "fingerprint");
     }
     if file.has_valid("store.backup") {
         let text = "it copies a file, and here is a database: take it out, and back the database up by its own tools (pg_dump, \

@@ -10,6 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::connection::{ClientCertificateSettings, check_tls_keys};
 use super::files::{self, Pem, Secret};
 use super::formats::Sha256;
 use super::mail::{self, MailSettings};
@@ -21,7 +22,7 @@ use super::ticket_template::{self, SHIPPED_TICKET_TEMPLATES};
 
 /// Where work orders go beside the built-in board, which always has them.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct TicketSettings {
     #[serde(default)]
     pub kind: TicketKind,
@@ -35,13 +36,8 @@ pub struct TicketSettings {
     /// The SHA-256 of the one certificate that the server may show, in place of authorities.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// The certificate (PEM) by which the server knows pitlane, where it asks for one …
-    #[serde(rename = "cert_file")]
-    pub cert: Option<Pem>,
-    /// … and its key (PEM).
-    #[serde(rename = "key_file")]
-    #[schemars(extend("format" = "key-file"))]
-    pub key: Option<Secret>,
+    #[serde(flatten)]
+    pub client_certificate: ClientCertificateSettings,
     /// kind rt: a file with the robot's token.
     #[serde(default, rename = "token_file")]
     pub token: Secret,
@@ -147,8 +143,7 @@ pub fn check_tickets_section(tickets: &mut SectionChecker) {
             }
         }
     }
-    tickets.check_client_certificate();
-    tickets.forbid_both("ca_file", "fingerprint");
+    check_tls_keys(tickets, "fingerprint");
     tickets.require_https_for_secrets("url", &["token_file", "secret_files"]);
     if let Some(own) = tickets.get_str("url").filter(|_| kind == "rt").and_then(strip_rest_path) {
         tickets.report_mistake(

@@ -14,7 +14,7 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::{CustomerSource, LetterPorts, RecordPort};
 use tokio::sync::Mutex;
 
-use super::wiring::build_tls_trust;
+use super::connection::build_tls_trust;
 use super::{notify, usage_error};
 
 const READ_EVERY: Duration = Duration::from_secs(60);

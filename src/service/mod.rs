@@ -3,6 +3,7 @@
 mod backups;
 mod checks;
 mod cluster_service;
+mod connection;
 mod customers;
 mod discover;
 mod fleet;

@@ -15,8 +15,8 @@ use pitlane_model::time::Time;
 use pitlane_ports::{CustomerChannel, Notifier};
 use pitlane_reconcile::delivery::{NoticeChannels, NoticeDelivery};
 
+use super::connection::{build_client_certificate, build_tls_trust};
 use super::store_handles::StoreHandles;
-use super::wiring::{build_tls_trust, client_certificate};
 use super::{ClusterContext, usage_error};
 
 /// Builds the background delivery of notices, which works only while the lease in `stored` is held.
@@ -133,15 +133,24 @@ fn build_channel_adapter(
                 .map_err(|e| wrong(e.to_string()))?,
         ));
     }
-    let ChannelSettings { webhook, secret_webhook, template, values, token, ca_pem, fingerprint, cert, key, .. } =
-        channel.clone();
+    let ChannelSettings {
+        webhook,
+        secret_webhook,
+        template,
+        values,
+        token,
+        ca_pem,
+        fingerprint,
+        client_certificate,
+        ..
+    } = channel.clone();
     let webhook = webhook.or(secret_webhook.map(|address| address.0));
     let url = webhook.unwrap_or_default().parse().map_err(|e| wrong(format!("webhook: {e}")))?;
     let webhook = WebhookConfig {
         url,
         bearer: token.map(|token| token.0),
         trust: build_tls_trust(&section, ca_pem, fingerprint.as_slice())?,
-        certificate: client_certificate(cert, key),
+        certificate: build_client_certificate(client_certificate),
         limit: None,
     };
     let all: Result<Arc<dyn ChannelAdapter>, _> = match template {

@@ -7,7 +7,7 @@ use pitlane_adapters::store::{
     MemoryStore, PostgresFleet, PostgresOptions, PostgresStore, RetentionPeriods, SqliteStore, StoreError,
 };
 use pitlane_cli::CliError;
-use pitlane_config::{ClusterConfig, PostgresSettings};
+use pitlane_config::{ClientCertificateSettings, ClusterConfig, PostgresSettings};
 use pitlane_model::ids::ClusterName;
 use pitlane_net::tls::TlsTrust;
 use pitlane_ports::{
@@ -15,7 +15,7 @@ use pitlane_ports::{
     StorePort, TicketPort, random_hex,
 };
 
-use super::wiring::client_certificate;
+use super::connection::build_client_certificate;
 use super::{failure_error, usage_error};
 
 /// The cluster name under which alerts that match no cluster are stored. No real cluster can have it.
@@ -160,7 +160,7 @@ fn postgres_settings(database: &PostgresSettings) -> Result<PostgresOptions, Sto
         url,
         password: password.map(|password| password.0),
         trust: named.then_some(trust),
-        certificate: client_certificate(cert, key),
+        certificate: build_client_certificate(ClientCertificateSettings { cert, key }),
         holder: new_holder_id(),
         lease: lease.0,
     })

@@ -14,8 +14,8 @@ use pitlane_config::{ClusterConfig, TicketKind, TicketSettings};
 use pitlane_ports::{Clock, TicketPort};
 use tokio::sync::Notify;
 
+use super::connection::{build_client_certificate, build_tls_trust};
 use super::notify::build_smtp_config;
-use super::wiring::{build_tls_trust, client_certificate};
 use super::{failure_error, usage_error};
 
 /// The timeout for checking the ticket configuration; shorter than a reload's caller waits.
@@ -129,8 +129,7 @@ fn build_team_tickets(
         kind,
         ca_pem,
         fingerprint,
-        cert,
-        key,
+        client_certificate,
         token,
         queue,
         field,
@@ -142,7 +141,7 @@ fn build_team_tickets(
         ..
     } = settings.clone();
     let trust = build_tls_trust("tickets", ca_pem, fingerprint.as_slice())?;
-    let certificate = client_certificate(cert, key);
+    let certificate = build_client_certificate(client_certificate);
     let (api, system): (Box<dyn TicketSystem>, String) = match (kind, template) {
         (TicketKind::Http, Some(template)) => {
             let system = template.system.clone();

@@ -12,14 +12,13 @@ use pitlane_adapters::pve::{self, ApiToken, DiscoveryTrust, ProxmoxAdapter, TlsT
 use pitlane_adapters::sensors::{PrometheusClient, PrometheusConfig};
 use pitlane_adapters::tickets::{JobLinkTickets, TeamTickets};
 use pitlane_cli::CliError;
-use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, Pem, ProxmoxSettings, Secret};
+use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettings};
 use pitlane_model::ids::NodeName;
 use pitlane_model::jobs::JobSheetSettings;
-use pitlane_net::http::HttpAuth;
-use pitlane_net::tls::ClientCertificate;
 use pitlane_ports::{AlarmPort, BmcPort, CephPort, Clock, HelperPort, LetterPorts, SensorPort};
 use pitlane_reconcile::Ports;
 
+use super::connection::{build_client_certificate, build_http_auth, build_tls_trust};
 use super::store_handles::StoreHandles;
 use super::tickets::{self, TicketSetup};
 use super::{ClusterContext, failure_error, usage_error};
@@ -149,10 +148,10 @@ pub(super) fn build_prometheus_client(
     let url = settings.url.parse().map_err(|e| usage_error(format!("prometheus.url: {e}")))?;
     let settings = PrometheusConfig {
         url,
-        login: build_http_auth(settings.token, settings.user, settings.password),
+        login: build_http_auth(settings.login),
         headers: settings.headers,
         trust: build_tls_trust("prometheus", settings.ca_pem, settings.fingerprint.as_slice())?,
-        certificate: client_certificate(settings.cert, settings.key),
+        certificate: build_client_certificate(settings.client_certificate),
     };
     let prometheus = PrometheusClient::new(settings, clock.clone()).map_err(|e| failure_error("prometheus", e))?;
     Ok(Some(prometheus.with_node_mapping(&config.rules.mapping)))
@@ -167,24 +166,6 @@ fn build_bmc_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Opti
     Ok(Some(Arc::new(bmcs)))
 }
 
-fn build_http_auth(token: Option<Secret>, user: Option<String>, password: Option<Secret>) -> HttpAuth {
-    match (token, user.zip(password)) {
-        (Some(token), _) => HttpAuth::Bearer(token.0),
-        (None, Some((user, password))) => HttpAuth::Basic { user, password: password.0 },
-        (None, None) => HttpAuth::None,
-    }
-}
-
-/// The server certificates that a section of the configuration trusts.
-pub(super) fn build_tls_trust(section: &str, ca: Option<Pem>, fingerprints: &[String]) -> Result<TlsTrust, CliError> {
-    TlsTrust::from_config(ca.map(Into::into), fingerprints).map_err(|e| usage_error(format!("{section}: {e}")))
-}
-
-/// The client certificate, if both the certificate and its key are configured.
-pub(super) fn client_certificate(cert: Option<Pem>, key: Option<Secret>) -> Option<ClientCertificate> {
-    cert.zip(key).map(|(cert, key)| ClientCertificate { chain: cert.into(), key: key.0.into_bytes() })
-}
-
 /// Builds the client that polls Alertmanager for firing alerts; `None` if it is not configured.
 pub(super) fn build_alarm_port(
     config: &ClusterConfig,
@@ -197,9 +178,9 @@ pub(super) fn build_alarm_port(
     let settings = AlertmanagersConfig {
         urls,
         receiver: settings.receiver,
-        login: build_http_auth(settings.token, settings.user, settings.password),
+        login: build_http_auth(settings.login),
         trust: build_tls_trust("alertmanager", settings.ca_pem, &settings.fingerprints)?,
-        certificate: client_certificate(settings.cert, settings.key),
+        certificate: build_client_certificate(settings.client_certificate),
         filter: Arc::new(move |labels| policies.iter().any(|policy| policy.matches_alert(labels))),
     };
     let alertmanagers = Alertmanagers::new(settings, clock).map_err(|e| failure_error("alertmanager", e))?;
@@ -230,10 +211,7 @@ pub(super) fn proxmox_settings(proxmox: &ProxmoxSettings) -> Result<pve::Proxmox
     for endpoint in &proxmox.endpoints {
         let trust = match (&proxmox.ca_file, proxmox.fingerprints.get(&endpoint.node)) {
             (Some(file), _) => TlsTrust::File(file.clone()),
-            (None, Some(pins)) => {
-                let pins: Result<Vec<pve::CertificateFingerprint>, _> = pins.iter().map(|pin| pin.parse()).collect();
-                TlsTrust::Pinned(pins.map_err(|e| usage_error(format!("proxmox.fingerprints: {e}")))?)
-            }
+            (None, Some(pins)) => TlsTrust::Pinned(parse_member_pins(pins)?),
             (None, None) => TlsTrust::System,
         };
         members.push(pve::ProxmoxMember { node: endpoint.node.clone(), url: endpoint.url.clone(), trust });
@@ -251,10 +229,13 @@ fn trust_for_discovered_members(proxmox: &ProxmoxSettings) -> Result<DiscoveryTr
     if let Some(file) = &proxmox.ca_file {
         return Ok(DiscoveryTrust::CaFile(file.clone()));
     }
-    let mut pinned = std::collections::BTreeMap::new();
+    let mut pinned = BTreeMap::new();
     for (node, pins) in &proxmox.fingerprints {
-        let pins: Result<Vec<pve::CertificateFingerprint>, _> = pins.iter().map(|pin| pin.parse()).collect();
-        pinned.insert(node.clone(), pins.map_err(|e| usage_error(format!("proxmox.fingerprints: {e}")))?);
+        pinned.insert(node.clone(), parse_member_pins(pins)?);
     }
     Ok(if pinned.is_empty() { DiscoveryTrust::Nobody } else { DiscoveryTrust::Pinned(pinned) })
+}
+
+fn parse_member_pins(pins: &[String]) -> Result<Vec<pve::CertificateFingerprint>, CliError> {
+    pins.iter().map(|pin| pin.parse().map_err(|e| usage_error(format!("proxmox.fingerprints: {e}")))).collect()
 }

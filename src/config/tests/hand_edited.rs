@@ -56,7 +56,7 @@ fn a_password_keeps_its_quotes_and_causes_a_hint() {
     put("pitlane.yaml", "alertmanager: {urls: ['http://127.0.0.1:9093'], user: me, password_file: word}\n");
     put("word", "\"a b \"\r\n");
     let config = load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
-    let password = config.alertmanager.as_ref().and_then(|it| it.password.as_ref());
+    let password = config.alertmanager.as_ref().and_then(|it| it.login.password.as_ref());
     assert_eq!(password.map(|secret| secret.0.as_str()), Some("\"a b \""));
     assert!(cluster_hints(&config).iter().any(|hint| hint.contains("count as part of it")), "it is told");
 }

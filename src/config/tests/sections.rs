@@ -96,7 +96,7 @@ notify:
     );
     let alertmanager = config.alertmanager.as_ref().expect("it is there");
     assert_eq!(config.rules.alarms, AlarmsSetup::Polled);
-    assert_eq!(alertmanager.password.as_ref().map(|secret| secret.0.as_str()), Some("a b c"));
+    assert_eq!(alertmanager.login.password.as_ref().map(|secret| secret.0.as_str()), Some("a b c"));
     assert!(alertmanager.ca_pem.as_ref().is_some_and(|pem| pem.0.starts_with("-----BEGIN")));
     let silences = config.rules.silences.as_ref().expect("they are on");
     assert_eq!((silences.cluster.as_str(), silences.label.as_str(), silences.lease), ("lab", "host", Period::mins(30)));

@@ -1,0 +1,54 @@
+//! The groups of keys that several sections share for connecting to a server, and the checks of them.
+//!
+//! `ca_file` and `fingerprint` are declared in each section, because the published schema describes them differently
+//! in each. A section that flattens one of these groups denies unknown keys through its schema, since serde cannot.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::files::{Pem, Secret};
+use super::pem;
+use super::section::SectionChecker;
+
+/// A bearer token, or a user with a password.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+pub struct LoginSettings {
+    /// A file with one line: the bearer token to show. Over HTTPS only, except on loopback.
+    #[serde(rename = "token_file")]
+    pub token: Option<Secret>,
+    /// Or a user's name …
+    pub user: Option<String>,
+    /// … and a file with one line: the password.
+    #[serde(rename = "password_file")]
+    pub password: Option<Secret>,
+}
+
+/// The client certificate, for a server that requires one.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+pub struct ClientCertificateSettings {
+    /// The certificate (PEM) by which the server knows pitlane, where it asks for one …
+    #[serde(rename = "cert_file")]
+    pub cert: Option<Pem>,
+    /// … and its key (PEM).
+    #[serde(rename = "key_file")]
+    #[schemars(extend("format" = "key-file"))]
+    pub key: Option<Secret>,
+}
+
+/// Checks the keys of [`LoginSettings`]. The key `url_key` holds the server's address, or a list of them.
+pub(super) fn check_login(section: &mut SectionChecker, url_key: &str) {
+    section.require_https_for_secrets(url_key, &["token_file", "password_file"]);
+    section.require_both_or_none("user", "password_file");
+    section.forbid_both("user", "token_file");
+}
+
+/// Checks that `cert_file` and `key_file` are set together and match, and that the server is trusted in only one way.
+pub(super) fn check_tls_keys(section: &mut SectionChecker, fingerprint_key: &str) {
+    section.require_both_or_none("cert_file", "key_file");
+    if let (Some(cert), Some(key)) = (section.get_str("cert_file"), section.get_str("key_file"))
+        && let Err(why) = pem::validate_key_pair(cert, key)
+    {
+        section.report_mistake("key_file", why);
+    }
+    section.forbid_both("ca_file", fingerprint_key);
+}
