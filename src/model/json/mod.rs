@@ -32,6 +32,12 @@ pub trait ToJson {
     }
 }
 
+impl<T: ToJson + ?Sized> ToJson for &T {
+    fn to_json(&self) -> Result<String, JsonError> {
+        T::to_json(self)
+    }
+}
+
 impl<T: ToJson> ToJson for [T] {
     fn to_json(&self) -> Result<String, JsonError> {
         let mut json = String::from("[");

@@ -36,7 +36,7 @@ pub fn customer_page_routes() -> Router<WebState> {
 /// The summary on the case page. It contains no customer names, because every role can read that page.
 pub async fn render_customers_card(shared: &WebState, who: &Caller, case: CaseId) -> Markup {
     let summary = match api::get_customer_ledger(State(shared.clone()), Path(case.0)).await {
-        Ok(ledger) => ledger.summary_sentences().join(" "),
+        Ok(Json(ledger)) => ledger.summary_sentences().join(" "),
         Err(HttpRefusal::Missing(_)) => return html! {},
         Err(other) => format!("The letters cannot be read: {other}."),
     };
