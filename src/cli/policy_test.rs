@@ -265,7 +265,7 @@ fn episodes_at(test: &PolicyTestCase, begins: Time, now: Time) -> Vec<AlertEpiso
     for (i, alert) in test.alerts.iter().enumerate() {
         for firing in alert.fires.iter().filter(|firing| start(firing.from.0) <= now) {
             all.push(AlertEpisode {
-                fingerprint: Fingerprint(format!("{i:016x}")),
+                fingerprint: Fingerprint::from(format!("{i:016x}")),
                 labels: alert.labels.clone().into(),
                 starts_at: start(firing.from.0),
                 received_at: start(firing.from.0),

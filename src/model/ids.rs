@@ -123,9 +123,17 @@ name! {
     Upid
 }
 name! {
-    /// Alertmanager's hash of an alert's label set.
-    Fingerprint
+    /// Alertmanager's hash of an alert's label set. Its 16 digits are stored inline, because the list of all episodes is
+    /// copied whenever one of them changes.
+    Fingerprint(SmolStr)
 }
+
+impl From<String> for Fingerprint {
+    fn from(text: String) -> Self {
+        Self(text.into())
+    }
+}
+
 name! {
     /// The ID of a work order in its ticket system.
     TicketRef

@@ -13,8 +13,8 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Time, age_at};
 use tracing::{info, warn};
 
+use super::Ports;
 use super::observe::{SOURCE_MAX, timed_out_reading};
-use super::{Ports, StoreCache};
 
 /// The minimum time between polls. Listing a hundred thousand alerts costs Alertmanager eight seconds, too much for
 /// every ten.
@@ -27,18 +27,17 @@ const POLLS_APART: Duration = Duration::from_secs(30);
 pub async fn read_alerts(
     ports: &Ports,
     rules: &Rules,
-    store_cache: &StoreCache,
     before: &Observed,
     since: Time,
 ) -> Result<(Seen<AlarmsView>, AlertEpisodes), PortError> {
     let polled = poll_if_due(ports, before).await;
-    let mut episodes = store_cache.load_episodes(ports, since).await?;
+    let mut episodes = ports.store.load_episodes(since).await?;
     let left = if ports.alarms.is_none() { firings::find_superseded_firing(&episodes) } else { Vec::new() };
     if !left.is_empty() && ports.lease.fencing_token().is_some() {
         for (old, next) in left {
             ports.store.sync_active_alerts(Vec::new(), vec![old], next).await?;
         }
-        episodes = store_cache.load_episodes(ports, since).await?;
+        episodes = ports.store.load_episodes(since).await?;
     }
     let PollResult::Fresh { view, at } = polled else {
         return Ok((polled.into_view(), episodes));
@@ -64,7 +63,7 @@ pub async fn read_alerts(
         ingested.new,
         ingested.resolved
     );
-    Ok((Seen::known(view, at), store_cache.load_episodes(ports, since).await?))
+    Ok((Seen::known(view, at), ports.store.load_episodes(since).await?))
 }
 
 /// The listed alerts that are not stored as firing.

@@ -216,9 +216,8 @@ impl Reconciler {
         let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
         let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(&state), &state.requests);
         let before = Arc::clone(&self.snapshot.borrow());
-        let mut observed = observe::observe_all(ports, rules, &self.store_cache, &read_plan, &state, &before.observed)
-            .await
-            .map_err(TurnError::Load)?;
+        let mut observed =
+            observe::observe_all(ports, rules, &read_plan, &state, &before.observed).await.map_err(TurnError::Load)?;
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, &state, &mut observed).await;
         let decision = budget_slots::decide_and_claim(ports, rules, &state, &mut observed).await?;
@@ -344,16 +343,10 @@ impl Reconciler {
                     retry_backoff.next_backoff().unwrap_or(TURN_PAUSE_MIN)
                 }
             };
-            let wakes_from =
-                tokio::time::Instant::now() + turn_gap::wake_delay_for_alerts(self.store_cache.episode_count());
-            let woken = async {
-                tokio::time::sleep_until(wakes_from).await;
-                self.wake.notified().await;
-            };
             tokio::time::sleep(gap.pause_after_turn(began, Instant::now())).await;
             tokio::select! {
                 () = self.sleep_until_next_turn(pause) => {}
-                () = woken => {}
+                () = self.wake.notified() => {}
                 () = stop.cancelled() => {}
             }
         }

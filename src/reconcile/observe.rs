@@ -20,8 +20,7 @@ use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::Source;
 
 use super::{
-    Ports, StoreCache, alarms, budget_slots, clock_check, machines, recovery_catalog, rounds, silences,
-    storage_readings, survey,
+    Ports, alarms, budget_slots, clock_check, machines, recovery_catalog, rounds, silences, storage_readings, survey,
 };
 
 /// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
@@ -40,7 +39,6 @@ const EPISODES_KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
 pub async fn observe_all(
     ports: &Ports,
     rules: &Rules,
-    store_cache: &StoreCache,
     read_plan: &ReadPlan,
     state: &StoredState,
     before: &Observed,
@@ -70,7 +68,7 @@ pub async fn observe_all(
         running_tasks,
         kill_file,
     ) = tokio::join!(
-        alarms::read_alerts(ports, rules, store_cache, before, since),
+        alarms::read_alerts(ports, rules, before, since),
         silences::read_silences(ports, rules, read_plan, before),
         storage_readings::read_with_storages(
             observe_proxmox(ports, read_plan, state),
@@ -101,7 +99,7 @@ pub async fn observe_all(
     let (alarms, mut episodes) = poll?;
     if ports.store.write_counter().await?.is_some() {
         // Reload if the store was written meanwhile: an alert may have ended while the slowest source was answering.
-        episodes = store_cache.load_episodes(ports, since).await?;
+        episodes = ports.store.load_episodes(since).await?;
     }
     let CephReadings { ceph, ok_to_stop, may_stop } = ceph;
     clock_check::check_clock_if_jumped(ports).await;

@@ -31,12 +31,11 @@ impl Reconciler {
             read_plan.avoid = [node.clone()].into();
         }
         let before = Arc::clone(&self.snapshot.borrow());
-        let mut observed =
-            observe::observe_all(ports, rules, &self.store_cache, &read_plan, state, &before.observed).await?;
+        let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
         let more = pitlane_decide::room_making_candidates(node, state, &observed, rules);
         if !more.is_empty() {
             read_plan.guests.extend(more);
-            observed = observe::observe_all(ports, rules, &self.store_cache, &read_plan, state, &observed).await?;
+            observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
         }
         pitlane_decide::judge_node(node, state, &observed, rules)
             .map_err(|wait| PortError::NotConfigured(wait.to_string()))

@@ -95,7 +95,7 @@ impl Reconciler {
             let mut read_plan = ReadPlan::default();
             recovery::plan_outage_reads(&state, &mut read_plan);
             seen = match query.node {
-                Some(_) => observe::observe_all(world, rules, &self.store_cache, &read_plan, &state, &seen).await?,
+                Some(_) => observe::observe_all(world, rules, &read_plan, &state, &seen).await?,
                 None => Observed { at: world.clock.now(), ..seen },
             };
         }

@@ -71,7 +71,7 @@ pub(super) async fn preview_round(
 ) -> Result<Result<Round, String>, PortError> {
     let mut state = StoredState { round: None, ..StoredState::clone(&*memory.load_state(world).await?) };
     let nothing = Observed::empty_at(Time::MIN);
-    let mut seen = observe_all(world, rules, memory, &ReadPlan::default(), &state, &nothing).await?;
+    let mut seen = observe_all(world, rules, &ReadPlan::default(), &state, &nothing).await?;
     seen.cluster_read_error().map_or(Ok(()), Err)?;
     let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
@@ -81,7 +81,7 @@ pub(super) async fn preview_round(
     let mut passes_left = round.nodes.len() + SLOW_READS_MAX;
     loop {
         state.round = Some(round.clone());
-        seen = observe_all(world, rules, memory, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
+        seen = observe_all(world, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
         round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.wants_a_deeper_look() && passes_left > 0 => round,

@@ -1,16 +1,14 @@
-//! Caches what was read from the store until the next write to it, so that a quiet turn reads nothing.
+//! Caches the stored state until the next write to the store, so that a quiet turn reads nothing.
 //!
 //! The store counts its writes. Each access first fetches that counter and reloads if it has changed. A store without a
-//! counter is read every time. The cache exists only in memory.
+//! counter is read every time. The cache exists only in memory. The store caches alert episodes itself.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
-use pitlane_model::time::Time;
 use pitlane_ports::{Clock, StorePort};
 
 use super::Ports;
@@ -42,10 +40,6 @@ struct CachedData {
     /// When the cache was last reset, by the monotonic clock.
     at: Duration,
     state: Option<Arc<StoredState>>,
-    /// The cached episodes, with the time from which they are complete.
-    episodes: Option<(Time, AlertEpisodes)>,
-    /// How many episodes were last read.
-    alerts: usize,
 }
 
 impl StoreCache {
@@ -57,35 +51,8 @@ impl StoreCache {
             return Ok(state);
         }
         let state = Arc::new(ports.store.load_state().await?);
-        self.cache_if_current(written, |cache| cache.state = Some(state.clone()));
+        self.cache_if_current(written, &state);
         Ok(state)
-    }
-
-    /// A cached [`pitlane_ports::StorePort::load_episodes`].
-    pub(super) async fn load_episodes(
-        &self,
-        ports: impl Into<CachePorts<'_>>,
-        since: Time,
-    ) -> Result<AlertEpisodes, PortError> {
-        let ports = ports.into();
-        let written = self.invalidate_if_stale(ports).await?;
-        if let Some((from, episodes)) = &self.lock_cache().episodes
-            && *from <= since
-        {
-            let wanted = |episode: &&AlertEpisode| episode.ends_at.is_none_or(|end| end > since);
-            return Ok(match episodes.iter().all(|episode| wanted(&episode)) {
-                true => episodes.clone(),
-                false => episodes.iter().filter(wanted).cloned().collect::<Vec<_>>().into(),
-            });
-        }
-        let episodes = ports.store.load_episodes(since).await?;
-        self.lock_cache().alerts = episodes.len();
-        self.cache_if_current(written, |cache| cache.episodes = Some((since, episodes.clone())));
-        Ok(episodes)
-    }
-
-    pub(super) fn episode_count(&self) -> usize {
-        self.lock_cache().alerts
     }
 
     /// Clears the cache if it is too old or the store was written since. Returns the store's write counter.
@@ -94,17 +61,17 @@ impl StoreCache {
         let now = ports.clock.monotonic_elapsed();
         let mut cache = self.lock_cache();
         if written.is_none() || cache.written != written || now.saturating_sub(cache.at) >= KEPT_MAX {
-            *cache = CachedData { written, at: now, alerts: cache.alerts, ..CachedData::default() };
+            *cache = CachedData { written, at: now, state: None };
         }
         Ok(written)
     }
 
     /// Caches data that was read after the counter was `written`, unless the counter has moved on. A write during the
     /// read changes the counter and causes a reload.
-    fn cache_if_current(&self, written: Option<u64>, put: impl FnOnce(&mut CachedData)) {
+    fn cache_if_current(&self, written: Option<u64>, state: &Arc<StoredState>) {
         let mut cache = self.lock_cache();
         if written.is_some() && cache.written == written {
-            put(&mut cache);
+            cache.state = Some(Arc::clone(state));
         }
     }
 

@@ -12,14 +12,6 @@ const BURST_TURNS_MAX: f64 = 10.0;
 /// The longest pause after a slow turn. A pause as long as the turn leaves half of the CPU time for receiving alerts.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// How long a wake-up is delayed, given the number of known alerts. Each turn after a delivery rereads all of them, so
-/// with thousands it is cheaper to let more deliveries share one turn.
-pub fn wake_delay_for_alerts(known: usize) -> Duration {
-    const PER_ALERT: Duration = Duration::from_micros(200);
-    const MAX: Duration = Duration::from_secs(2);
-    PER_ALERT.saturating_mul(u32::try_from(known).unwrap_or(u32::MAX)).min(MAX)
-}
-
 /// A token bucket for turns: a few may follow each other quickly, and further ones are spaced out.
 pub struct TurnGap {
     tokens: f64,
@@ -64,12 +56,6 @@ mod tests {
         assert_eq!(storm[10..], [TURNS_APART; 2]);
         let later = began + Duration::from_secs(1);
         assert_eq!(rests(&mut apart, later).iter().filter(|rest| **rest == BURST_GAP).count(), 5);
-    }
-
-    #[test]
-    fn usual_alerts_delay_nothing_and_a_flood_two_seconds_at_most() {
-        assert!(wake_delay_for_alerts(50) <= BURST_GAP);
-        assert_eq!([10_000, usize::MAX].map(wake_delay_for_alerts), [Duration::from_secs(2); 2]);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! The running program: which parts it consists of, and the order in which they start and stop.
 
+mod allocator;
 mod backups;
 mod checks;
 mod cluster_service;

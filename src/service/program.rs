@@ -15,6 +15,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The whole program, from its command line to its exit code.
 pub fn run_program() -> ExitCode {
+    super::allocator::limit_retained_memory();
     // Install the crypto provider before any use of TLS. This fails only if one is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     pitlane_cli::handle_completion_request();

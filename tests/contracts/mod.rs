@@ -18,6 +18,7 @@ mod ceph_recordings;
 mod ceph_replay;
 mod ceph_writes;
 mod clock_correction;
+mod episode_cache;
 mod exporters;
 mod failed_migrations;
 mod guest_migratability;

@@ -64,7 +64,7 @@ fn page_notice(id: &str) -> Notice {
 
 fn alert_episode(alert: &str, ends_at: Option<Time>) -> AlertEpisode {
     AlertEpisode {
-        fingerprint: Fingerprint(alert.to_owned()),
+        fingerprint: Fingerprint::from(alert),
         labels: Labels::from([("node", "pve\u{0}\u{1}1")]),
         starts_at: FixedStoreClock.now(),
         received_at: FixedStoreClock.now(),

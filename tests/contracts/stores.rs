@@ -362,7 +362,7 @@ fn request_id(id: u8) -> RequestId {
 
 fn sample_episode(alert: u8, start: u8, end: Option<u8>) -> AlertEpisode {
     AlertEpisode {
-        fingerprint: Fingerprint(alert.to_string()),
+        fingerprint: Fingerprint::from(alert.to_string()),
         labels: Labels::from([("node", "pve1")]),
         starts_at: time_at(start.into()),
         received_at: time_at(start.into()),

@@ -232,7 +232,7 @@ fn what_was_acknowledged_survives_kill_9() {
     let found: BTreeSet<String> = runtime.block_on(async {
         let store = store::open_store(dir.path(), std::sync::Arc::new(TestWallClock)).expect("opens after kill -9");
         let episodes = store.load_episodes(Time::UNIX_EPOCH).await.expect("reads");
-        episodes.iter().map(|episode| episode.fingerprint.0.clone()).collect()
+        episodes.iter().map(|episode| episode.fingerprint.to_string()).collect()
     });
     let lost: Vec<&String> = acknowledged.difference(&found).collect();
     assert!(acknowledged.len() >= 206, "{} acknowledged", acknowledged.len());

@@ -22,7 +22,7 @@ impl StoryRunner {
                 let reported = self.start_firing(node, part, SimSensorState::Bad);
                 let labels = reported.labels.with_label("severity", "critical");
                 let mut reported = AlertEpisode { labels, ..reported };
-                reported.fingerprint.0.push_str("-critical");
+                reported.fingerprint = format!("{}-critical", reported.fingerprint).into();
                 self.ports.lock_cluster().fire_alert(&reported, false);
                 self.ingest_episode(reported).await
             }
@@ -30,7 +30,7 @@ impl StoryRunner {
             ["alarm", node, part, "from", domain] => {
                 let mut reported = self.start_firing(node, part, SimSensorState::Bad);
                 reported.labels = reported.labels.with_label("instance", &format!("{node}.{domain}:9100"));
-                reported.fingerprint.0.push_str(domain);
+                reported.fingerprint = format!("{}{domain}", reported.fingerprint).into();
                 self.ports.lock_cluster().fire_alert(&reported, false);
                 self.ingest_episode(reported).await
             }

@@ -114,7 +114,7 @@ impl RawAlert {
         let could_be =
             |value: &&str| (1..=FINGERPRINT_MAX).contains(&value.len()) && value.bytes().all(|b| b.is_ascii_graphic());
         let value = self.fingerprint.as_str().filter(could_be);
-        value.map_or_else(|| compute_fingerprint(labels), |value| Fingerprint(value.to_owned()))
+        value.map_or_else(|| compute_fingerprint(labels), |value| Fingerprint::from(value))
     }
 }
 
@@ -138,5 +138,5 @@ pub fn compute_fingerprint(labels: &Labels) -> Fingerprint {
     let bytes =
         labels.iter().flat_map(|(name, value)| name.bytes().chain([u8::MAX]).chain(value.bytes()).chain([u8::MAX]));
     let hash = bytes.fold(OFFSET, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(PRIME));
-    Fingerprint(format!("{hash:016x}"))
+    Fingerprint::from(format!("{hash:016x}"))
 }

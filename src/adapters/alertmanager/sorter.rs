@@ -130,7 +130,7 @@ mod tests {
     fn episode_with_labels(labels: &[(&str, &str)]) -> AlertEpisode {
         let labels = labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let at = NoonClock.now();
-        AlertEpisode { fingerprint: Fingerprint("x".into()), labels, starts_at: at, received_at: at, ends_at: None }
+        AlertEpisode { fingerprint: Fingerprint::from("x"), labels, starts_at: at, received_at: at, ends_at: None }
     }
 
     /// Three clusters: two have a pve1, and one of those also a pve7. The third one's members are known only if `seen`

@@ -1,7 +1,6 @@
 //! The `episodes` table: at most one row for each time that an alert's label set fires. [`firings`] decides how
 //! incoming alerts change the rows.
 
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use pitlane_model::alert::firings::{self, EpisodeChange};
@@ -61,23 +60,73 @@ pub fn sync_active_alerts(
 
 /// Loads the episodes that are still firing or ended after `since`, ordered by start.
 pub fn load_episodes_since(tx: &mut dyn SqlTransaction, since: Time) -> Result<Vec<AlertEpisode>, StoreError> {
+    reload_episodes_since(tx, since, &[])
+}
+
+/// Like [`load_episodes_since`]. Unchanged episodes share their memory with the sorted list `known`, which is still in
+/// use.
+pub(super) fn reload_episodes_since(
+    tx: &mut dyn SqlTransaction,
+    since: Time,
+    known: &[AlertEpisode],
+) -> Result<Vec<AlertEpisode>, StoreError> {
     let found = query!(
         "SELECT fingerprint, starts_at, ends_at, received_at, labels, seal FROM episodes
          WHERE cluster = ?1 AND (ends_at IS NULL OR ends_at > ?2)",
         format_timestamp(since),
     );
-    let mut all = Vec::new();
+    let mut all = Vec::with_capacity(known.len());
     tx.for_each_row(found, &mut |row| {
-        all.push(parse_episode(row)?);
+        let episode = parse_episode(row)?;
+        all.push(match known.binary_search_by_key(&sort_key(&episode), sort_key) {
+            Ok(index) if known[index] == episode => known[index].clone(),
+            _ => episode,
+        });
         Ok(())
     })?;
-    all.sort_unstable_by(compare_by_start);
+    all.sort_unstable_by(|one, other| sort_key(one).cmp(&sort_key(other)));
     all.shrink_to_fit();
     Ok(all)
 }
 
-fn compare_by_start(one: &AlertEpisode, other: &AlertEpisode) -> Ordering {
-    one.starts_at.cmp(&other.starts_at).then_with(|| one.fingerprint.cmp(&other.fingerprint))
+/// Loads those of the episodes that exist, in the order of `keys`.
+pub(super) fn load_episodes_by_key(
+    tx: &mut dyn SqlTransaction,
+    keys: &[EpisodeKey],
+) -> Result<Vec<AlertEpisode>, StoreError> {
+    /// Limits the unparsed rows that are in memory at once.
+    const KEYS_PER_BATCH: usize = 256;
+    let find = |key: &EpisodeKey| {
+        query!(
+            "SELECT fingerprint, starts_at, ends_at, received_at, labels, seal FROM episodes
+             WHERE cluster = ?1 AND fingerprint = ?2 AND starts_at = ?3",
+            key.fingerprint.as_str(),
+            format_timestamp(key.starts_at),
+        )
+    };
+    let mut found = Vec::with_capacity(keys.len());
+    for batch in keys.chunks(KEYS_PER_BATCH) {
+        for row in tx.query_batch(batch.iter().map(find).collect())?.iter().flatten() {
+            found.push(parse_episode(row)?);
+        }
+    }
+    Ok(found)
+}
+
+/// Loaded episodes are ordered by this key.
+pub(super) fn sort_key(episode: &AlertEpisode) -> (Time, &Fingerprint) {
+    (episode.starts_at, &episode.fingerprint)
+}
+
+/// Runs a DELETE statement that returns fingerprint and starts_at, and logs the deleted episodes.
+pub(super) fn delete_episodes(tx: &mut dyn SqlTransaction, delete: SqlQuery) -> Result<(), StoreError> {
+    // A row with an unreadable key was never loaded, so its deletion needs no entry.
+    let key = |row: &SqlRow| {
+        Some(EpisodeKey { fingerprint: row.get_text(0).ok()?.into(), starts_at: row.get_text(1).ok()?.parse().ok()? })
+    };
+    let deleted = tx.query_rows(delete)?.iter().filter_map(key).collect();
+    tx.log_episode_changes(deleted);
+    Ok(())
 }
 
 /// The stored episodes that incoming alerts may affect, with their pending changes.
@@ -106,7 +155,7 @@ impl EpisodeBatch {
             query!(
                 "SELECT fingerprint, starts_at, ends_at, received_at, labels, seal FROM episodes
                  WHERE cluster = ?1 AND fingerprint = ?2 AND (starts_at >= ?3 OR ends_at IS NULL OR ends_at >= ?3)",
-                &fingerprint.0,
+                fingerprint.as_str(),
                 format_timestamp(*start),
             )
             .for_update()
@@ -141,6 +190,8 @@ impl EpisodeBatch {
     }
 
     fn save_changes(&self, tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
+        let changed = self.0.values().filter(|(_, change)| *change != PendingChange::None);
+        tx.log_episode_changes(changed.map(|(episode, _)| episode.key()).collect());
         for (episode, change) in self.0.values() {
             match change {
                 PendingChange::None => {}
@@ -165,8 +216,8 @@ impl EpisodeBatch {
 fn bind_episode(text: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
     let (starts_at, ends_at) = (format_timestamp(episode.starts_at), episode.ends_at.map(format_timestamp));
     let (received_at, labels) = (format_timestamp(episode.received_at), to_json("an alert's labels", &episode.labels)?);
-    let seal = episode_checksum(&episode.fingerprint.0, &starts_at, ends_at.as_deref(), &received_at, &labels);
-    Ok(query!(text, &episode.fingerprint.0, starts_at, ends_at, received_at, labels, seal))
+    let seal = episode_checksum(episode.fingerprint.as_str(), &starts_at, ends_at.as_deref(), &received_at, &labels);
+    Ok(query!(text, episode.fingerprint.as_str(), starts_at, ends_at, received_at, labels, seal))
 }
 
 /// Parses a row with the columns fingerprint, starts_at, ends_at, received_at, labels and seal.
@@ -180,7 +231,7 @@ pub fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
             ends_at: ends_at.map(|text| parse_timestamp(what, text)).transpose()?,
             received_at: parse_timestamp(what, received_at)?,
             labels: from_json(what, labels)?,
-            fingerprint: Fingerprint(fingerprint.to_owned()),
+            fingerprint: fingerprint.into(),
         })
     };
     let written = episode_checksum(fingerprint, starts_at, ends_at, received_at, labels);

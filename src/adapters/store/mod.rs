@@ -10,6 +10,7 @@ mod cases;
 mod checksum;
 mod clock_jump_guard;
 mod documents;
+mod episode_cache;
 mod episodes;
 mod error;
 mod hash_chain;

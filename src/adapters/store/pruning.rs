@@ -13,7 +13,7 @@ use super::documents::{DECISION_HISTORY, format_timestamp, timestamp_before};
 use super::error::StoreError;
 use super::meta::MetaTable;
 use super::sql::{SqlQuery, SqlTransaction, query};
-use super::{journal, notices, records};
+use super::{episodes, journal, notices, records};
 
 const PRUNE_INTERVAL: Duration = Duration::from_secs(3600);
 
@@ -39,7 +39,8 @@ pub fn is_pruning_due(meta: &MetaTable, now: Time) -> bool {
     last.is_none_or(|last| now >= time_after(last, PRUNE_INTERVAL))
 }
 
-/// Builds two statements for a table's expired rows: one counts them, the other deletes them.
+/// Builds two statements for a table's expired rows: one counts them, the other deletes them and returns
+/// their keys.
 macro_rules! old {
     ($table:literal, $key:literal, $which:literal) => {
         (
@@ -53,13 +54,14 @@ macro_rules! old {
                 $key,
                 " FROM ",
                 $which,
-                " LIMIT ?3)"
+                " LIMIT ?3) RETURNING ",
+                $key
             ),
         )
     };
 }
 
-const EXPIRED_ROW_QUERIES: [(&str, &str); 3] = [
+const EXPIRED_EPISODES: [(&str, &str); 2] = [
     old!("episodes", "fingerprint, starts_at", "episodes WHERE cluster = ?1 AND ends_at < ?2"),
     // Episodes whose end was never delivered. A label set fires only once at a time, so a later episode proves that
     // this one is over.
@@ -70,21 +72,23 @@ const EXPIRED_ROW_QUERIES: [(&str, &str); 3] = [
             (SELECT 1 FROM episodes AS next WHERE next.cluster = ?1
              AND next.fingerprint = it.fingerprint AND next.starts_at > it.starts_at)"
     ),
-    old!("requests", "id", "requests WHERE cluster = ?1 AND replied_at < ?2"),
 ];
+
+const EXPIRED_REQUESTS: (&str, &str) = old!("requests", "id", "requests WHERE cluster = ?1 AND replied_at < ?2");
 
 /// Deletes one batch of expired rows. If more remain, pruning stays due and the next turn continues.
 pub fn prune_expired(tx: &mut dyn SqlTransaction, keep: RetentionPeriods, now: Time) -> Result<(), StoreError> {
     let mut meta = MetaTable::load(tx)?;
     let horizon = timestamp_before(now, DECISION_HISTORY);
     let mut more = false;
-    for found in
-        tx.query_batch(EXPIRED_ROW_QUERIES.iter().map(|(count, _)| query!(count, &horizon, ROWS_PER_PASS)).collect())?
-    {
+    let tables = EXPIRED_EPISODES.iter().chain([&EXPIRED_REQUESTS]);
+    for found in tx.query_batch(tables.map(|(count, _)| query!(count, &horizon, ROWS_PER_PASS)).collect())? {
         more |= found.first().map_or(Ok(0), |row| row.get_u64(0))? >= ROWS_PER_PASS as u64;
     }
-    let mut deletions: Vec<SqlQuery> =
-        EXPIRED_ROW_QUERIES.iter().map(|(_, delete)| query!(delete, &horizon, ROWS_PER_PASS)).collect();
+    for (_, delete) in EXPIRED_EPISODES {
+        episodes::delete_episodes(tx, query!(delete, &horizon, ROWS_PER_PASS))?;
+    }
+    let mut deletions = vec![query!(EXPIRED_REQUESTS.1, &horizon, ROWS_PER_PASS)];
     deletions.extend(notices::pruning_queries(&horizon, ROWS_PER_PASS));
     if update_clock_jump_guard(&mut meta, now) {
         deletions.push(records::pruning_query(&timestamp_before(now, ARCHIVED_AGE_MAX.0)));

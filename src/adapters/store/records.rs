@@ -53,6 +53,22 @@ pub fn load_documents(
     rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
 }
 
+/// Loads the documents of a kind with keys from `first` to `last`.
+pub(super) fn load_range(
+    tx: &mut dyn SqlTransaction,
+    kind: &str,
+    first: &str,
+    last: &str,
+) -> Result<Vec<String>, StoreError> {
+    let rows = tx.query_rows(select!("AND kind = ?2 AND key >= ?3 AND key <= ?4", kind, first, last))?;
+    rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
+}
+
+/// Deletes the records of a kind with keys up to and including `last`.
+pub(super) fn delete_up_to(tx: &mut dyn SqlTransaction, kind: &str, last: &str) -> Result<(), StoreError> {
+    tx.execute(query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last))
+}
+
 pub fn select_for_open_cases() -> SqlQuery {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
 }

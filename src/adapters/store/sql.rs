@@ -3,6 +3,9 @@
 //! Each statement has one text for all databases. `?1` is the cluster's name, which [`SqlTransaction`] binds; the
 //! statement's own values begin at `?2`. Each backend translates what its SQL dialect spells differently.
 
+use pitlane_model::alert::EpisodeKey;
+
+use super::episode_cache::{ChangeCursor, EpisodeChanges};
 use super::error::StoreError;
 
 /// An SQL statement with its parameters. The text is a constant, so external input can only be a parameter.
@@ -190,6 +193,12 @@ pub trait SqlTransaction {
     /// Signals that this transaction stores input for a decision. Other instances see the signal after the commit.
     fn request_wake(&mut self) {}
 
+    /// Logs that this transaction inserts, updates or deletes these episodes. Every such statement must be logged.
+    fn log_episode_changes(&mut self, keys: Vec<EpisodeKey>);
+
+    /// Lists the episodes that changed since `after`. It must be the first call in a reading transaction.
+    fn list_episode_changes(&mut self, after: Option<&ChangeCursor>) -> Result<EpisodeChanges, StoreError>;
+
     /// Runs one query and returns its rows.
     fn query_rows(&mut self, query: SqlQuery) -> Result<Vec<SqlRow>, StoreError> {
         Ok(self.query_batch(vec![query])?.pop().unwrap_or_default())
@@ -232,4 +241,7 @@ pub trait SqlDatabase: Send + Sync + 'static {
 
     /// See [`pitlane_ports::StorePort::write_counter`].
     fn write_count(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
+
+    /// Whether it is known without a query that no episode has changed since `cursor`.
+    fn is_latest_change(&self, cursor: &ChangeCursor) -> bool;
 }

@@ -21,6 +21,7 @@ use pitlane_model::time::Time;
 use pitlane_model::views::UnreadableDeliveries;
 use pitlane_ports::{ArchivePort, Clock, CommitError, IngestCounts, NoticeOutbox, RecordPort, StorePort};
 
+use super::episode_cache::EpisodeCache;
 use super::error::StoreError;
 use super::hash_chain::JournalHead;
 use super::inspect::{self, InspectionReport};
@@ -38,6 +39,7 @@ pub struct SqlStore<D> {
 struct SqlStoreInner<D> {
     database: Arc<D>,
     clock: Arc<dyn Clock>,
+    episodes: EpisodeCache,
     rates: RatesCache,
     retention: Mutex<RetentionPeriods>,
 }
@@ -50,8 +52,8 @@ impl<D> Clone for SqlStore<D> {
 
 impl<D: SqlDatabase> SqlStore<D> {
     pub(super) fn new(database: D, clock: Arc<dyn Clock>) -> Self {
-        let (rates, retention) = Default::default();
-        Self { shared: Arc::new(SqlStoreInner { database: Arc::new(database), clock, rates, retention }) }
+        let (episodes, rates, retention) = Default::default();
+        Self { shared: Arc::new(SqlStoreInner { database: Arc::new(database), clock, episodes, rates, retention }) }
     }
 
     #[cfg(test)]
@@ -67,6 +69,11 @@ impl<D: SqlDatabase> SqlStore<D> {
     /// Sets how long closed cases and the journal are kept. The default is forever.
     pub fn set_retention(&self, keep: RetentionPeriods) {
         *self.shared.retention.lock_ignoring_poison() = keep;
+    }
+
+    /// How many rows [`StorePort::load_episodes`] has read from the database so far.
+    pub fn episode_rows_read(&self) -> u64 {
+        self.shared.episodes.rows_read()
     }
 
     /// Verifies the journal's hash chain and returns its head, which can be recorded elsewhere for later comparison.
@@ -178,8 +185,8 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
     }
 
     async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
-        let read = move |tx: &mut dyn SqlTransaction| episodes::load_episodes_since(tx, since);
-        Ok(self.run_transaction(TransactionMode::Read, "reading the episodes", read).await?.into())
+        let SqlStoreInner { database, clock, episodes, .. } = &*self.shared;
+        Ok(episodes.load_episodes(database.as_ref(), since, clock.monotonic_elapsed()).await?)
     }
 
     async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {

@@ -89,7 +89,7 @@ fn with_inferred_end(old: &AlertEpisode, next: Time) -> AlertEpisode {
 /// versions stored such episodes. This is only for sites without an Alertmanager to poll, whose list is more reliable.
 /// `all` must be sorted by start.
 pub fn find_superseded_firing(all: &[AlertEpisode]) -> Vec<(EpisodeKey, Time)> {
-    let mut next: HashMap<&Fingerprint, Time> = HashMap::new();
+    let mut next: HashMap<&Fingerprint, Time> = HashMap::with_capacity(all.len());
     let mut left = Vec::new();
     for episode in all.iter().rev() {
         let later = next.insert(&episode.fingerprint, episode.starts_at);

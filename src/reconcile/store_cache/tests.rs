@@ -1,12 +1,13 @@
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
 use async_trait::async_trait;
-use pitlane_model::alert::{EpisodeKey, ListedAlert};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane_model::ids::RequestId;
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::{StepId, StepOutcome};
+use pitlane_model::time::Time;
 use pitlane_ports::{CommitError, IngestCounts};
 
 use super::*;
@@ -17,23 +18,11 @@ struct CountingStore {
     counts: bool,
     written: AtomicU64,
     loads: AtomicU64,
-    episodes: AtomicU64,
     ran: AtomicU64,
 }
 
 fn unsupported_in_test<T>() -> Result<T, PortError> {
     Err(PortError::NotFound("not in this test".to_owned()))
-}
-
-fn episode_ended_at(at: i64) -> AlertEpisode {
-    let at = Time::from_second(at).expect("an instant");
-    AlertEpisode {
-        fingerprint: at.to_string().as_str().into(),
-        starts_at: Time::UNIX_EPOCH,
-        ends_at: Some(at),
-        received_at: at,
-        labels: Default::default(),
-    }
 }
 
 #[async_trait]
@@ -45,13 +34,8 @@ impl StorePort for CountingStore {
     async fn write_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(self.counts.then(|| self.written.load(SeqCst)))
     }
-    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
-        self.episodes.fetch_add(1, SeqCst);
-        Ok([episode_ended_at(100), episode_ended_at(200)]
-            .into_iter()
-            .filter(|one| one.ends_at > Some(since))
-            .collect::<Vec<_>>()
-            .into())
+    async fn load_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
+        unsupported_in_test()
     }
     async fn commit(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
         unsupported_in_test().map_err(CommitError::Store)
@@ -118,27 +102,10 @@ async fn an_unchanged_store_is_read_once_and_again_after_a_write() {
 }
 
 #[tokio::test]
-async fn episodes_that_ended_too_long_ago_are_left_out_without_being_read_again() {
-    let (cache, store) = (StoreCache::default(), CountingStore { counts: true, ..CountingStore::default() });
-    let count = async |since: i64| {
-        let since = Time::from_second(since).expect("an instant");
-        cache.load_episodes(&store, since).await.expect("episodes").len()
-    };
-    assert_eq!((count(50).await, count(150).await, count(200).await), (2, 1, 0));
-    assert_eq!(store.episodes.load(SeqCst), 1);
-    assert_eq!(count(40).await, 2, "further back than what is kept");
-    assert_eq!(store.episodes.load(SeqCst), 2);
-    store.written.fetch_add(1, SeqCst);
-    assert_eq!(count(50).await, 2);
-    assert_eq!(store.episodes.load(SeqCst), 3);
-}
-
-#[tokio::test]
 async fn a_store_that_does_not_count_is_read_each_time() {
     let (cache, store) = (StoreCache::default(), CountingStore::default());
     for _ in 0..3 {
         cache.load_state(&store).await.expect("a state");
-        cache.load_episodes(&store, Time::UNIX_EPOCH).await.expect("episodes");
     }
-    assert_eq!((store.loads.load(SeqCst), store.episodes.load(SeqCst)), (3, 3));
+    assert_eq!(store.loads.load(SeqCst), 3);
 }

@@ -60,7 +60,7 @@ pub fn alert_episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Aler
     .into_iter()
     .collect();
     AlertEpisode {
-        fingerprint: Fingerprint(format!("{}-{}-{}", fault.node, fault.class, fault.component)),
+        fingerprint: Fingerprint::from(format!("{}-{}-{}", fault.node, fault.class, fault.component)),
         labels,
         starts_at: starts,
         received_at: starts,

@@ -4,9 +4,10 @@
 //! `cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--short]
 //! [WHAT ...]`
 //!
-//! WHAT is `batches` (64 alerts per request), `singles` (one per request), `body` (10,000 in one request) or `rest`
-//! (startup, memory and idle CPU). Two more run only on request: `overload` (100 senders at once, 10,000 alerts each)
-//! and `kills` (200 kills under load; no acknowledged alert may be lost).
+//! WHAT is `batches` (64 alerts per request), `singles` (one per request), `body` (10,000 in one request), `memory`
+//! (when idle, and after 100,000 alerts) or `rest` (startup, memory and idle CPU after a restart). Two more run only on
+//! request: `overload` (100 senders at once, 10,000 alerts each) and `kills` (200 kills under load; no acknowledged
+//! alert may be lost).
 //!
 //! No test may run it, because its results also depend on the machine.
 
@@ -29,7 +30,7 @@ use load::{LoadTarget, LoadTimings, send_load};
 use server::ServerProcess;
 
 const DEFAULT_CONNECTIONS: usize = 16;
-/// How long CPU time is still counted after the last response, because the last turn may begin two seconds later.
+/// How long CPU time is still counted after the last response, so that the last turn is included.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 struct IntakeBenchArgs {
@@ -67,7 +68,7 @@ fn parse_args() -> IntakeBenchArgs {
         }
     }
     if args.what.is_empty() {
-        args.what = ["batches", "singles", "body", "rest"].map(String::from).into();
+        args.what = ["batches", "singles", "body", "memory", "rest"].map(String::from).into();
     }
     args
 }
@@ -84,6 +85,7 @@ fn main() {
             "batches" => compare_servers(&args, what, 64, 800),
             "singles" => compare_servers(&args, what, 1, 20_000),
             "body" => compare_servers(&args, what, 10_000, 1),
+            "memory" => measure_memory(&args),
             "rest" => measure_idle(&args),
             "overload" => measure_overload(&args),
             "kills" => kills::check_kills_lose_nothing(&args.pitlane, &args.dir, 200),
@@ -207,6 +209,32 @@ fn measure_overload(args: &IntakeBenchArgs) {
         body.len() as f64 / f64::from(1 << 20),
         server.peak_resident_mib()
     );
+}
+
+/// Measures resident memory when idle, and in the same process after 100,000 alerts have come in by webhook.
+fn measure_memory(args: &IntakeBenchArgs) {
+    const ALERTS: usize = 100_000;
+    const PER_REQUEST: usize = 50;
+    let settled_memory = |server: &ServerProcess| {
+        std::thread::sleep(SETTLE_TIME);
+        [server.resident_mib(), server.anonymous_mib(), server.peak_resident_mib()]
+    };
+    let mut samples = Vec::new();
+    for _ in 0..args.runs {
+        let theirs = settled_memory(&server::start_alertmanager(&args.alertmanager, &args.dir));
+        let server = server::start_pitlane(&args.pitlane, &args.dir, false);
+        let idle = settled_memory(&server);
+        let (size, at) = (args.size, now_rfc3339());
+        let body = move |n: usize| alerts::webhook_body(size, n * PER_REQUEST, PER_REQUEST, &at);
+        send_load(&server.target, args.connections, ALERTS / PER_REQUEST, body);
+        samples.push([theirs, idle, settled_memory(&server)]);
+    }
+    for (row, name) in
+        ["memory: idle alertmanager", "memory: idle pitlane", "memory: 100,000 alerts"].iter().enumerate()
+    {
+        let of = |figure: usize| median(samples.iter().map(|sample| sample[row][figure]));
+        println!("{name:<26} RSS {:.1} MiB (its own {:.1}), peak {:.1} MiB", of(0), of(1), of(2));
+    }
 }
 
 /// Measures startup time, memory and idle CPU while the cluster is unreachable: with an empty store, with 100,000

@@ -5,18 +5,20 @@
 
 use std::sync::Arc;
 
+use pitlane_model::alert::EpisodeKey;
 use pitlane_model::ids::ClusterName;
 use pitlane_ports::{FencingToken, LeaseCheck};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
+use super::change_log;
 use super::conn::{
     BEGIN_LONG_READ, BEGIN_LONG_WRITE, BEGIN_READ, BEGIN_WRITE, PostgresConnection, QueryResults, TransactionError,
 };
 use super::lease::fencing_query;
 use super::pool::{BULK_DEADLINE, ConnectionPool, TRANSACTION_DEADLINE};
-use super::wakes::increment_wake_counter;
 use crate::store::SqlStore;
+use crate::store::episode_cache::{ChangeCursor, EpisodeChanges};
 use crate::store::error::StoreError;
 use crate::store::sql::{SqlDatabase, SqlQuery, SqlRow, SqlTransaction, SqlValue, TransactionMode};
 
@@ -52,6 +54,7 @@ impl SqlDatabase for ClusterDatabase {
             }
             _ => None,
         };
+        let term = self.lease.fencing_token().map(|token| token.term);
         // Cancels the blocking thread's work when this future times out or is dropped.
         let cancelled = CancellationToken::new();
         let _hears = cancelled.clone().drop_guard();
@@ -70,7 +73,9 @@ impl SqlDatabase for ClusterDatabase {
                         cluster: &name,
                         begin,
                         unsent: Vec::new(),
+                        term,
                         wake_requested: false,
+                        changed_episodes: Vec::new(),
                         failure: None,
                     };
                     let ended = tx.run_and_commit(&work);
@@ -91,6 +96,10 @@ impl SqlDatabase for ClusterDatabase {
     async fn write_count(&self) -> Result<Option<u64>, StoreError> {
         Ok(None)
     }
+
+    fn is_latest_change(&self, _cursor: &ChangeCursor) -> bool {
+        false
+    }
 }
 
 /// The BEGIN statement and lease check, which are sent with the transaction's first query.
@@ -106,7 +115,10 @@ struct PostgresTransaction<'a> {
     cluster: &'a ClusterName,
     begin: Option<PendingBegin>,
     unsent: Vec<SqlQuery>,
+    /// The term of the lease, if this instance holds it.
+    term: Option<u64>,
     wake_requested: bool,
+    changed_episodes: Vec<EpisodeKey>,
     /// The database's actual error. It is kept here because the transaction code can only return a `StoreError`.
     failure: Option<TransactionError>,
 }
@@ -122,8 +134,9 @@ impl PostgresTransaction<'_> {
 
     /// Sends the remaining statements and commits.
     fn commit(&mut self) -> Result<(), StoreError> {
-        if self.wake_requested {
-            self.unsent.push(increment_wake_counter(self.cluster));
+        let changed = std::mem::take(&mut self.changed_episodes);
+        if self.wake_requested || !changed.is_empty() {
+            change_log::append_entry(self, changed)?;
         }
         if let Some(begin) = &self.begin {
             if self.unsent.is_empty() && begin.fence.is_none() {
@@ -184,5 +197,17 @@ impl SqlTransaction for PostgresTransaction<'_> {
 
     fn request_wake(&mut self) {
         self.wake_requested = true;
+    }
+
+    fn log_episode_changes(&mut self, keys: Vec<EpisodeKey>) {
+        self.changed_episodes.extend(keys);
+    }
+
+    /// An instance without the lease runs no turns, so it caches nothing.
+    fn list_episode_changes(&mut self, after: Option<&ChangeCursor>) -> Result<EpisodeChanges, StoreError> {
+        match self.term {
+            Some(term) => change_log::list_changes(self, term, after),
+            None => Ok(EpisodeChanges::default()),
+        }
     }
 }

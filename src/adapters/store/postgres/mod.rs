@@ -6,6 +6,7 @@
 //! `docs/decisions/postgres.md`.
 
 mod budgets;
+mod change_log;
 mod cluster;
 mod conn;
 mod fleet;

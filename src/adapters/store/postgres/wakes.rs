@@ -1,18 +1,26 @@
 //! A counter per cluster that wakes its loop when new input arrives. It is incremented in the transaction that stores
-//! the input, so an instance that sees the new count also sees the input.
+//! the input, so an instance that sees the new count also sees the input. It also numbers the entries of
+//! [`change_log`](super::change_log), so every change to an episode increments it.
 
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::ClusterName;
 
 use super::conn::{BEGIN_READ, PostgresConnection, TransactionError};
-use crate::store::sql::{SqlQuery, SqlRow, query};
+use crate::store::error::StoreError;
+use crate::store::sql::{SqlRow, SqlTransaction, query};
 
-pub(super) fn increment_wake_counter(cluster: &ClusterName) -> SqlQuery {
-    query!(
-        "INSERT INTO bells (cluster, rung) VALUES (?1, 1) ON CONFLICT (cluster) DO UPDATE SET rung = bells.rung + 1",
-        &cluster.0,
-    )
+/// Returns the counter's new value.
+pub(super) fn increment_wake_counter(tx: &mut dyn SqlTransaction) -> Result<u64, StoreError> {
+    let row = tx.query_first_row(query!(
+        "INSERT INTO bells (cluster, rung) VALUES (?1, 1) ON CONFLICT (cluster) DO UPDATE SET rung = bells.rung + 1
+         RETURNING rung"
+    ))?;
+    row.unwrap_or_default().get_u64(0)
+}
+
+pub(super) fn read_wake_counter(tx: &mut dyn SqlTransaction) -> Result<u64, StoreError> {
+    tx.query_first_row(query!("SELECT rung FROM bells WHERE cluster = ?1"))?.map_or(Ok(0), |row| row.get_u64(0))
 }
 
 /// Reads the counters of all clusters; the table has only one row for each.

@@ -7,10 +7,12 @@ use pitlane_model::locks::MutexExt;
 use pitlane_ports::Clock;
 use rusqlite::Connection;
 
+use super::change_log::EpisodeChangeLog;
 use super::connect;
 use super::error::{StoreError, map_sqlite_error};
 use super::transaction::SqliteTransaction;
 use crate::store::SqlStore;
+use crate::store::episode_cache::ChangeCursor;
 use crate::store::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 
 /// A store whose data is lost when its last clone is dropped.
@@ -19,6 +21,7 @@ pub type MemoryStore = SqlStore<InMemoryDatabase>;
 pub struct InMemoryDatabase {
     conn: Mutex<Connection>,
     write_count: AtomicU64,
+    change_log: EpisodeChangeLog,
 }
 
 impl MemoryStore {
@@ -26,7 +29,8 @@ impl MemoryStore {
     /// If SQLite cannot create an in-memory database.
     pub fn in_memory(clock: Arc<dyn Clock>) -> Self {
         let conn = connect::open_in_memory().expect("SQLite works in memory");
-        Self::new(InMemoryDatabase { conn: Mutex::new(conn), write_count: AtomicU64::new(0) }, clock)
+        let (write_count, change_log) = Default::default();
+        Self::new(InMemoryDatabase { conn: Mutex::new(conn), write_count, change_log }, clock)
     }
 }
 
@@ -44,8 +48,9 @@ impl SqlDatabase for InMemoryDatabase {
         let conn = self.conn.lock_ignoring_poison();
         // Dropping `tx` rolls it back if the work fails.
         let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;
-        let done = work(&mut SqliteTransaction::new(&tx, doing))?;
+        let done = work(&mut SqliteTransaction::new(&tx, doing).with_change_log(Some(&self.change_log)))?;
         tx.commit().map_err(map_sqlite_error(doing))?;
+        self.change_log.settle_keys();
         if !matches!(access, TransactionMode::Read | TransactionMode::ReadAll) {
             self.write_count.fetch_add(1, Ordering::SeqCst);
         }
@@ -54,5 +59,9 @@ impl SqlDatabase for InMemoryDatabase {
 
     async fn write_count(&self) -> Result<Option<u64>, StoreError> {
         Ok(Some(self.write_count.load(Ordering::SeqCst)))
+    }
+
+    fn is_latest_change(&self, cursor: &ChangeCursor) -> bool {
+        self.change_log.settled_cursor() == *cursor
     }
 }

@@ -10,6 +10,7 @@ mod backup;
 mod backup_directory;
 mod backup_schedule;
 mod budget_slots;
+mod change_log;
 mod commit_mark;
 mod connect;
 mod export;
@@ -41,6 +42,7 @@ use pitlane_ports::Clock;
 pub use state_dir::check_state_dir;
 
 use super::SqlStore;
+use super::episode_cache::ChangeCursor;
 use super::error::{self, StoreError};
 use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 
@@ -67,8 +69,9 @@ pub struct SqliteDatabase {
 /// names the file and says what to do.
 pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, StoreError> {
     let writable = open::open_writable(dir)?;
-    let readers = reader::ReaderPool::open(dir)?;
-    let writer = writer::WriterHandle::spawn_thread(writable).map_err(|e| StoreError::Directory {
+    let change_log = Arc::new(change_log::EpisodeChangeLog::default());
+    let readers = reader::ReaderPool::open(dir, Some(Arc::clone(&change_log)))?;
+    let writer = writer::WriterHandle::spawn_thread(writable, change_log).map_err(|e| StoreError::Directory {
         dir: dir.into(),
         why: format!("the store's thread does not start: {e}"),
     })?;
@@ -88,7 +91,7 @@ pub fn open_store_read_only(
     if check_integrity {
         open::check_readable_and_intact(dir)?;
     }
-    Ok(SqlStore::new(SqliteDatabase { writer: None, readers: reader::ReaderPool::open(dir)? }, clock))
+    Ok(SqlStore::new(SqliteDatabase { writer: None, readers: reader::ReaderPool::open(dir, None)? }, clock))
 }
 
 impl SqlDatabase for SqliteDatabase {
@@ -115,5 +118,9 @@ impl SqlDatabase for SqliteDatabase {
             Some(writer) => writer.write_count().await.map(Some),
             None => Ok(None),
         }
+    }
+
+    fn is_latest_change(&self, cursor: &ChangeCursor) -> bool {
+        self.readers.change_log.as_ref().is_some_and(|log| log.settled_cursor() == *cursor)
     }
 }

@@ -9,6 +9,7 @@ use pitlane_model::locks::MutexExt;
 use rusqlite::Connection;
 use tokio::sync::Semaphore;
 
+use super::change_log::EpisodeChangeLog;
 use super::error::{StoreError, map_sqlite_error};
 use super::open;
 use super::transaction::SqliteTransaction;
@@ -17,16 +18,24 @@ use crate::store::sql::SqlTransaction;
 /// The number of concurrent readers: the loop and one front end. More would only compete for the same disk.
 const READERS: usize = 2;
 
+/// The size of a reader's page cache. It is small because SQLite empties it after every commit of the writer.
+const PAGE_CACHE_KIB: i64 = 256;
+
 /// A pool of read-only connections.
 pub(super) struct ReaderPool {
     idle: Arc<Mutex<Vec<Connection>>>,
     free: Arc<Semaphore>,
+    /// `None` if another process may write to the database.
+    pub(super) change_log: Option<Arc<EpisodeChangeLog>>,
 }
 
 impl ReaderPool {
-    pub(super) fn open(dir: &Path) -> Result<Self, StoreError> {
+    pub(super) fn open(dir: &Path, change_log: Option<Arc<EpisodeChangeLog>>) -> Result<Self, StoreError> {
         let idle = (0..READERS).map(|_| open::open_readable(dir)).collect::<Result<Vec<_>, _>>()?;
-        Ok(Self { idle: Arc::new(Mutex::new(idle)), free: Arc::new(Semaphore::new(READERS)) })
+        for conn in &idle {
+            conn.pragma_update(None, "cache_size", -PAGE_CACHE_KIB).map_err(map_sqlite_error("opening a reader"))?;
+        }
+        Ok(Self { idle: Arc::new(Mutex::new(idle)), free: Arc::new(Semaphore::new(READERS)), change_log })
     }
 
     /// Runs `work` on one snapshot, on a blocking thread. Fails with [`StoreError::Timeout`] after `limit`.
@@ -36,13 +45,14 @@ impl ReaderPool {
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
         let (idle, free) = (Arc::clone(&self.idle), Arc::clone(&self.free));
+        let change_log = self.change_log.clone();
         let read = async move {
             let permit = free.acquire_owned().await.map_err(|_| StoreError::ThreadEnded)?;
             let task = tokio::task::spawn_blocking(move || {
                 // Hold the permit until the read ends, even if the caller has timed out.
                 let _permit = permit;
                 let conn = take_idle_connection(&idle).ok_or(StoreError::ThreadEnded)?;
-                let answer = read_in_snapshot(&conn, doing, work);
+                let answer = read_in_snapshot(&conn, change_log.as_deref(), doing, work);
                 idle.lock_ignoring_poison().push(conn);
                 answer
             });
@@ -60,9 +70,10 @@ fn take_idle_connection(idle: &Mutex<Vec<Connection>>) -> Option<Connection> {
 
 fn read_in_snapshot<T>(
     conn: &Connection,
+    change_log: Option<&EpisodeChangeLog>,
     doing: &'static str,
     work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError>,
 ) -> Result<T, StoreError> {
     let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;
-    work(&mut SqliteTransaction::new(&tx, doing))
+    work(&mut SqliteTransaction::new(&tx, doing).with_change_log(change_log))
 }

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+use pitlane_model::alert::EpisodeKey;
 use pitlane_model::locks::MutexExt;
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, params_from_iter};
 
+use super::change_log::EpisodeChangeLog;
 use super::error::{StoreError, map_sqlite_error};
-use crate::store::sql::{NullType, SqlQuery, SqlRow, SqlTransaction, SqlValue};
+use crate::store::episode_cache::{ChangeCursor, EpisodeChanges};
+use crate::store::sql::{NullType, SqlQuery, SqlRow, SqlTransaction, SqlValue, query};
 
 /// Runs statements within a transaction that the caller begins and ends.
 pub struct SqliteTransaction<'c> {
@@ -18,15 +21,21 @@ pub struct SqliteTransaction<'c> {
     /// The cluster to work on, in a file that several clusters share. `None` for a single cluster's file, which has no
     /// cluster column.
     cluster: Option<&'c str>,
+    /// `None` if this process does not see all writes to the database.
+    change_log: Option<&'c EpisodeChangeLog>,
 }
 
 impl<'c> SqliteTransaction<'c> {
     pub fn new(conn: &'c Connection, doing: &'static str) -> Self {
-        Self { conn, doing, cluster: None }
+        Self { conn, doing, cluster: None, change_log: None }
     }
 
     pub fn for_cluster(conn: &'c Connection, doing: &'static str, cluster: &'c str) -> Self {
-        Self { conn, doing, cluster: Some(cluster) }
+        Self { conn, doing, cluster: Some(cluster), change_log: None }
+    }
+
+    pub(super) fn with_change_log(self, change_log: Option<&'c EpisodeChangeLog>) -> Self {
+        Self { change_log, ..self }
     }
 
     fn run_query(
@@ -77,6 +86,21 @@ impl SqlTransaction for SqliteTransaction<'_> {
 
     fn execute(&mut self, query: SqlQuery) -> Result<(), StoreError> {
         self.run_query(&query, &mut |_| Ok(()))
+    }
+
+    fn log_episode_changes(&mut self, keys: Vec<EpisodeKey>) {
+        if let Some(log) = self.change_log {
+            log.append_keys(keys);
+        }
+    }
+
+    fn list_episode_changes(&mut self, after: Option<&ChangeCursor>) -> Result<EpisodeChanges, StoreError> {
+        let Some(log) = self.change_log else { return Ok(EpisodeChanges::default()) };
+        // The first query fixes the snapshot. The cursor is taken before it and the keys after it, so a concurrent
+        // commit is listed both now and next time.
+        let cursor = Some(log.settled_cursor());
+        self.query_rows(query!("SELECT 1 FROM episodes LIMIT 1"))?;
+        Ok(EpisodeChanges { keys: after.and_then(|after| log.advance_to(after)), cursor })
     }
 }
 

@@ -12,6 +12,7 @@ use std::time::Duration;
 use rusqlite::Connection;
 use tokio::sync::{mpsc, oneshot};
 
+use super::change_log::EpisodeChangeLog;
 use super::commit_mark;
 use super::error::{StoreError, describe_commit_error};
 use super::open::WriteConnection;
@@ -45,13 +46,13 @@ pub(super) struct WriterHandle {
 }
 
 impl WriterHandle {
-    pub(super) fn spawn_thread(open: WriteConnection) -> std::io::Result<Self> {
+    pub(super) fn spawn_thread(open: WriteConnection, change_log: Arc<EpisodeChangeLog>) -> std::io::Result<Self> {
         let (jobs, waiting) = mpsc::channel(WAITING_MAX);
         let (failing, commit_count) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let (fails, count) = (Arc::clone(&failing), Arc::clone(&commit_count));
         let thread = std::thread::Builder::new()
             .name("store".into())
-            .spawn(move || run_writer_loop(&open, waiting, &fails, &count))?;
+            .spawn(move || run_writer_loop(&open, &change_log, waiting, &fails, &count))?;
         Ok(Self { failing, commit_count, jobs: Some(jobs), thread: Some(thread) })
     }
 
@@ -106,7 +107,7 @@ impl Drop for WriterHandle {
 
 trait WriteJob: Send {
     /// Runs the work; may be called again after a rollback. Returns `false` if it failed and must be rolled back.
-    fn run_work(&mut self, conn: &Connection) -> bool;
+    fn run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool;
     /// Sends the result to the caller, once the transaction has committed or failed.
     fn send_result(self: Box<Self>, committed: Result<(), &str>);
 }
@@ -123,8 +124,8 @@ where
     T: Send,
     F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send,
 {
-    fn run_work(&mut self, conn: &Connection) -> bool {
-        let result = (self.work)(&mut SqliteTransaction::new(conn, self.doing));
+    fn run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool {
+        let result = (self.work)(&mut SqliteTransaction::new(conn, self.doing).with_change_log(Some(change_log)));
         let succeeded = result.is_ok();
         self.result = Some(result);
         succeeded
@@ -146,13 +147,14 @@ where
 
 fn run_writer_loop(
     open: &WriteConnection,
+    change_log: &EpisodeChangeLog,
     mut waiting: mpsc::Receiver<Box<dyn WriteJob>>,
     failing: &AtomicBool,
     written: &AtomicU64,
 ) {
     let mut group = Vec::with_capacity(GROUP_MAX);
     while waiting.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
-        let committed = commit_group(&open.conn, &mut group);
+        let committed = commit_group(&open.conn, change_log, &mut group);
         if let Err(error) = &committed {
             if !open.conn.is_autocommit() {
                 // Ignore the error: if the rollback fails, the next BEGIN fails too, and that is reported.
@@ -160,6 +162,7 @@ fn run_writer_loop(
             }
             tracing::error!("the store could not commit {} writes: {error}", group.len());
         }
+        change_log.settle_keys();
         failing.store(committed.is_err(), Ordering::SeqCst);
         written.fetch_add(1, Ordering::SeqCst);
         let committed = committed.map(|commits| open.mark.record_commits(commits));
@@ -171,16 +174,20 @@ fn run_writer_loop(
 
 /// Runs all jobs in one transaction, and returns the commit's number or an error message. If SQLite aborts the
 /// transaction, for example on a full disk, the whole group fails.
-fn commit_group(conn: &Connection, group: &mut [Box<dyn WriteJob>]) -> Result<u64, String> {
+fn commit_group(
+    conn: &Connection,
+    change_log: &EpisodeChangeLog,
+    group: &mut [Box<dyn WriteJob>],
+) -> Result<u64, String> {
     execute_statement(conn, "BEGIN IMMEDIATE")?;
     // Try without savepoints first: they make SQLite copy every changed page, and jobs rarely fail and can be rerun.
-    if !group.iter_mut().all(|job| job.run_work(conn)) {
+    if !group.iter_mut().all(|job| job.run_work(conn, change_log)) {
         // If SQLite has already aborted the transaction, this fails, and with it the whole group.
         execute_statement(conn, "ROLLBACK")?;
         execute_statement(conn, "BEGIN IMMEDIATE")?;
         for job in &mut *group {
             execute_statement(conn, "SAVEPOINT job")?;
-            if !job.run_work(conn) {
+            if !job.run_work(conn, change_log) {
                 execute_statement(conn, "ROLLBACK TO job")?;
             }
             execute_statement(conn, "RELEASE job")?;

@@ -151,7 +151,7 @@ fn operator_request(id: &str, kind: RequestKind) -> OperatorRequest {
 
 fn alert_episode(alert: u64, start: u64, end: Option<u64>) -> AlertEpisode {
     AlertEpisode {
-        fingerprint: Fingerprint(alert.to_string()),
+        fingerprint: Fingerprint::from(alert.to_string()),
         labels: Labels::from([("node", format!("pve{alert}"))]),
         starts_at: time_at(start),
         received_at: time_at(start + 1),

@@ -1,0 +1,156 @@
+//! Keeps the alert episodes in memory, so that a turn reads only the rows that changed.
+//!
+//! The cache is never updated from a write. Writes only log the keys that they touch, and those rows are read back, so
+//! a write that failed or whose outcome is unknown cannot put anything into the cache that the database does not hold.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey};
+use pitlane_model::time::Time;
+use tokio::sync::Mutex;
+
+use super::episodes::{self, sort_key};
+use super::error::StoreError;
+use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
+
+/// All rows are read again this often, to find what no log shows: corruption, and edits by other programs.
+const FULL_READ_INTERVAL: Duration = Duration::from_secs(600);
+
+/// The most changed keys that a log reports. Beyond this, one scan is cheaper than a lookup for each.
+pub(super) const CHANGED_KEYS_MAX: usize = 20_000;
+
+/// A position in a database's log of changed episodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeCursor {
+    pub(super) position: u64,
+    /// Tells apart equal positions in different histories, such as before and after a database was restored.
+    pub(super) history: String,
+}
+
+/// What a transaction's snapshot holds that an earlier one did not.
+#[derive(Default)]
+pub struct EpisodeChanges {
+    /// The keys of at least all rows that were inserted, updated or deleted; `None` if the log cannot tell.
+    pub(super) keys: Option<Vec<EpisodeKey>>,
+    /// Where the next read continues; `None` if there is no log to follow, so that nothing may be cached.
+    pub(super) cursor: Option<ChangeCursor>,
+}
+
+#[derive(Default)]
+pub(super) struct EpisodeCache {
+    /// Locked during a read, so that concurrent callers do not each read the same rows.
+    cached: Mutex<Option<CachedEpisodes>>,
+    rows_read: AtomicU64,
+}
+
+#[derive(Clone)]
+struct CachedEpisodes {
+    window: EpisodeWindow,
+    cursor: ChangeCursor,
+    /// When all rows were last read, by the monotonic clock.
+    fully_read_at: Duration,
+}
+
+/// All episodes that are firing or ended after `complete_after`, in the order of [`sort_key`].
+#[derive(Clone)]
+struct EpisodeWindow {
+    episodes: AlertEpisodes,
+    complete_after: Time,
+}
+
+/// The rows that one transaction read.
+enum EpisodeRows {
+    All(Vec<AlertEpisode>),
+    /// A key without a row was deleted. Both lists are sorted.
+    Changed {
+        keys: Vec<EpisodeKey>,
+        rows: Vec<AlertEpisode>,
+    },
+}
+
+impl EpisodeCache {
+    /// Returns the episodes that are firing or ended after `since`. `now` is the monotonic time.
+    pub(super) async fn load_episodes(
+        &self,
+        database: &impl SqlDatabase,
+        since: Time,
+        now: Duration,
+    ) -> Result<AlertEpisodes, StoreError> {
+        let mut cached = self.cached.lock().await;
+        let known = cached.as_ref().map(|cached| cached.window.episodes.clone()).unwrap_or_default();
+        let usable = cached.clone().filter(|cached| {
+            cached.window.complete_after <= since && now.saturating_sub(cached.fully_read_at) < FULL_READ_INTERVAL
+        });
+        let after = usable.as_ref().map(|cached| cached.cursor.clone());
+        let (rows, cursor) = if after.as_ref().is_some_and(|cursor| database.is_latest_change(cursor)) {
+            (EpisodeRows::Changed { keys: Vec::new(), rows: Vec::new() }, after)
+        } else {
+            let read = move |tx: &mut dyn SqlTransaction| read_rows(tx, after.as_ref(), since, &known);
+            database.run_transaction(TransactionMode::Read, "reading the episodes", read).await?
+        };
+        let (EpisodeRows::All(read) | EpisodeRows::Changed { rows: read, .. }) = &rows;
+        self.rows_read.fetch_add(read.len() as u64, Ordering::Relaxed);
+        let (window, fully_read_at) = match rows {
+            EpisodeRows::All(all) => (EpisodeWindow { episodes: all.into(), complete_after: since }, now),
+            EpisodeRows::Changed { keys, rows } => {
+                let before = usable.expect("changes are read only after a cached cursor");
+                (before.window.with_changes(&keys, rows, since), before.fully_read_at)
+            }
+        };
+        let episodes = window.episodes.clone();
+        *cached = cursor.map(|cursor| CachedEpisodes { window, cursor, fully_read_at });
+        Ok(episodes)
+    }
+
+    pub(super) fn rows_read(&self) -> u64 {
+        self.rows_read.load(Ordering::Relaxed)
+    }
+}
+
+/// Reads the log and the rows from one snapshot, so that no write is seen in part.
+fn read_rows(
+    tx: &mut dyn SqlTransaction,
+    after: Option<&ChangeCursor>,
+    since: Time,
+    known: &[AlertEpisode],
+) -> Result<(EpisodeRows, Option<ChangeCursor>), StoreError> {
+    let EpisodeChanges { keys, cursor } = tx.list_episode_changes(after)?;
+    let Some(mut keys) = keys.filter(|_| after.is_some()) else {
+        return Ok((EpisodeRows::All(episodes::reload_episodes_since(tx, since, known)?), cursor));
+    };
+    keys.sort_unstable_by(|one, other| (one.starts_at, &one.fingerprint).cmp(&(other.starts_at, &other.fingerprint)));
+    keys.dedup();
+    let rows = episodes::load_episodes_by_key(tx, &keys)?;
+    Ok((EpisodeRows::Changed { keys, rows }, cursor))
+}
+
+impl EpisodeWindow {
+    /// Replaces the episodes of `keys` with `rows`, and drops those that ended at or before `since`. The list is copied
+    /// only if it changes, because the last turn's snapshot shares it.
+    fn with_changes(self, keys: &[EpisodeKey], rows: Vec<AlertEpisode>, since: Time) -> Self {
+        let expired_end = |episode: &AlertEpisode| episode.ends_at.filter(|end| *end <= since);
+        let last_expired = self.episodes.iter().chain(&rows).filter_map(expired_end).max();
+        if keys.is_empty() && last_expired.is_none() {
+            return self;
+        }
+        let mut merged = Vec::with_capacity(self.episodes.len() + rows.len());
+        let mut keys = keys.iter().map(|key| (key.starts_at, &key.fingerprint)).peekable();
+        let mut rows = rows.into_iter().peekable();
+        for old in &self.episodes {
+            while let Some(row) = rows.next_if(|row| sort_key(row) <= sort_key(old)) {
+                merged.push(row);
+            }
+            while keys.next_if(|key| *key < sort_key(old)).is_some() {}
+            if keys.peek() != Some(&sort_key(old)) {
+                merged.push(old.clone());
+            }
+        }
+        merged.extend(rows);
+        merged.retain(|episode| expired_end(episode).is_none());
+        merged.shrink_to_fit();
+        // Advance only as far as episodes were dropped: a concurrent caller may ask with a slightly earlier `since`.
+        let complete_after = last_expired.map_or(self.complete_after, |end| end.max(self.complete_after));
+        Self { episodes: merged.into(), complete_after }
+    }
+}

@@ -1,0 +1,87 @@
+//! The log of changed episodes for PostgreSQL, where every instance writes: one record for each value of the cluster's
+//! wake counter.
+//!
+//! The counter's row stays locked until the commit, so the entries become visible in order. A version of pitlane that
+//! keeps no log still increments the counter for each new or resolved alert. That leaves a gap, which makes the reader
+//! load all episodes.
+
+use pitlane_model::alert::EpisodeKey;
+use pitlane_model::record::Record;
+use pitlane_ports::random_hex;
+use serde::{Deserialize, Serialize};
+
+use super::wakes;
+use crate::store::documents::from_json;
+use crate::store::episode_cache::{CHANGED_KEYS_MAX, ChangeCursor, EpisodeChanges};
+use crate::store::error::StoreError;
+use crate::store::records;
+use crate::store::sql::SqlTransaction;
+
+/// How many entries are kept: more than the transactions that commit between two turns.
+const ENTRIES_KEPT: u64 = 2_000;
+
+/// The episodes that one transaction changed. Written by whoever incremented the wake counter to `position`.
+#[derive(Serialize, Deserialize)]
+struct ChangeLogEntry {
+    position: u64,
+    /// Random, because a database that was restored or lost commits in a failover uses its positions again.
+    id: String,
+    /// `None` if there were too many.
+    keys: Option<Vec<EpisodeKey>>,
+}
+
+impl Record for ChangeLogEntry {
+    const KIND: &'static str = "episode-changes";
+
+    fn key(&self) -> String {
+        entry_key(self.position)
+    }
+}
+
+fn entry_key(position: u64) -> String {
+    format!("{position:020}")
+}
+
+/// Increments the wake counter and logs `keys` under its new value. Call it last in a transaction, because other
+/// writers wait from here until the commit.
+pub(super) fn append_entry(tx: &mut dyn SqlTransaction, keys: Vec<EpisodeKey>) -> Result<(), StoreError> {
+    let position = wakes::increment_wake_counter(tx)?;
+    let keys = (keys.len() <= CHANGED_KEYS_MAX).then_some(keys);
+    records::save_records(tx, &[ChangeLogEntry { position, id: random_hex::<8>(), keys }.to_write()])?;
+    records::delete_up_to(tx, ChangeLogEntry::KIND, &entry_key(position.saturating_sub(ENTRIES_KEPT)))
+}
+
+/// Lists the changes since `after`. A cursor is valid only within one `term` of the lease, because a lease holder that
+/// keeps no log also changes episodes without incrementing the counter.
+pub(super) fn list_changes(
+    tx: &mut dyn SqlTransaction,
+    term: u64,
+    after: Option<&ChangeCursor>,
+) -> Result<EpisodeChanges, StoreError> {
+    let latest = wakes::read_wake_counter(tx)?;
+    let after = after.filter(|after| latest.checked_sub(after.position).is_some_and(|behind| behind < ENTRIES_KEPT));
+    let entries = match load_entries(tx, after.map_or(latest, |after| after.position), latest) {
+        // The episodes can be read without the log, so a corrupt entry must not stop the loop.
+        Err(StoreError::Document { .. }) => return Ok(EpisodeChanges::default()),
+        other => other?,
+    };
+    let cursor_at = |position: u64| {
+        let id = entries.iter().find(|entry| entry.position == position).map_or("", |entry| &entry.id);
+        ChangeCursor { position, history: format!("{term}/{id}") }
+    };
+    let cursor = Some(cursor_at(latest));
+    let keys = after.filter(|after| **after == cursor_at(after.position)).and_then(|after| {
+        let later: Vec<_> = entries.iter().filter(|entry| entry.position > after.position).collect();
+        if later.len() as u64 != latest - after.position {
+            return None;
+        }
+        let lists: Vec<&[EpisodeKey]> = later.iter().map(|entry| entry.keys.as_deref()).collect::<Option<_>>()?;
+        Some(lists.concat()).filter(|keys| keys.len() <= CHANGED_KEYS_MAX)
+    });
+    Ok(EpisodeChanges { keys, cursor })
+}
+
+fn load_entries(tx: &mut dyn SqlTransaction, first: u64, last: u64) -> Result<Vec<ChangeLogEntry>, StoreError> {
+    let documents = records::load_range(tx, ChangeLogEntry::KIND, &entry_key(first), &entry_key(last))?;
+    documents.iter().map(|doc| from_json("the log of changed episodes", doc)).collect()
+}

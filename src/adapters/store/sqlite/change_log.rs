@@ -1,0 +1,94 @@
+//! The log of changed episodes for SQLite. It is kept in memory, because only this process writes to the database.
+//!
+//! A key is appended before its transaction commits and stays if that fails. Reading a row that did not change is
+//! harmless, while a snapshot must never hold a change that the log lacks.
+
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard};
+
+use pitlane_model::alert::EpisodeKey;
+use pitlane_model::locks::MutexExt;
+
+use crate::store::episode_cache::{CHANGED_KEYS_MAX, ChangeCursor};
+
+#[derive(Default)]
+pub(super) struct EpisodeChangeLog(Mutex<LoggedKeys>);
+
+#[derive(Default)]
+struct LoggedKeys {
+    keys: VecDeque<EpisodeKey>,
+    /// The position of the first of `keys`.
+    first: u64,
+    /// The keys before this position belong to transactions that have ended.
+    settled: u64,
+}
+
+impl EpisodeChangeLog {
+    pub(super) fn append_keys(&self, keys: Vec<EpisodeKey>) {
+        let mut log = self.lock_keys();
+        for key in keys {
+            if log.keys.len() == CHANGED_KEYS_MAX {
+                log.keys.pop_front();
+                log.first += 1;
+            }
+            log.keys.push_back(key);
+        }
+    }
+
+    /// Must be called after each write transaction has ended, and before its result is reported.
+    pub(super) fn settle_keys(&self) {
+        let mut log = self.lock_keys();
+        log.settled = log.first + log.keys.len() as u64;
+    }
+
+    /// The position up to which any snapshot that begins from now on holds all changes.
+    pub(super) fn settled_cursor(&self) -> ChangeCursor {
+        ChangeCursor { position: self.lock_keys().settled, history: String::new() }
+    }
+
+    /// Returns the keys from `cursor` on, or `None` if some are gone. Drops the earlier ones, which have been read.
+    pub(super) fn advance_to(&self, cursor: &ChangeCursor) -> Option<Vec<EpisodeKey>> {
+        let mut log = self.lock_keys();
+        let read = usize::try_from(cursor.position.checked_sub(log.first)?).ok()?;
+        log.keys.drain(..read);
+        log.first = cursor.position;
+        Some(log.keys.iter().cloned().collect())
+    }
+
+    fn lock_keys(&self) -> MutexGuard<'_, LoggedKeys> {
+        self.0.lock_ignoring_poison()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::time::Time;
+
+    use super::*;
+
+    fn episode_key(name: &str) -> EpisodeKey {
+        EpisodeKey { fingerprint: name.into(), starts_at: Time::UNIX_EPOCH }
+    }
+
+    #[test]
+    fn a_key_is_listed_until_a_read_begins_after_its_transaction() {
+        let log = EpisodeChangeLog::default();
+        log.append_keys(vec![episode_key("a")]);
+        let during = log.settled_cursor();
+        assert_eq!(log.advance_to(&during), Some(vec![episode_key("a")]), "the snapshot may hold it");
+        log.settle_keys();
+        assert_eq!(log.advance_to(&during), Some(vec![episode_key("a")]), "the snapshot may have lacked it");
+        assert_eq!(log.advance_to(&log.settled_cursor()), Some(Vec::new()));
+        assert_eq!(log.advance_to(&during), None);
+    }
+
+    #[test]
+    fn an_overflow_is_reported() {
+        let log = EpisodeChangeLog::default();
+        let before = log.settled_cursor();
+        log.append_keys(vec![episode_key("a"); CHANGED_KEYS_MAX]);
+        assert_eq!(log.advance_to(&before).map(|keys| keys.len()), Some(CHANGED_KEYS_MAX));
+        log.append_keys(vec![episode_key("b")]);
+        assert_eq!(log.advance_to(&before), None);
+    }
+}
