@@ -2,6 +2,7 @@
 //!
 //! `cargo test --test all stories::` runs one kind. `tests/run` runs them all, and installs what they need.
 
+mod child_test;
 mod contracts;
 mod end_to_end;
 mod faces;

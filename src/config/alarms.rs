@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use pitlane_model::labels::LabelName;
 use pitlane_model::rules::NodeMapping;
-use pitlane_model::silence::SilenceRules;
+use pitlane_model::silence::{ALERTNAMES_MAX, LEASE_MAX, LEASE_MIN, SilenceRules};
 use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -72,10 +72,10 @@ pub struct AlertmanagerSettings {
 pub struct SilenceSettings {
     /// How long one lasts when nobody renews it, 10m to 4h: long enough to be renewed in time, and soon over by itself.
     #[serde(default = "default_silence_lease", rename = "for")]
-    #[schemars(extend("formatMinimum" = "10m", "formatMaximum" = "4h"))]
+    #[schemars(extend("formatMinimum" = LEASE_MIN.to_string(), "formatMaximum" = LEASE_MAX.to_string()))]
     lease: Period,
     /// What the work itself raises, by its whole name: no patterns. Alerts of other names are never silenced.
-    #[schemars(length(min = 1, max = 50), extend("examples" = [["NodeDown", "TargetDown"]], "uniqueItems" = true))]
+    #[schemars(length(min = 1, max = ALERTNAMES_MAX), extend("examples" = [["NodeDown", "TargetDown"]], "uniqueItems" = true))]
     alertnames: Vec<String>,
     /// The label that holds the member's name. Without it the first of `mapping.node_labels`.
     #[schemars(with = "Option<LabelName>")]

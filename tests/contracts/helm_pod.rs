@@ -1,5 +1,5 @@
 //! Starts the Helm chart's pod as Kubernetes would: the rendered command, as its user, with its files and a read-only
-//! root. The pod must become ready. This needs root, and helm as `tests/helm` builds it.
+//! root. The pod must become ready. This needs root, and helm, which `tests/lab/tool` installs.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, chown, symlink};
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use crate::child_test::{assert_child_passed, current_test_name};
 use crate::contracts::sim_world::{ApiLab, SECRET, recorded_cluster};
 
 /// The environment variable with the pod's directory. It is set only in the child process, which has its own network,
@@ -30,10 +31,9 @@ fn the_rendered_pod_becomes_ready() {
     let mut inside = Command::new("unshare");
     inside.args(["--mount", "--propagation", "private", "--net", "--pid", "--fork", "--kill-child"]);
     inside.arg("--mount-proc").arg(program).arg("--nocapture");
-    inside.args(["--exact", "contracts::helm_pod::the_rendered_pod_becomes_ready"]);
+    inside.args(["--exact", &current_test_name()]);
     let out = inside.env(POD_DIR_VAR, dir.path()).output().expect("unshare");
-    let output = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
-    assert!(out.status.success(), "{output}");
+    assert_child_passed(&out);
 }
 
 async fn assert_pod_becomes_ready(dir: &Path) {
@@ -193,7 +193,7 @@ fn remount_read_only(mounted: &Path) {
 }
 
 fn run_helm(args: &[&str]) -> String {
-    run_program(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/helm"), args)
+    run_program(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lab/tool"), &[&["helm"], args].concat())
 }
 
 /// Runs a program and returns its standard output. If it fails, this panics with all its output.

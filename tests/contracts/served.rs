@@ -20,6 +20,8 @@ use pitlane::ports::Clock;
 use sha2::{Digest, Sha256};
 use tokio::sync::Notify;
 
+use crate::child_test::current_test_name;
+
 pub const TOKEN: &str = "a token for tests";
 
 /// A valid token whose role may not deliver alerts.
@@ -93,10 +95,10 @@ pub struct ChildWebhook {
 }
 
 impl ChildWebhook {
-    /// Starts a child process that runs `test`, which must begin with [`serve_if_child`].
-    pub fn spawn_child(test: &str, dir: &Path) -> Self {
+    /// Starts a child process that runs the calling test, which must begin with [`serve_if_child`].
+    pub fn spawn_child(dir: &Path) -> Self {
         let mut child = Command::new(std::env::current_exe().expect("this program has a path"))
-            .args(["--exact", test, "--nocapture", "--test-threads=1"])
+            .args(["--exact", &current_test_name(), "--nocapture", "--test-threads=1"])
             .env(STATE_DIR_VAR, dir)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

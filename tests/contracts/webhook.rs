@@ -154,8 +154,7 @@ async fn a_body_that_never_ends_is_given_up() {
 fn a_hundred_megabytes_are_refused_in_bounded_memory() {
     serve_if_child();
     let dir = tempfile::tempdir().expect("a directory");
-    let child =
-        ChildWebhook::spawn_child("contracts::webhook::a_hundred_megabytes_are_refused_in_bounded_memory", dir.path());
+    let child = ChildWebhook::spawn_child(dir.path());
     let before = child.peak_memory_bytes();
     let mut caller = RawHttpClient::connect_to(child.address).expect("connects");
     assert_eq!(caller.deliver_body(&vec![b' '; 100_000_000]).expect("an answer"), 413);
@@ -201,7 +200,7 @@ fn what_was_acknowledged_survives_kill_9() {
     let dir = tempfile::tempdir().expect("a directory");
     let mut acknowledged = BTreeSet::new();
     for (round, acks) in [1, 2, 13, 40, 150].into_iter().enumerate() {
-        let child = ChildWebhook::spawn_child("contracts::webhook::what_was_acknowledged_survives_kill_9", dir.path());
+        let child = ChildWebhook::spawn_child(dir.path());
         let address = child.address;
         let (said, heard) = mpsc::channel();
         let senders: Vec<_> = (0..4)

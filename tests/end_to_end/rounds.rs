@@ -46,6 +46,24 @@ async fn a_round_from_the_pages() {
     run_round(OperatorInterface::Browser).await;
 }
 
+/// The short form for the ordinary run: one node is drained, upgraded and rebooted, and its guest returns.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_round_over_one_node_upgrades_and_reboots_it_once() {
+    let mut site = TestSite::new(six_node_cluster(), 1.0).await;
+    let _helpers = set_up_round(&site).await;
+    site.write_file("round.yaml", "round: december\nwork: upgrade\nnodes: [pve2]\nsoak: 2s\nfirst: {soak: 2s}\n");
+    site.start_service().await;
+    OperatorInterface::CommandLine.perform_step("start", &site).await;
+
+    wait_for_round_status(&site, "1 of 1 done, finished").await;
+    assert_eq!(site.displaced_guests(), Default::default());
+    let world = site.world.lock().expect("the simulation has not panicked");
+    let effects = world.count_effects_by(SimActor::Pitlane);
+    assert_eq!((effects["upgrade"], effects["reboot"]), (1, 1));
+    let upgraded = world.nodes.iter().filter(|(_, node)| node.system.software.kernel == KERNEL);
+    assert_eq!(upgraded.map(|(name, _)| name.to_string()).collect::<Vec<_>>(), ["pve2"]);
+}
+
 async fn run_round(operator: OperatorInterface) {
     let mut site = TestSite::new(six_node_cluster(), 1.0).await;
     let _helpers = set_up_round(&site).await;

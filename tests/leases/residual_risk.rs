@@ -47,7 +47,7 @@ fn a_stale_call_loses_its_debt_if_it_was_released_once() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run deaths")]
+#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run leases")]
 fn a_stale_effect_is_the_only_violation() {
     let rules = ProtocolRules { observation_ticks: OBSERVATION_TICKS, seen_is_paid: false, ..STOP_BEFORE_SEND };
     let other_violations: Vec<InvariantViolation> =
@@ -62,7 +62,7 @@ fn a_stale_effect_is_the_only_violation() {
 
 /// Models a virtual machine that is paused and whose clocks are not corrected afterwards.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run deaths")]
+#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run leases")]
 fn two_faulty_clocks_in_one_lease_cause_a_stale_effect() {
     let faults = EnabledFaults { clock_jumps: true, both_at_once: true, ..PROTOCOL.faults };
     assert!(

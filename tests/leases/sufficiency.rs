@@ -19,7 +19,7 @@ pub const ALL_VIOLATIONS: [InvariantViolation; 6] = [
 pub const TTL_OF_MANY_STATES: i8 = if cfg!(debug_assertions) { 2 } else { 3 };
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run deaths")]
+#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run leases")]
 fn statements_may_arrive_late() {
     assert_protocol_holds(ProtocolRules {
         faults: EnabledFaults { late_statements: true, ..PROTOCOL.faults },
@@ -33,7 +33,7 @@ fn clocks_may_run_slow_within_the_margin() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run deaths")]
+#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run leases")]
 fn one_clock_may_stand_or_be_set() {
     let faults = EnabledFaults { clock_jumps: true, ..PROTOCOL.faults };
     assert_protocol_holds(ProtocolRules { ttl: TTL_OF_MANY_STATES, faults, ..PROTOCOL });
@@ -46,7 +46,7 @@ fn calls_may_take_the_rest_of_the_lease() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run deaths")]
+#[cfg_attr(debug_assertions, ignore = "too many states for a debug build: tests/run leases")]
 fn two_faults_may_come_together() {
     let faults = EnabledFaults { late_statements: true, slow_clocks: true, ..PROTOCOL.faults };
     assert_protocol_holds(ProtocolRules { ttl: 2, faults, ..PROTOCOL });

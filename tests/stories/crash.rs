@@ -7,15 +7,21 @@ use crate::stories::crash_injection::CrashInjector;
 use crate::stories::harness::StoryRunner;
 use crate::stories::script::{self, StoryScript};
 
-/// A debug build is twenty times slower, so it tries only a sample. `tests/run deaths` tries everything in a release
-/// build.
+/// Every build tries every single crash. A debug build only samples the seeds and the pairs of crashes;
+/// `tests/run all_crashes` tries all of them in a release build.
 const DEFAULT_SEED_COUNT: u64 = if cfg!(debug_assertions) { 2 } else { 5_000 };
-const PAIR_STRIDE: usize = if cfg!(debug_assertions) { 151 } else { 1 };
-const BOUNDARY_STRIDE: usize = if cfg!(debug_assertions) { 7 } else { 1 };
+/// The first crash of a pair is at every n-th crash point.
+const FIRST_CRASH_STRIDE: usize = if cfg!(debug_assertions) { 7 } else { 1 };
+/// The second crash is at the next point, and at every n-th one after that. `PITLANE_PAIRS_APART` overrides it.
+const SECOND_CRASH_STRIDE: usize = if cfg!(debug_assertions) { 151 } else { 1 };
 
-/// The distance between the crash points that are tried: the variable's value if it is set, otherwise `usual`.
-fn stride_from_env(variable: &str, usual: usize) -> usize {
-    number_from_env(variable).and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0).unwrap_or(usual)
+/// With `PITLANE_PART=2/5`, keeps the second of every five runs, so that a long test can be split into five stages.
+fn keep_own_part<T>(runs: impl IntoIterator<Item = T>) -> Vec<T> {
+    let text = std::env::var("PITLANE_PART").unwrap_or_else(|_| "1/1".to_owned());
+    let numbers = text.split_once('/').and_then(|(part, parts)| part.parse().ok().zip(parts.parse().ok()));
+    let (part, parts): (usize, usize) = numbers.expect("PITLANE_PART is written like 2/5");
+    assert!((1..=parts).contains(&part), "PITLANE_PART={text}: there is no such part");
+    runs.into_iter().skip(part - 1).step_by(parts).collect()
 }
 
 fn number_from_env(name: &str) -> Option<u64> {
@@ -140,15 +146,12 @@ fn check_crashes_at_every_point(text: &str) {
     let (expected, boundaries) =
         play_to_end_state(&script, CrashInjector::never_crashing(), None).expect("the story ends without deaths");
     assert!(boundaries > 20, "only {boundaries} boundaries: the story is too short to say anything");
-    let mut crash_points = Vec::new();
-    for first in (0..boundaries).step_by(stride_from_env("PITLANE_BOUNDARIES_APART", BOUNDARY_STRIDE)) {
-        crash_points.push(vec![first]);
-        crash_points.extend(
-            (first + 1..boundaries)
-                .step_by(stride_from_env("PITLANE_PAIRS_APART", PAIR_STRIDE))
-                .map(|second| vec![first, second]),
-        );
-    }
+    let second_stride = number_from_env("PITLANE_PAIRS_APART").map_or(SECOND_CRASH_STRIDE, |n| n.max(1) as usize);
+    let singles = (0..boundaries).map(|point| vec![point]);
+    let pairs = (0..boundaries)
+        .step_by(FIRST_CRASH_STRIDE)
+        .flat_map(|first| (first + 1..boundaries).step_by(second_stride).map(move |second| vec![first, second]));
+    let crash_points = keep_own_part(singles.chain(pairs));
     let run_count = crash_points.len();
     let failures = crate::stories::check_in_parallel(&crash_points, |crash_points| {
         match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), None) {
@@ -157,7 +160,9 @@ fn check_crashes_at_every_point(text: &str) {
             Err(why) => Some(format!("death at {crash_points:?}: {why}")),
         }
     });
-    println!("{run_count} histories with deaths at {boundaries} boundaries");
+    let pair_count = crash_points.iter().filter(|points| points.len() == 2).count();
+    let all_pairs = boundaries * (boundaries - 1) / 2;
+    println!("{} of {boundaries} single crashes and {pair_count} of {all_pairs} pairs", run_count - pair_count);
     assert!(
         failures.is_empty(),
         "{} of {run_count} wrong, expected\n{expected}\n{}",
@@ -213,7 +218,7 @@ fn check_random_crashes(text: &str) {
             Err(why) => Some(format!("seed {seed}, death at {crash_points:?}: {why}")),
         }
     };
-    let failures = crate::stories::check_in_parallel(&(0..seeds).collect::<Vec<u64>>(), |seed| run_seed(*seed));
+    let failures = crate::stories::check_in_parallel(&keep_own_part(0..seeds), |seed| run_seed(*seed));
     assert!(
         failures.is_empty(),
         "{} of {seeds} wrong, expected\n{expected}\n{}",

@@ -18,6 +18,7 @@ use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api
 use tokio::io::AsyncWriteExt as _;
 
 use self::blocks::{DocBlock, DocBlockKind};
+use crate::child_test::{assert_child_passed, current_test_name};
 use crate::end_to_end::proxy::FaultProxy;
 use crate::end_to_end::site::MANUAL_POLICY;
 
@@ -32,19 +33,16 @@ const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2
 
 #[test]
 fn from_nothing_to_the_service_and_back() {
-    follow_guides_in_sandbox(
-        "from_nothing_to_the_service_and_back",
-        &["FIRST-VERDICT.md", "ACCESS.md#The program", "INTO-SERVICE.md"],
-    );
+    follow_guides_in_sandbox(&["FIRST-VERDICT.md", "ACCESS.md#The program", "INTO-SERVICE.md"]);
 }
 
 #[test]
 fn access_by_hand() {
-    follow_guides_in_sandbox("access_by_hand", &["ACCESS.md", "CONFIGURATION.md", "ALERTS.md"]);
+    follow_guides_in_sandbox(&["ACCESS.md", "CONFIGURATION.md", "ALERTS.md"]);
 }
 
-/// Re-executes the named test inside the sandbox, where it follows these guides.
-fn follow_guides_in_sandbox(test: &str, pages: &[&str]) {
+/// Re-executes the calling test inside the sandbox, where it follows these guides.
+fn follow_guides_in_sandbox(pages: &[&str]) {
     if std::env::var_os(IN_SANDBOX_ENV).is_some() {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
         return runtime.block_on(follow_guides(pages));
@@ -53,12 +51,11 @@ fn follow_guides_in_sandbox(test: &str, pages: &[&str]) {
     let machine = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/end_to_end/pages/machine");
     let mut inside = Command::new(machine);
     inside.arg(dir.path()).arg(std::env::current_exe().expect("this test"));
-    inside.args(["--nocapture", "--exact", &format!("end_to_end::pages::{test}")]).env(IN_SANDBOX_ENV, "yes");
+    inside.args(["--nocapture", "--exact", &current_test_name()]).env(IN_SANDBOX_ENV, "yes");
     inside.env("PITLANE_PROGRAM", env!("CARGO_BIN_EXE_pitlane")).env("PITLANE_SOURCE", env!("CARGO_MANIFEST_DIR"));
     inside.env("CARGO", std::env::var_os("CARGO").unwrap_or_else(|| env!("CARGO").into()));
     let out = inside.stdin(Stdio::null()).output().expect("it starts");
-    let output = [out.stdout, out.stderr].map(|text| String::from_utf8_lossy(&text).into_owned()).concat();
-    assert!(out.status.success(), "{output}");
+    assert_child_passed(&out);
 }
 
 /// Executes and checks the guides' code blocks from top to bottom.

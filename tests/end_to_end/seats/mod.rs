@@ -42,20 +42,17 @@ const SETTLE_TIME: Duration = Duration::from_secs(3);
 #[test]
 #[ignore = "long: tests/run instances"]
 fn by_seed() {
-    run_in_private_network("end_to_end::seats::by_seed", run_all_seeds());
+    run_in_private_network(run_all_seeds());
 }
 
 #[test]
 fn a_machine_that_vanishes_leaves_no_session_in_the_database() {
-    run_in_private_network(
-        "end_to_end::seats::a_machine_that_vanishes_leaves_no_session_in_the_database",
-        check_dead_sessions_are_closed(),
-    );
+    run_in_private_network(check_dead_sessions_are_closed());
 }
 
-/// Re-executes the named test in private network namespaces, and runs `what` there.
-fn run_in_private_network(test: &str, what: impl Future<Output = ()>) {
-    if namespaces::rerun_in_namespaces(test).is_some() {
+/// Re-executes the calling test in private network namespaces, and runs `what` there.
+fn run_in_private_network(what: impl Future<Output = ()>) {
+    if namespaces::rerun_in_namespaces().is_some() {
         return;
     }
     namespaces::prepare_host_network();

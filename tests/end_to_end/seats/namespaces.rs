@@ -9,6 +9,8 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
+use crate::child_test::{assert_child_passed, current_test_name};
+
 /// An environment variable that is set in the test process inside the namespaces.
 const IN_NAMESPACE_ENV: &str = "PITLANE_WITHIN";
 
@@ -16,7 +18,7 @@ const IN_NAMESPACE_ENV: &str = "PITLANE_WITHIN";
 ///
 /// # Panics
 /// With the inner run's output if it fails.
-pub fn rerun_in_namespaces(test: &str) -> Option<()> {
+pub fn rerun_in_namespaces() -> Option<()> {
     if std::env::var_os(IN_NAMESPACE_ENV).is_some() {
         return None;
     }
@@ -38,7 +40,7 @@ pub fn rerun_in_namespaces(test: &str) -> Option<()> {
         ])
         .args(["sh", "-c", "\"$@\"; exit $?", "sh"])
         .arg(this)
-        .args(["--exact", test, "--include-ignored", "--nocapture"])
+        .args(["--exact", &current_test_name(), "--include-ignored", "--nocapture"])
         .env(IN_NAMESPACE_ENV, "1")
         .stdin(Stdio::null())
         .stderr(Stdio::inherit())
@@ -49,6 +51,7 @@ pub fn rerun_in_namespaces(test: &str) -> Option<()> {
         println!("{line}");
     }
     assert!(ran.status.success(), "within networks of its own (that needs root, util-linux and iproute2):\n{stdout}");
+    assert_child_passed(&ran);
     Some(())
 }
 
