@@ -22,7 +22,7 @@ use pitlane_model::record::Record as _;
 use pitlane_model::round::{Round, WorkStage};
 use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::step::{StepId, StepOutcome};
+use pitlane_model::step::{StepOutcome, attempts_of_case};
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::Wait;
 use pitlane_model::words::format_list;
@@ -78,15 +78,16 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
         add_notice(draft_case_notice(turn, text), false, turn.view, out);
     }
     // This notice does not come from the journal, which records a step's first failure but not that it keeps failing.
-    let own = format!("{}/", StepId::new(case.id, "").0.trim_end_matches('/'));
-    for (step, attempt) in turn.view.state.ledger.range(StepId(own.clone())..) {
-        let Some(subject) = step.0.strip_prefix(&own) else { break };
+    for (step, attempt) in attempts_of_case(&turn.view.state.ledger, case.id) {
         let StepOutcome::Failed { trouble: error } = &attempt.outcome else { continue };
-        if attempt.tries >= PAGE_AFTER_TRIES && case.is_open() {
+        if attempt.tries >= PAGE_AFTER_TRIES
+            && case.is_open()
+            && let Some(key) = step.key_in_case(case.id)
+        {
             let text = notice_text(
                 Page,
-                &format!("effect/{subject}"),
-                format!("{}: {subject} fails again and again", case.node),
+                &format!("effect/{key}"),
+                format!("{}: {key} fails again and again", case.node),
                 &format!("tries on every five minutes. The last answer: {error}."),
                 format!(
                     "mend the cause; pitlane owed prints the commands that do it by hand. pitlane show {}",

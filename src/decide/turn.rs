@@ -11,6 +11,7 @@ use pitlane_model::notice::retry_at;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, time_after};
 use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::Wait;
@@ -78,8 +79,8 @@ impl<'a> CaseContext<'a> {
 
     /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle` is how long
     /// its effect takes to become visible.
-    pub fn plan_step(&mut self, subject: &str, action: StepAction, settle: Duration) -> bool {
-        let id = StepId::new(self.case.id, subject);
+    pub fn plan_step(&mut self, key: &StepKey, action: StepAction, settle: Duration) -> bool {
+        let id = StepId::new(self.case.id, key);
         let due = self.is_step_due(&id, settle);
         if due {
             if let StepAction::Migrate { guest, from, to, .. } = &action {
@@ -118,42 +119,42 @@ impl<'a> CaseContext<'a> {
         if self.view.rules.effective_mode(policy) == AutomationMode::Observe { Err(Wait::ObserveOnly) } else { Ok(()) }
     }
 
-    pub fn last_attempt(&self, subject: &str) -> Option<&'a StepAttempt> {
-        self.view.state.ledger.get(&StepId::new(self.case.id, subject))
+    pub fn last_attempt(&self, key: &StepKey) -> Option<&'a StepAttempt> {
+        self.view.state.ledger.get(&StepId::new(self.case.id, key))
     }
 
     /// Whether the step was tried since the phase began. Callers use it to journal a repeated step only once.
-    pub fn was_tried_in_phase(&self, subject: &str) -> bool {
-        self.last_attempt(subject).is_some_and(|attempt| attempt.at >= self.case.phase.since())
+    pub fn was_tried_in_phase(&self, key: &StepKey) -> bool {
+        self.last_attempt(key).is_some_and(|attempt| attempt.at >= self.case.phase.since())
     }
 
     /// Returns how often a step was tried since an operator last requested a retry.
-    pub fn attempt_count(&self, subject: &str) -> u32 {
-        let id = StepId::new(self.case.id, subject);
+    pub fn attempt_count(&self, key: &StepKey) -> u32 {
+        let id = StepId::new(self.case.id, key);
         self.view.state.ledger.get(&id).map_or(0, |last| self.attempts_since_retry(&id, last))
     }
 
     fn attempts_since_retry(&self, id: &StepId, last: &StepAttempt) -> u32 {
-        last.tries.saturating_sub(self.case.owed.disregarded_attempts.get(&id.0).copied().unwrap_or(0))
+        last.tries.saturating_sub(self.case.owed.disregarded_attempts.get(id).copied().unwrap_or(0))
     }
 
     /// Returns the number of attempts if the last one failed, and otherwise zero.
-    pub fn failed_attempt_count(&self, subject: &str) -> u32 {
+    pub fn failed_attempt_count(&self, key: &StepKey) -> u32 {
         let failed = |attempt: &&StepAttempt| matches!(attempt.outcome, StepOutcome::Failed { .. });
-        self.last_attempt(subject).filter(failed).map_or(0, |_| self.attempt_count(subject))
+        self.last_attempt(key).filter(failed).map_or(0, |_| self.attempt_count(key))
     }
 
     /// Returns the outcome of a completed one-time step, or `None` if the step is not known to have happened.
-    pub fn completed_outcome(&self, subject: &str) -> Option<&'a StepOutcome> {
-        let attempt = self.last_attempt(subject)?;
+    pub fn completed_outcome(&self, key: &StepKey) -> Option<&'a StepOutcome> {
+        let attempt = self.last_attempt(key)?;
         matches!(attempt.outcome, StepOutcome::Done { .. }).then_some(&attempt.outcome)
     }
 
     /// Returns a wait with the error, for the status line, if the step's last attempt failed.
-    pub fn step_failure(&self, subject: &str) -> Option<Wait> {
-        match &self.last_attempt(subject)?.outcome {
+    pub fn step_failure(&self, key: &StepKey) -> Option<Wait> {
+        match &self.last_attempt(key)?.outcome {
             StepOutcome::Failed { trouble: error } => {
-                Some(Wait::EffectFails { effect: subject.to_owned(), error: error.to_string() })
+                Some(Wait::EffectFails { effect: key.to_string(), error: error.to_string() })
             }
             _ => None,
         }

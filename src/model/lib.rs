@@ -54,6 +54,7 @@ pub mod silence;
 pub mod state;
 pub mod status_page;
 pub mod step;
+pub mod step_key;
 pub mod ticket_template;
 pub mod tickets;
 pub mod time;

@@ -15,6 +15,7 @@ use super::fault::FaultKey;
 use super::ids::{GuestId, HostName, NodeName, TicketRef};
 use super::observed::{GuestKind, LocateTarget, PowerState, pairs};
 use super::silence::SilenceDebt;
+use super::step::StepId;
 use super::time::Time;
 
 /// Everything one case owes.
@@ -38,7 +39,7 @@ pub struct Owed {
     pub unhealthy: BTreeMap<GuestId, UnhealthyGuest>,
     /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
     #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub disregarded_attempts: BTreeMap<String, u32>,
+    pub disregarded_attempts: BTreeMap<StepId, u32>,
     /// Since when other nodes that host or should host owed guests have not answered during `GivingBack`.
     #[serde(rename = "silent", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unreachable_nodes: BTreeMap<NodeName, Time>,

@@ -15,17 +15,28 @@ use super::plan::MoveMethod;
 use super::round::HelperJob;
 use super::seen::PortError;
 use super::silence::DesiredSilence;
+use super::step_key::StepKey;
 use super::time::Time;
 
-/// A step's ID. It is derived from the case and the subject, never from time or randomness, so it is the same after a
+/// A step's ID. It is derived from the case and the key, never from time or randomness, so it is the same after a
 /// crash.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct StepId(pub String);
 
 impl StepId {
-    pub fn new(case: CaseId, subject: &str) -> Self {
-        Self(format!("case-{case}/{subject}"))
+    pub fn new(case: CaseId, key: &StepKey) -> Self {
+        Self(format!("case-{case}/{key}"))
+    }
+
+    /// The step's key, or `None` if the step belongs to another case.
+    pub fn key_in_case(&self, case: CaseId) -> Option<StepKey> {
+        self.0.strip_prefix(&Self::first_of_case(case).0).map(StepKey::from)
+    }
+
+    /// The prefix of all step IDs of the case, which sorts before each of them.
+    fn first_of_case(case: CaseId) -> Self {
+        Self(format!("case-{case}/"))
     }
 }
 
@@ -168,6 +179,12 @@ pub struct WorkOrder {
 
 /// The last attempt of each step.
 pub type AttemptLog = BTreeMap<StepId, StepAttempt>;
+
+/// The last attempt of each step of one case.
+pub fn attempts_of_case(log: &AttemptLog, case: CaseId) -> impl Iterator<Item = (&StepId, &StepAttempt)> {
+    let prefix = StepId::first_of_case(case);
+    log.range::<StepId, _>(&prefix..).take_while(move |(id, _)| id.0.starts_with(&prefix.0))
+}
 
 /// The last attempt of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

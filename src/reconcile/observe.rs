@@ -16,6 +16,7 @@ use pitlane_model::rules::{CephSetup, HelperSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepId, StepOutcome};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::Source;
 
@@ -321,7 +322,8 @@ async fn read_work_orders(
 ) -> BTreeMap<pitlane_model::ids::CaseId, Seen<pitlane_model::observed::WorkOrderView>> {
     let answers = read_plan.work_orders.iter().map(|case| async move {
         let asked = async {
-            let opened = state.ledger.get(&StepId::new(*case, "work-order")).map(|attempt| &attempt.outcome);
+            let opened =
+                state.ledger.get(&StepId::new(*case, &StepKey::OPEN_WORK_ORDER)).map(|attempt| &attempt.outcome);
             if let Some(StepOutcome::Done { ticket: Some(ticket) }) = opened {
                 ports.tickets.register_known_ticket(*case, ticket).await;
             }

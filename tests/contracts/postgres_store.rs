@@ -94,7 +94,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
     let (first, second) =
         (database.connect_instance(Duration::from_secs(2)).await, database.connect_instance(LONG_LEASE).await);
     let (past, lease) = open_store_as_leader(&first, &cluster, fixed_clock()).await;
-    let key = StepId::new(CaseId(1), "comment/x");
+    let key = StepId::new(CaseId(1), &"comment/x".into());
     past.commit(
         &TurnDecision { notices: vec![page_notice("n")], ..decision_with_remarks(&["first"]) },
         FixedStoreClock.now(),

@@ -307,7 +307,7 @@ fn sample_step(case: u64, subject: u8) -> Step {
 }
 
 fn step_id(case: u64, subject: u8) -> StepId {
-    StepId::new(CaseId(case), &format!("comment/{subject}"))
+    StepId::new(CaseId(case), &format!("comment/{subject}").into())
 }
 
 fn sample_measurement(task: u16, end: u8) -> MeasuredMigration {

@@ -102,7 +102,7 @@ pub fn new_ticket_adapter(desk: impl TicketSystem + 'static) -> TeamTickets {
 pub const CASE: CaseId = CaseId(1);
 
 pub fn step_id(subject: &str) -> StepId {
-    StepId::new(CASE, subject)
+    StepId::new(CASE, &subject.into())
 }
 
 pub fn sample_work_order() -> WorkOrder {

@@ -71,7 +71,7 @@ async fn work_order_status(tickets: &TeamTickets) -> WorkOrderStatus {
 }
 
 fn step_id(subject: &str) -> StepId {
-    StepId::new(CASE, subject)
+    StepId::new(CASE, &subject.into())
 }
 
 #[tokio::test(flavor = "multi_thread")]

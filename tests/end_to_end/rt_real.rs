@@ -89,7 +89,7 @@ fn adapter_with_config(config: RtConfig) -> TeamTickets {
 }
 
 fn step_id(case: u64, subject: &str) -> StepId {
-    StepId::new(CaseId(case), subject)
+    StepId::new(CaseId(case), &subject.into())
 }
 
 fn sample_work_order(case: u64) -> WorkOrder {

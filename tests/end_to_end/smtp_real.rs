@@ -200,7 +200,7 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
         body: "Fan 3 stands still.".into(),
         checklist: vec!["Ask pitlane before you begin.".into()],
     };
-    let key = |what: &str| StepId::new(CASE, what);
+    let key = |what: &str| StepId::new(CASE, &what.into());
     let broken = mailed.open_work_order(&key("work-order"), CASE, &order).await.expect_err("the connection was cut");
     assert_eq!(broken.metric_label(), "too_slow", "{broken}");
     let ticket = mailed.open_work_order(&key("work-order"), CASE, &order).await.expect("the second time it arrives");
@@ -238,7 +238,7 @@ async fn a_mail_server_that_is_down_leaves_the_work_order_on_the_board() {
     let post = SmtpConfig { port: 1, ..mail_config(&lab, MailTls::None, &["hands"]) };
     let mailed = MailTickets::new(Arc::new(store.ticket_board()), post, "lab", Arc::new(RealClock)).expect("is made");
     let order = WorkOrder { node: "pve2".into(), title: "fan".into(), body: "Fan 3.".into(), checklist: Vec::new() };
-    let key = StepId::new(CASE, "work-order");
+    let key = StepId::new(CASE, &"work-order".into());
     for _ in 0..2 {
         let down = mailed.open_work_order(&key, CASE, &order).await.expect_err("nobody is there");
         assert_eq!(down.metric_label(), "unreachable", "{down}");

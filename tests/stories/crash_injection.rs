@@ -340,7 +340,8 @@ impl TicketPort for CrashingPorts {
     }
 
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
-        let opened = self.crashes.opened_tickets.lock().expect("unhurt").get(&StepId::new(case, "work-order")).cloned();
+        let opened =
+            self.crashes.opened_tickets.lock().expect("unhurt").get(&StepId::new(case, &"work-order".into())).cloned();
         let remembered = self.known_tickets.lock().expect("unhurt").get(&case).cloned();
         assert_eq!(remembered, opened, "the ticket system must be reminded of case {case}'s ticket");
         TicketPort::observe_work_order(&self.ports, case).await

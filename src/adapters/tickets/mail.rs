@@ -11,6 +11,7 @@ use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::tickets::correlation_id;
 use pitlane_ports::{Clock, TicketPort};
 
@@ -49,7 +50,7 @@ impl MailTickets {
         let letter = OutgoingMail {
             key: &key_of(key),
             // The thread's root is the step that opens the work order, so this must match that step's id.
-            thread: Some(&key_of(&StepId::new(case, "work-order"))),
+            thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
             subject: &format!("{title} [{id}]"),
             body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), reply_instructions(case)),
             at: self.clock.now(),

@@ -73,7 +73,7 @@ impl TicketPort for CountingTickets {
 const CASE: CaseId = CaseId(1);
 
 fn open_step_id() -> StepId {
-    StepId::new(CASE, "work-order")
+    StepId::new(CASE, &"work-order".into())
 }
 
 fn sample_work_order() -> WorkOrder {

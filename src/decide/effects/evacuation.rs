@@ -10,6 +10,7 @@ use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::wait::Wait;
 
 use super::drain_progress::{DrainProgress, MoveRefusal};
@@ -240,7 +241,7 @@ fn evacuate_guest(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestI
             }
             if matches!(turn.case.owed.guests[&id].at, GuestLocation::Leaving { .. }) {
                 // The guest was leaving, but has no running task and is still on its node.
-                match move_retries::check_move(turn, id, &format!("away-{id}"), &moving, since) {
+                match move_retries::check_move(turn, id, &StepKey::Evacuate(id), &moving, since) {
                     MoveResult::InProgress => return Err(on_node),
                     MoveResult::Failed => record_failed_target(turn, course, id, since),
                     MoveResult::ClearedLeftover | MoveResult::NeverStarted => {}
@@ -298,11 +299,11 @@ fn start_migration(
     if !course.slots.has_free_slot(turn, &from, &to) {
         return Ok(());
     }
-    let subject = format!("away-{id}");
+    let key = StepKey::Evacuate(id);
     let (name, kind) = (guest.name.clone(), guest.kind);
     let action = StepAction::Migrate { guest: id, name: name.clone(), kind, from: from.clone(), to: to.clone(), how };
-    if !turn.plan_step(&subject, action, MOVE_SETTLE_TIME) {
-        return turn.step_failure(&subject).map_or(Ok(()), Err);
+    if !turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
+        return turn.step_failure(&key).map_or(Ok(()), Err);
     }
     course.record_started_move(&from, &to, &need);
     turn.record_event(match from == turn.case.node {

@@ -9,6 +9,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
@@ -207,14 +208,14 @@ fn complete_return(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &Gu
 /// Whether a shutdown was requested shortly before an abort. The guest may still go down, and must then be started
 /// again.
 fn may_be_shutting_down(turn: &CaseContext, id: GuestId) -> bool {
-    let last = turn.last_attempt(&format!("shutdown-{id}"));
+    let last = turn.last_attempt(&StepKey::Shutdown(id));
     last.is_some_and(|attempt| is_within_last(turn.view.now, attempt.at, SHUTDOWN_MAX))
 }
 
 /// Whether a move from before an abort may still take the guest away: its task is running, HA is moving it, or it was
 /// just requested.
 fn may_still_leave(turn: &CaseContext, id: GuestId, home: &NodeName) -> Result<bool, Wait> {
-    let last = turn.last_attempt(&format!("away-{id}"));
+    let last = turn.last_attempt(&StepKey::Evacuate(id));
     let just_tried = last.is_some_and(|attempt| is_within_last(turn.view.now, attempt.at, MOVE_SETTLE_TIME));
     let runs = migration_tasks(id, home, turn.case.phase.since(), turn.view)?.running.is_some();
     let service = turn.view.ha_status()?.services.get(&id);
@@ -243,9 +244,9 @@ fn return_non_ha_guest(
         cancel_if_overdue(turn, id, guest, task);
         return Ok(());
     }
-    let subject = format!("home-{id}");
+    let key = StepKey::Return(id);
     if begun.is_some() {
-        if move_retries::check_move(turn, id, &subject, &moving, since) == MoveResult::InProgress {
+        if move_retries::check_move(turn, id, &key, &moving, since) == MoveResult::InProgress {
             return Ok(());
         }
         set_location(turn, id, GuestLocation::Away { node: guest.node.clone() });
@@ -261,8 +262,8 @@ fn return_non_ha_guest(
     if let Some(lock) = &guest.lock {
         return Err(guest_locked_wait(id, guest, lock));
     }
-    if turn.failed_attempt_count(&subject) >= turn.view.rules.limits.migration_tries_max * 2 {
-        let why = turn.step_failure(&subject).map_or_else(String::new, |wait| wait.to_string());
+    if turn.failed_attempt_count(&key) >= turn.view.rules.limits.migration_tries_max * 2 {
+        let why = turn.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
         give_up_return(turn, id, debt, &guest.node, &why);
         return Ok(());
     }
@@ -315,14 +316,14 @@ fn return_non_ha_guest(
 }
 
 fn start_returned_guest(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
-    let subject = format!("start-{id}");
-    let tries = turn.attempt_count(&subject);
+    let key = StepKey::Start(id);
+    let tries = turn.attempt_count(&key);
     if tries >= turn.view.rules.limits.migration_tries_max * 2 {
         give_up_return(turn, id, debt, &guest.node, "it does not start; read its task log");
         return;
     }
     let action = StepAction::Start { guest: id, kind: guest.kind, on: guest.node.clone() };
-    let planned = turn.plan_step(&subject, action, START_SETTLE_TIME);
+    let planned = turn.plan_step(&key, action, START_SETTLE_TIME);
     if planned {
         if tries == 0 {
             turn.record_event(Noted::StartedAgain { guest: id, name: debt.name.clone() });

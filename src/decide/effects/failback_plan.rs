@@ -11,6 +11,7 @@ use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::wait::Wait;
 
 use super::cpu_compatibility;
@@ -177,7 +178,7 @@ pub fn start_return_migration(
         to: debt.home.clone(),
         how,
     };
-    let planned = turn.plan_step(&format!("home-{id}"), action, settle);
+    let planned = turn.plan_step(&StepKey::Return(id), action, settle);
     if !planned {
         return false;
     }

@@ -13,6 +13,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::owed::Debt;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{OnOff, StepAction, StepOutcome};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
@@ -23,6 +24,11 @@ use crate::turn::CaseContext;
 /// HA's manager writes its status every 10 s.
 const HA_SETTLE_TIME: Duration = Duration::from_secs(25);
 const CEPH_SETTLE_TIME: Duration = Duration::from_secs(5);
+
+const SET_MAINTENANCE: StepKey = StepKey::Maintenance(OnOff::On);
+const END_MAINTENANCE: StepKey = StepKey::Maintenance(OnOff::Off);
+const SET_NOOUT: StepKey = StepKey::Noout(OnOff::On);
+const CLEAR_NOOUT: StepKey = StepKey::Noout(OnOff::Off);
 
 pub(super) fn new_debt(turn: &CaseContext, reason: &str) -> Debt {
     let now = turn.view.now;
@@ -40,14 +46,14 @@ pub fn fail_over_mgr(turn: &mut CaseContext) -> Result<(), Wait> {
     match turn.view.daemon_stops_with_node(&format!("mgr.{mgr}"), &turn.case.node)? {
         Some(false) => return Ok(()),
         // If the manager's host is unknown, fail over only once, or two managers would take turns forever.
-        None if turn.was_tried_in_phase("mgr") => return Ok(()),
+        None if turn.was_tried_in_phase(&StepKey::FailMgr) => return Ok(()),
         Some(true) | None => {}
     }
-    let planned = turn.plan_step("mgr", StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
+    let planned = turn.plan_step(&StepKey::FailMgr, StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
     if planned {
         turn.record_event(Noted::MgrFails { mgr: mgr.clone() });
     }
-    Err(turn.step_failure("mgr").unwrap_or(Wait::MgrOnNode { mgr }))
+    Err(turn.step_failure(&StepKey::FailMgr).unwrap_or(Wait::MgrOnNode { mgr }))
 }
 
 /// During a drain, a flag is first set only if the budget still allows this node out. Flags that are already owed stay
@@ -85,7 +91,7 @@ pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
         turn.case.owed.maintenance = Some(new_debt(turn, "the node is being drained"));
         turn.record_event(Noted::MaintenanceAsked { node: node.clone() });
     }
-    let ours = turn.case.owed.maintenance.clone().is_some_and(|debt| may_be_set_by_us(turn, &debt, "maintenance-on"));
+    let ours = turn.case.owed.maintenance.clone().is_some_and(|debt| may_be_set_by_us(turn, &debt, &SET_MAINTENANCE));
     if ha.is_maintenance_requested(&node) {
         if !ours {
             turn.case.owed.maintenance = None;
@@ -94,7 +100,7 @@ pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
             debt.seen = true;
         }
     } else if turn.case.owed.maintenance.as_mut().is_some_and(|debt| std::mem::take(&mut debt.seen))
-        && !was_cleared_by_us(turn, "maintenance")
+        && !was_cleared_by_us(turn, StepKey::Maintenance)
     {
         turn.record_event(Noted::MaintenanceTaken { node: node.clone() });
     }
@@ -102,14 +108,14 @@ pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
         debt.unsure |= ours;
     }
     if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) {
-        turn.plan_step("maintenance-on", StepAction::Maintenance { node: node.clone(), to: OnOff::On }, HA_SETTLE_TIME);
+        turn.plan_step(&SET_MAINTENANCE, StepAction::Maintenance { node: node.clone(), to: OnOff::On }, HA_SETTLE_TIME);
     }
     // For an offline node the request is enough; only an online node must show that maintenance is in effect.
     if ha.is_in_maintenance(&node) || (ha.is_maintenance_requested(&node) && !turn.view.cluster()?.is_online(&node)) {
         Ok(())
     } else {
         let pending = if ha.armed { Wait::MaintenancePending } else { Wait::HaDisarmed };
-        Err(turn.step_failure("maintenance-on").unwrap_or(pending))
+        Err(turn.step_failure(&SET_MAINTENANCE).unwrap_or(pending))
     }
 }
 
@@ -117,7 +123,7 @@ pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
 pub fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some(host) = turn.view.crush_host(&turn.case.node)?.cloned() else { return Ok(()) };
     let set = turn.view.ceph_status()?.has_noout(&host);
-    let ours = turn.case.owed.noout.clone().is_some_and(|(_, debt)| may_be_set_by_us(turn, &debt, "noout-on"));
+    let ours = turn.case.owed.noout.clone().is_some_and(|(_, debt)| may_be_set_by_us(turn, &debt, &SET_NOOUT));
     match &mut turn.case.owed.noout {
         Some(_) if set && !ours => {
             turn.case.owed.noout = None;
@@ -134,7 +140,7 @@ pub fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     }
     turn.ensure_not_observe_only()?;
     if turn.case.owed.noout.as_mut().is_some_and(|(_, debt)| std::mem::take(&mut debt.seen))
-        && !was_cleared_by_us(turn, "noout")
+        && !was_cleared_by_us(turn, StepKey::Noout)
     {
         turn.record_event(Noted::NooutTaken { host: host.clone() });
     }
@@ -143,14 +149,14 @@ pub fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
         turn.case.owed.noout = Some((host.clone(), new_debt(turn, "the node's OSDs will be down for the work")));
         turn.record_event(Noted::NooutAsked { host: host.clone() });
     }
-    turn.plan_step("noout-on", StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
-    Err(turn.step_failure("noout-on").unwrap_or(Wait::NooutPending { host }))
+    turn.plan_step(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
+    Err(turn.step_failure(&SET_NOOUT).unwrap_or(Wait::NooutPending { host }))
 }
 
 /// Whether pitlane's last step on this flag cleared it, as in an interrupted return. Then no person cleared it.
-fn was_cleared_by_us(turn: &CaseContext, what: &str) -> bool {
-    let at = |to: &str| turn.last_attempt(&format!("{what}-{to}")).map(|attempt| attempt.at);
-    at("off").is_some_and(|off| at("on").is_none_or(|on| off >= on))
+fn was_cleared_by_us(turn: &CaseContext, flag_step: fn(OnOff) -> StepKey) -> bool {
+    let at = |to| turn.last_attempt(&flag_step(to)).map(|attempt| attempt.at);
+    at(OnOff::Off).is_some_and(|off| at(OnOff::On).is_none_or(|on| off >= on))
 }
 
 /// After the hand-over, keeps set the flags that were set when the node left, even if a person clears them. Nothing new
@@ -176,7 +182,7 @@ pub fn hold_flags(turn: &mut CaseContext) -> Result<(), Wait> {
 pub fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some((host, debt)) = turn.case.owed.noout.clone() else { return Ok(()) };
     if !turn.view.ceph_status()?.has_noout(&host) {
-        if may_still_take_effect(turn, &debt, "noout-on") {
+        if may_still_take_effect(turn, &debt, &SET_NOOUT) {
             return Err(Wait::NooutStillSet { host });
         }
         turn.case.owed.noout = None;
@@ -189,11 +195,11 @@ pub fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let planned =
-        turn.plan_step("noout-off", StepAction::Noout { host: host.clone(), to: OnOff::Off }, CEPH_SETTLE_TIME);
-    if planned && !turn.was_tried_in_phase("noout-off") {
+        turn.plan_step(&CLEAR_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::Off }, CEPH_SETTLE_TIME);
+    if planned && !turn.was_tried_in_phase(&CLEAR_NOOUT) {
         turn.record_event(Noted::NooutReturned { host: host.clone() });
     }
-    Err(turn.step_failure("noout-off").unwrap_or(Wait::NooutStillSet { host }))
+    Err(turn.step_failure(&CLEAR_NOOUT).unwrap_or(Wait::NooutStillSet { host }))
 }
 
 /// Ends pitlane's HA maintenance, and drops the debt once it is observed to be over.
@@ -201,7 +207,7 @@ pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some(debt) = turn.case.owed.maintenance.clone() else { return Ok(()) };
     let node = turn.case.node.clone();
     let ha = turn.view.ha_status()?;
-    if ha.is_maintenance_requested(&node) && !may_be_set_by_us(turn, &debt, "maintenance-on") {
+    if ha.is_maintenance_requested(&node) && !may_be_set_by_us(turn, &debt, &SET_MAINTENANCE) {
         turn.case.owed.maintenance = None;
         turn.record_event(Noted::MaintenanceTheirs { node });
         return Ok(());
@@ -209,7 +215,7 @@ pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
     // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
     let in_effect = ha.is_in_maintenance(&node) && turn.view.cluster()?.is_online(&node);
     if !ha.is_maintenance_requested(&node) && !in_effect {
-        if may_still_take_effect(turn, &debt, "maintenance-on") {
+        if may_still_take_effect(turn, &debt, &SET_MAINTENANCE) {
             return Err(Wait::MaintenanceStillOn);
         }
         turn.case.owed.maintenance = None;
@@ -217,29 +223,29 @@ pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
-    if ha.is_maintenance_requested(&node) && (ha.armed || !turn.was_tried_in_phase("maintenance-off")) {
+    if ha.is_maintenance_requested(&node) && (ha.armed || !turn.was_tried_in_phase(&END_MAINTENANCE)) {
         let planned = turn.plan_step(
-            "maintenance-off",
+            &END_MAINTENANCE,
             StepAction::Maintenance { node: node.clone(), to: OnOff::Off },
             HA_SETTLE_TIME,
         );
-        if planned && !turn.was_tried_in_phase("maintenance-off") {
+        if planned && !turn.was_tried_in_phase(&END_MAINTENANCE) {
             turn.record_event(Noted::MaintenanceReturned { node });
         }
     }
     let still = if ha.armed { Wait::MaintenanceStillOn } else { Wait::HaDisarmed };
-    Err(turn.step_failure("maintenance-off").unwrap_or(still))
+    Err(turn.step_failure(&END_MAINTENANCE).unwrap_or(still))
 }
 
 /// Whether pitlane may have set the flag. `false` only if every attempt certainly had no effect.
-fn may_be_set_by_us(turn: &CaseContext, debt: &Debt, subject: &str) -> bool {
+fn may_be_set_by_us(turn: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
     let without_effect = |outcome: &StepOutcome| {
         matches!(
             outcome,
             StepOutcome::Expired | StepOutcome::Failed { trouble: PortError::Refused(_) | PortError::NotConfigured(_) }
         )
     };
-    let last = turn.last_attempt(subject).filter(|attempt| attempt.at >= debt.since);
+    let last = turn.last_attempt(key).filter(|attempt| attempt.at >= debt.since);
     debt.seen || debt.unsure || last.is_some_and(|attempt| !without_effect(&attempt.outcome))
 }
 
@@ -247,25 +253,25 @@ fn may_be_set_by_us(turn: &CaseContext, debt: &Debt, subject: &str) -> bool {
 /// The second test does not suit HA maintenance, which is cleared through a queue where an old request may show for a
 /// while.
 fn foreign_noout_event(turn: &CaseContext, debt: &Debt, host: &HostName) -> Option<Noted> {
-    if !may_be_set_by_us(turn, debt, "noout-on") {
+    if !may_be_set_by_us(turn, debt, &SET_NOOUT) {
         return Some(Noted::NooutTheirs { host: host.clone() });
     }
     let cleared = debt.seen
-        && turn.completed_outcome("noout-off").is_some()
-        && turn.was_tried_in_phase("noout-off")
-        && was_cleared_by_us(turn, "noout");
+        && turn.completed_outcome(&CLEAR_NOOUT).is_some()
+        && turn.was_tried_in_phase(&CLEAR_NOOUT)
+        && was_cleared_by_us(turn, StepKey::Noout);
     cleared.then(|| Noted::NooutSetAgain { host: host.clone() })
 }
 
 /// Whether a recent step that was never observed may still take effect, as the command of a crashed process can. The
 /// debt is dropped only after that has become impossible.
-pub(super) fn may_still_take_effect(turn: &CaseContext, debt: &Debt, subject: &str) -> bool {
-    may_take_effect_after(turn, debt, subject, turn.view.now)
+pub(super) fn may_still_take_effect(turn: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
+    may_take_effect_after(turn, debt, key, turn.view.now)
 }
 
 /// Like [`may_still_take_effect`], for an observation that was made before this turn.
-pub(super) fn may_take_effect_after(turn: &CaseContext, debt: &Debt, subject: &str, observed_at: Time) -> bool {
-    let tried_at = turn.last_attempt(subject).map_or(debt.since, |attempt| attempt.at.max(debt.since));
+pub(super) fn may_take_effect_after(turn: &CaseContext, debt: &Debt, key: &StepKey, observed_at: Time) -> bool {
+    let tried_at = turn.last_attempt(key).map_or(debt.since, |attempt| attempt.at.max(debt.since));
     // If the attempt was dated by a crashed process or before a clock change, assume the latest possible time: when
     // this observation period began. Such a command may still take effect after the flag was seen set and cleared.
     let ours = turn.view.is_watched_since(tried_at);

@@ -7,6 +7,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::observed::{Guest, PowerState, PveTask, is_dated_since};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
@@ -88,7 +89,7 @@ pub(super) fn cancel_if_overdue(turn: &mut CaseContext, id: GuestId, guest: &Gue
         return;
     }
     let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
-    let planned = turn.plan_step(&format!("cancel-{id}"), cancel, CANCEL_SETTLE_TIME);
+    let planned = turn.plan_step(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
     if planned {
         turn.record_event(Noted::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
     }

@@ -9,6 +9,7 @@ use pitlane_model::observed::{Guest, PowerState, ReadPlan};
 use pitlane_model::owed::{GuestDebt, GuestLocation, GuestProblem, UnhealthyGuest};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
@@ -201,8 +202,8 @@ fn was_frozen(turn: &CaseContext, id: GuestId) -> bool {
 
 fn was_resumed(turn: &CaseContext, id: GuestId) -> bool {
     let Some(unhealthy) = turn.case.owed.unhealthy.get(&id) else { return true };
-    turn.completed_outcome(&format!("wake-{id}")).is_some()
-        && turn.last_attempt(&format!("wake-{id}")).is_some_and(|attempt| attempt.at >= unhealthy.since)
+    turn.completed_outcome(&StepKey::Resume(id)).is_some()
+        && turn.last_attempt(&StepKey::Resume(id)).is_some_and(|attempt| attempt.at >= unhealthy.since)
 }
 
 /// Resumes a frozen guest on its current node, once a person has unlocked it. A frozen guest must not be moved.
@@ -223,7 +224,7 @@ pub(super) fn resume_if_frozen(turn: &mut CaseContext, id: GuestId, guest: &Gues
     let on = guest.node.clone();
     if !locked {
         let wake = StepAction::Start { guest: id, kind: guest.kind, on: on.clone() };
-        if turn.plan_step(&format!("wake-{id}"), wake, RESUME_SETTLE_TIME) {
+        if turn.plan_step(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
             turn.record_event(Noted::Woken { guest: id, name: guest.name.clone(), node: on.clone() });
         }
     }

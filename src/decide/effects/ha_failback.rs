@@ -10,6 +10,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::note::Noted;
 use pitlane_model::observed::{Guest, HaNodeState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
@@ -81,7 +82,7 @@ pub(super) fn return_ha_guest(
     if moving_now || !is_unlocked(guest) || age_at(now, since) < patience {
         return Ok(());
     }
-    if turn.attempt_count(&format!("home-{id}")) >= turn.view.rules.limits.migration_tries_max {
+    if turn.attempt_count(&StepKey::Return(id)) >= turn.view.rules.limits.migration_tries_max {
         give_up_return(turn, id, debt, &guest.node, "HA does not bring it home");
         return Ok(());
     }

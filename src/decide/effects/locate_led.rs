@@ -10,6 +10,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::observed::{BmcView, LocateTarget, PartKind};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::step::{OnOff, StepAction};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
 use pitlane_model::wait::{Source, Wait};
 
@@ -47,9 +48,9 @@ pub fn light_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
                     turn.case.owed.locate.insert(target.clone(), debt);
                     turn.record_event(Noted::LocateAsked { node: node.clone(), target: target.clone() });
                 }
-                let subject = format!("locate-on/{target}");
-                turn.plan_step(&subject, StepAction::Locate { node, target, to: OnOff::On }, LED_SETTLE_TIME);
-                if let Some(failing) = turn.step_failure(&subject) {
+                let key = StepKey::Locate(target.clone(), OnOff::On);
+                turn.plan_step(&key, StepAction::Locate { node, target, to: OnOff::On }, LED_SETTLE_TIME);
+                if let Some(failing) = turn.step_failure(&key) {
                     return Err(failing);
                 }
             }
@@ -69,7 +70,7 @@ pub fn switch_off_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
     for target in targets {
         let node = turn.case.node.clone();
         let Some(debt) = turn.case.owed.locate.get(&target).cloned() else { continue };
-        let (on, off) = (format!("locate-on/{target}"), format!("locate-off/{target}"));
+        let (on, off) = (StepKey::Locate(target.clone(), OnOff::On), StepKey::Locate(target.clone(), OnOff::Off));
         if view.lit.get(&target) == Some(&OnOff::Off) {
             if may_take_effect_after(turn, &debt, &on, at) {
                 left = Err(Wait::LocateStillOn { node });

@@ -7,6 +7,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::note::Noted;
 use pitlane_model::owed::FailedMigrations;
 use pitlane_model::step::StepOutcome;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, time_after};
 use pitlane_model::wait::{Wait, retry_command};
 
@@ -34,11 +35,11 @@ pub(super) enum MoveResult {
     NeverStarted,
 }
 
-/// Checks the move that the step `subject` requested at `since`, and counts and journals it if it failed.
+/// Checks the move that the step `key` requested at `since`, and counts and journals it if it failed.
 pub(super) fn check_move(
     turn: &mut CaseContext,
     id: GuestId,
-    subject: &str,
+    key: &StepKey,
     moving: &MigrationTasks,
     since: Time,
 ) -> MoveResult {
@@ -49,7 +50,7 @@ pub(super) fn check_move(
     }
     let (at, why) = match moving.failure_since(since, counted) {
         Some((at, why)) => (at, why.to_owned()),
-        None if was_accepted(turn, subject, since) => (now, NOT_LISTED.to_owned()),
+        None if was_accepted(turn, key, since) => (now, NOT_LISTED.to_owned()),
         None => return MoveResult::NeverStarted,
     };
     turn.record_event(Noted::MoveFailed { guest: id, error: why.clone() });
@@ -70,8 +71,8 @@ pub(super) fn check_move(
 }
 
 /// Whether Proxmox accepted the request. If it did and the guest has not moved, the move failed.
-fn was_accepted(turn: &CaseContext, subject: &str, since: Time) -> bool {
-    turn.last_attempt(subject)
+fn was_accepted(turn: &CaseContext, key: &StepKey, since: Time) -> bool {
+    turn.last_attempt(key)
         .is_some_and(|attempt| attempt.at >= since && matches!(attempt.outcome, StepOutcome::Done { .. }))
 }
 

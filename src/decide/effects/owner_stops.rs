@@ -10,6 +10,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::note::Noted;
 use pitlane_model::observed::{Guest, NodeDetail, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
@@ -44,7 +45,7 @@ pub(super) fn record_owner_stop(
 /// If the owner starts or stops a guest that has not left yet, records that as the power state to restore.
 pub(super) fn track_power_on_node(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     // If pitlane has requested a shutdown, the guest's last stop may not be the owner's.
-    let shutdown_tried = turn.last_attempt(&format!("shutdown-{id}")).is_some();
+    let shutdown_tried = turn.last_attempt(&StepKey::Shutdown(id)).is_some();
     if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
         return;
     }

@@ -10,6 +10,7 @@ use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
@@ -17,7 +18,7 @@ use super::guest::{MOVE_SETTLE_TIME, is_unlocked, set_location};
 use super::move_retries;
 use super::stop_cause::{
     guest_down_wait, has_node_rebooted, has_running_task, is_on_evacuation_target, is_stop_caused_by_case,
-    move_back_step_key, should_be_running,
+    should_be_running,
 };
 use crate::turn::CaseContext;
 
@@ -33,8 +34,8 @@ pub(super) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Gue
         return;
     }
     let is_home_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
-    let subject = move_back_step_key(id);
-    let enough = turn.attempt_count(&subject) >= turn.view.rules.limits.migration_tries_max;
+    let key = StepKey::MoveBack(id);
+    let enough = turn.attempt_count(&key) >= turn.view.rules.limits.migration_tries_max;
     if enough || !is_home_online || !matches!(turn.case.phase, Phase::Draining { .. }) {
         return;
     }
@@ -48,7 +49,7 @@ pub(super) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Gue
         to: to.clone(),
         how: MoveMethod::Offline,
     };
-    if turn.plan_step(&subject, action, MOVE_SETTLE_TIME) {
+    if turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
         move_retries::forbid_further_moves(turn, id, format!("it does not start on {from}: {why}"));
         turn.record_event(Noted::BroughtBack { guest: id, name, from: from.clone(), to, why });
         let since = turn.view.now;
@@ -161,21 +162,19 @@ fn needs_restart(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDeb
 /// Requests a start. Returns `true` if one was just requested or will be retried.
 fn request_start(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
     let on = guest.node.clone();
-    let subject = format!("start-{id}-on-{on}");
-    if turn.attempt_count(&subject) >= turn.view.rules.limits.migration_tries_max {
-        return turn
-            .last_attempt(&subject)
-            .is_some_and(|last| is_within_last(turn.view.now, last.at, START_SETTLE_TIME));
+    let key = StepKey::Restart(id, on.clone());
+    if turn.attempt_count(&key) >= turn.view.rules.limits.migration_tries_max {
+        return turn.last_attempt(&key).is_some_and(|last| is_within_last(turn.view.now, last.at, START_SETTLE_TIME));
     }
-    if turn.plan_step(&subject, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
+    if turn.plan_step(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
         turn.record_event(Noted::StartedAgain { guest: id, name: guest.name.clone() });
     }
     true
 }
 
 fn has_tries_left(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    let left = |subject: &str| turn.attempt_count(subject) < turn.view.rules.limits.migration_tries_max;
-    let starts = left(&format!("start-{id}-on-{}", guest.node));
+    let left = |key: &StepKey| turn.attempt_count(key) < turn.view.rules.limits.migration_tries_max;
+    let starts = left(&StepKey::Restart(id, guest.node.clone()));
     let is_home_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
-    starts || guest.node != debt.home && is_home_online && left(&move_back_step_key(id))
+    starts || guest.node != debt.home && is_home_online && left(&StepKey::MoveBack(id))
 }

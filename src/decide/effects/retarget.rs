@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
 use pitlane_model::owed::GuestLocation;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 
@@ -18,7 +19,7 @@ use crate::turn::CaseContext;
 
 /// Records the target of the failed move that was requested at `since`.
 pub fn record_failed_target(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestId, since: Time) {
-    let cancelled = turn.last_attempt(&format!("cancel-{id}")).is_some_and(|attempt| attempt.at >= since);
+    let cancelled = turn.last_attempt(&StepKey::CancelMigration(id)).is_some_and(|attempt| attempt.at >= since);
     let to = match turn.case.owed.guests.get(&id).map(|debt| &debt.at) {
         Some(GuestLocation::Leaving { to: Some(to), .. }) if !cancelled => to.clone(),
         _ => return,

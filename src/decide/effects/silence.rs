@@ -14,7 +14,8 @@ use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::silence::{DesiredSilence, ListedSilence, SilenceDebt, SilenceMark, SilenceRules, SilencesView};
 use pitlane_model::state::StoredState;
-use pitlane_model::step::{StepAction, StepId, StepOutcome};
+use pitlane_model::step::{OnOff, StepAction, StepId, StepOutcome};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
@@ -22,8 +23,8 @@ use super::flags::{may_still_take_effect, new_debt};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-const SET_STEP_KEY: &str = "silence-on";
-const END_STEP_KEY: &str = "silence-off";
+const SET_SILENCE: StepKey = StepKey::Silence(OnOff::On);
+const END_SILENCE: StepKey = StepKey::Silence(OnOff::Off);
 /// Long enough for the next reading to show the result of a step.
 const SILENCE_SETTLE_TIME: Duration = Duration::from_secs(15);
 /// A leaked silence is ended only on a reading at most this old; otherwise every turn would end it again.
@@ -64,7 +65,7 @@ pub fn observe_silence(turn: &mut CaseContext) {
 
 /// Why the silence could not be set or renewed. A time-out is no failure if the silence is observed anyway.
 fn last_set_error<'a>(turn: &CaseContext<'a>, owed: &SilenceDebt, seen: bool) -> Option<&'a PortError> {
-    let last = turn.last_attempt(SET_STEP_KEY).filter(|attempt| attempt.at >= owed.debt.since)?;
+    let last = turn.last_attempt(&SET_SILENCE).filter(|attempt| attempt.at >= owed.debt.since)?;
     match &last.outcome {
         StepOutcome::Failed { trouble: PortError::TooSlow(_) } if seen => None,
         StepOutcome::Failed { trouble: error } => Some(error),
@@ -76,9 +77,9 @@ fn last_set_error<'a>(turn: &CaseContext<'a>, owed: &SilenceDebt, seen: bool) ->
 fn ended_by_person(turn: &CaseContext, owed: &SilenceDebt, view: &SilencesView) -> Option<bool> {
     let gone = view.find_by_id(owed.id.as_ref()?)?;
     let early = owed.shown_until.is_some_and(|shown| gone.ends_at < shown);
-    let tried_at = |subject| turn.last_attempt(subject).map(|attempt| attempt.at);
-    let by_us = tried_at(END_STEP_KEY)
-        .is_some_and(|off| off >= owed.debt.since && tried_at(SET_STEP_KEY).is_none_or(|on| off >= on));
+    let tried_at = |key: &StepKey| turn.last_attempt(key).map(|attempt| attempt.at);
+    let by_us = tried_at(&END_SILENCE)
+        .is_some_and(|off| off >= owed.debt.since && tried_at(&SET_SILENCE).is_none_or(|on| off >= on));
     let replaced = view.silences.iter().any(|other| other.active && other.edited && other.mark == owed.silence.mark);
     (early && !by_us).then_some(replaced)
 }
@@ -101,7 +102,7 @@ pub fn hold_silence(turn: &mut CaseContext) {
         None => record_silence_debt(turn, rules, until),
     };
     let action = StepAction::Silence { silence: owed.silence.clone(), until };
-    if turn.plan_step(SET_STEP_KEY, action, SILENCE_SETTLE_TIME) {
+    if turn.plan_step(&SET_SILENCE, action, SILENCE_SETTLE_TIME) {
         // Record the new end before the request, which may succeed even if its answer is lost.
         turn.case.owed.silence = Some(Box::new(SilenceDebt { until: until.max(owed.until), ..*owed }));
     }
@@ -130,7 +131,7 @@ fn needs_renewal(turn: &CaseContext, owed: &SilenceDebt, rules: &SilenceRules) -
     let lost = silences_after_last_step(turn, owed)
         .is_some_and(|view| view.active_silences(&owed.silence.mark).next().is_none());
     let ends = owed.shown_until.unwrap_or(owed.until);
-    lost || turn.completed_outcome(SET_STEP_KEY).is_none() || age_at(ends, turn.view.now) <= rules.lease.0 / 2
+    lost || turn.completed_outcome(&SET_SILENCE).is_none() || age_at(ends, turn.view.now) <= rules.lease.0 / 2
 }
 
 /// Ends pitlane's silence, and drops the debt once it is observed to be over or has expired.
@@ -148,7 +149,7 @@ pub fn release_silence(turn: &mut CaseContext) -> Result<(), Wait> {
     if silences_after_last_step(turn, &owed)
         .is_some_and(|view| view.active_silences(&owed.silence.mark).next().is_none())
     {
-        if may_still_take_effect(turn, &owed.debt, SET_STEP_KEY) && last_set_error(turn, &owed, true).is_none() {
+        if may_still_take_effect(turn, &owed.debt, &SET_SILENCE) && last_set_error(turn, &owed, true).is_none() {
             return Err(still);
         }
         turn.case.owed.silence = None;
@@ -157,13 +158,13 @@ pub fn release_silence(turn: &mut CaseContext) -> Result<(), Wait> {
         }
         return Ok(());
     }
-    let planned = turn.plan_step(END_STEP_KEY, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
-    if planned && !turn.was_tried_in_phase(END_STEP_KEY) {
+    let planned = turn.plan_step(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
+    if planned && !turn.was_tried_in_phase(&END_SILENCE) {
         turn.record_event(Noted::SilenceReturned { node });
     }
     let is_unknown = matches!(turn.view.seen.silences, Seen::Unknown { .. });
     let unseen = turn.view.own_silences().err().filter(|_| is_unknown);
-    Err(turn.step_failure(END_STEP_KEY).or(unseen).unwrap_or(still))
+    Err(turn.step_failure(&END_SILENCE).or(unseen).unwrap_or(still))
 }
 
 /// The silences in Alertmanager, if they were read after the last step on this silence.
@@ -175,8 +176,8 @@ fn silences_after_last_step<'a>(turn: &CaseContext<'a>, owed: &SilenceDebt) -> O
 
 /// When a step on this silence was last tried, or else since when it is owed.
 fn last_step_time(case: &Case, owed: &SilenceDebt, state: &StoredState) -> Time {
-    let tried = |subject| state.ledger.get(&StepId::new(case.id, subject)).map(|attempt| attempt.at);
-    [tried(SET_STEP_KEY), tried(END_STEP_KEY)].into_iter().flatten().fold(owed.debt.since, Time::max)
+    let tried = |key: &StepKey| state.ledger.get(&StepId::new(case.id, key)).map(|attempt| attempt.at);
+    [tried(&SET_SILENCE), tried(&END_SILENCE)].into_iter().flatten().fold(owed.debt.since, Time::max)
 }
 
 /// The time after which the silences must have been read for the next turn; `None` if no silence is owed.

@@ -4,6 +4,7 @@ use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{Guest, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
@@ -46,7 +47,7 @@ pub(super) fn should_be_running(turn: &CaseContext, id: GuestId, guest: &Guest, 
 pub(super) fn is_stop_caused_by_case(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     match &debt.at {
         GuestLocation::OnNode => {
-            turn.last_attempt(&move_back_step_key(id)).is_some() || has_node_rebooted(turn, &guest.node)
+            turn.last_attempt(&StepKey::MoveBack(id)).is_some() || has_node_rebooted(turn, &guest.node)
         }
         GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } => true,
         GuestLocation::Away { .. } => {
@@ -74,8 +75,4 @@ pub(super) fn has_running_task(view: &DecisionView, id: GuestId, node: &NodeName
 /// the technician has that machine.
 pub(super) fn is_on_evacuation_target(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
     matches!(debt.at, GuestLocation::Away { .. }) && guest.node != debt.home && guest.node != turn.case.node
-}
-
-pub(super) fn move_back_step_key(id: GuestId) -> String {
-    format!("back-{id}")
 }

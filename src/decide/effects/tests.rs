@@ -173,7 +173,7 @@ fn check_repeated_move(
     let (mut state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
     if accepted {
         let last = StepAttempt { tries: 1, at: secs_after_noon(NOW - 59), outcome: StepOutcome::Done { ticket: None } };
-        state.ledger.insert(StepId::new(CaseId(1), "away-7"), last);
+        state.ledger.insert(StepId::new(CaseId(1), &"away-7".into()), last);
     }
     let view = DecisionView::new(&state, &seen, &rules);
     let mut turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));

@@ -8,6 +8,7 @@ use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{Wait, retry_command};
 
@@ -40,7 +41,7 @@ pub(super) fn watch_ha_guest(turn: &mut CaseContext, id: GuestId, home: &NodeNam
         }
     };
     // Moves were bound to fail while the guest was frozen, so count from when it was resumed.
-    let woken = turn.last_attempt(&format!("wake-{id}")).map(|attempt| attempt.at);
+    let woken = turn.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
     let since = woken.map_or(since, |at| at.max(since));
     // HA retries a stuck guest again and again, so another try does not end the wait.
     let known = matches!(&turn.case.wait, Some(Wait::HaStuck { guest, .. }) if *guest == id);
@@ -70,8 +71,8 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
         return Ok(());
     }
     let node = turn.case.node.clone();
-    let subject = format!("shutdown-{id}");
-    let tries = turn.attempt_count(&subject);
+    let key = StepKey::Shutdown(id);
+    let tries = turn.attempt_count(&key);
     if tries >= turn.view.rules.limits.migration_tries_max
         && let Some(error) = owner_stops::last_shutdown_error(turn, id, &node)
     {
@@ -85,11 +86,8 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
     }
     record_guest_debt(turn, id, guest, &node);
     // Proxmox gives a guest 180 s to shut down, and would refuse an earlier second request.
-    let planned = turn.plan_step(
-        &subject,
-        StepAction::Shutdown { guest: id, kind: guest.kind, on: node },
-        Duration::from_secs(200),
-    );
+    let planned =
+        turn.plan_step(&key, StepAction::Shutdown { guest: id, kind: guest.kind, on: node }, Duration::from_secs(200));
     if planned && tries == 0 {
         let why = plan.stops.get(&id).cloned().unwrap_or_default();
         turn.record_event(Noted::ShutsDown { guest: id, name: guest.name.clone(), why });
@@ -98,5 +96,5 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
         let since = turn.view.now;
         set_location(turn, id, GuestLocation::Leaving { to: None, since });
     }
-    Err(turn.step_failure(&subject).unwrap_or(Wait::GuestsAboard { guests: vec![id] }))
+    Err(turn.step_failure(&key).unwrap_or(Wait::GuestsAboard { guests: vec![id] }))
 }

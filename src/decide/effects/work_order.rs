@@ -12,6 +12,7 @@ use pitlane_model::owed::WorkOrderDebt;
 use pitlane_model::recurring_fault::{fill_work_order_text, ordinal_word};
 use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::step::{StepAction, StepOutcome, WorkOrder};
+use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::time::{Time, age_at, format_in_days};
 use pitlane_model::wait::{Source, Wait};
 use pitlane_model::words::format_list;
@@ -31,7 +32,7 @@ const TITLE_CHARS_MAX: usize = 150;
 
 /// Opens the work order, or reopens it for another repair attempt.
 pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
-    if turn.completed_outcome("work-order").is_none() {
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         turn.ensure_not_observe_only()?;
     }
     if turn.case.owed.work_order.is_none() {
@@ -47,12 +48,12 @@ pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
         let title = compose_work_order(turn)?.title;
         turn.record_event(Noted::WorkOrderAsked { title });
     }
-    if turn.completed_outcome("work-order").is_none() {
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         let order = compose_work_order(turn)?;
-        turn.plan_step("work-order", StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
-        return Err(turn.step_failure("work-order").unwrap_or(Wait::WorkOrderPending));
+        turn.plan_step(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
+        return Err(turn.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(Wait::WorkOrderPending));
     }
-    let opened = turn.completed_outcome("work-order").cloned();
+    let opened = turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
     if let (Some(debt), Some(StepOutcome::Done { ticket: Some(ticket) })) = (&mut turn.case.owed.work_order, opened)
         && debt.ticket.is_none()
     {
@@ -61,14 +62,14 @@ pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
     }
     if !is_open_for_this_attempt(turn) {
         turn.ensure_not_observe_only()?;
-        let (subject, round) = reopen_step_and_attempt(turn);
+        let (key, round) = reopen_step_and_attempt(turn);
         let why = turn.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
-        if !turn.was_tried_in_phase(&subject) {
+        if !turn.was_tried_in_phase(&key) {
             turn.record_event(Noted::WorkOrderReopened { round, why: why.clone() });
         }
         let text = format!("Not done yet: {why}.");
-        turn.plan_step(&subject, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
-        return Err(turn.step_failure(&subject).unwrap_or(Wait::WorkOrderPending));
+        turn.plan_step(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
+        return Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending));
     }
     comment_joined_faults(turn)
 }
@@ -78,8 +79,11 @@ pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
 fn comment_joined_faults(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some(debt) = &turn.case.owed.work_order else { return Ok(()) };
     let Some(fault) = turn.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
-    let subject = format!("work-order/also/{}/{}", fault.class, fault.component);
-    if turn.completed_outcome(&subject).is_some() {
+    let key = StepKey::WorkOrder(WorkOrderStep::FaultJoined {
+        class: fault.class.clone(),
+        component: fault.component.clone(),
+    });
+    if turn.completed_outcome(&key).is_some() {
         if let Some(debt) = &mut turn.case.owed.work_order {
             debt.names.insert(fault.clone());
         }
@@ -87,24 +91,24 @@ fn comment_joined_faults(turn: &mut CaseContext) -> Result<(), Wait> {
         return comment_joined_faults(turn);
     }
     turn.ensure_not_observe_only()?;
-    turn.plan_step(&subject, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
-    Err(turn.step_failure(&subject).unwrap_or(Wait::WorkOrderPending))
+    turn.plan_step(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
+    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
 /// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
 /// technicians read nothing but the ticket.
 pub fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
-    const SUBJECT: &str = "work-order/called-off";
+    let key = StepKey::WorkOrder(WorkOrderStep::Cancelled);
     let Phase::HandedOver { cancelled: Some(cancelled), .. } = &turn.case.phase else { return Ok(()) };
-    if turn.completed_outcome("work-order").is_none() || turn.completed_outcome(SUBJECT).is_some() {
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || turn.completed_outcome(&key).is_some() {
         return Ok(());
     }
     let text = format!(
         "Called off by {}: {}. When nobody works on the machine any more: pitlane done {} --hands-off",
         cancelled.by, cancelled.reason, turn.case.id
     );
-    turn.plan_step(SUBJECT, StepAction::Comment { text }, NEVER_AGAIN);
-    Err(turn.step_failure(SUBJECT).unwrap_or(Wait::WorkOrderPending))
+    turn.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
+    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
 /// The ticket's status for the current repair attempt. `None` if the ticket is not opened or reopened yet, or if the
@@ -113,10 +117,9 @@ pub fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
 /// # Errors
 /// The ticket cannot be read, so a technician's "done" there would go unnoticed.
 pub fn work_order_status(turn: &CaseContext) -> Result<Option<WorkOrderStatus>, Wait> {
-    let (subject, round) = reopen_step_and_attempt(turn);
-    let subject = if round <= 1 { "work-order" } else { &subject };
-    let Some(began) = turn.completed_outcome(subject).and_then(|_| turn.last_attempt(subject)).map(|step| step.at)
-    else {
+    let (reopen, round) = reopen_step_and_attempt(turn);
+    let key = if round <= 1 { StepKey::OPEN_WORK_ORDER } else { reopen };
+    let Some(began) = turn.completed_outcome(&key).and_then(|_| turn.last_attempt(&key)).map(|step| step.at) else {
         return Ok(None);
     };
     match turn.view.seen.work_orders.get(&turn.case.id) {
@@ -137,14 +140,14 @@ pub fn is_ticket_open_again(turn: &CaseContext, since: Time) -> bool {
     )
 }
 
-fn reopen_step_and_attempt(turn: &CaseContext) -> (String, u32) {
+fn reopen_step_and_attempt(turn: &CaseContext) -> (StepKey, u32) {
     let round = turn.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
-    (format!("work-order/reopen-{round}"), round)
+    (StepKey::WorkOrder(WorkOrderStep::Reopen { repair_attempt: round }), round)
 }
 
 fn is_open_for_this_attempt(turn: &CaseContext) -> bool {
-    let (subject, round) = reopen_step_and_attempt(turn);
-    round <= 1 || turn.completed_outcome(&subject).is_some()
+    let (key, round) = reopen_step_and_attempt(turn);
+    round <= 1 || turn.completed_outcome(&key).is_some()
 }
 
 /// Closes the work order, and drops the debt once the ticket system has confirmed that.
@@ -154,22 +157,22 @@ pub fn close_work_order(turn: &mut CaseContext, text: &str) -> Result<(), Wait> 
     }
     // A reopened ticket has to be closed again, so each repair attempt has its own step.
     let round = turn.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
-    let subject = format!("work-order/close-{round}");
-    if turn.completed_outcome(&subject).is_some() {
+    let key = StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: round });
+    if turn.completed_outcome(&key).is_some() {
         turn.case.owed.work_order = None;
         turn.record_event(Noted::WorkOrderClosed);
         return Ok(());
     }
-    if turn.failed_attempt_count(&subject) >= CLOSING_TRIES
+    if turn.failed_attempt_count(&key) >= CLOSING_TRIES
         && age_at(turn.view.now, turn.case.phase.since()) >= CLOSING_TIMEOUT
     {
-        let why = turn.step_failure(&subject).map_or_else(String::new, |wait| wait.to_string());
+        let why = turn.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
         let ticket = turn.case.owed.work_order.take().and_then(|debt| debt.ticket);
         turn.record_event(Noted::WorkOrderLeft { ticket, why });
         return Ok(());
     }
-    turn.plan_step(&subject, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
-    Err(turn.step_failure(&subject).unwrap_or(Wait::WorkOrderPending))
+    turn.plan_step(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
+    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
 fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {

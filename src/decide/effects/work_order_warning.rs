@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use pitlane_model::note::Noted;
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::wait::Wait;
 
 use crate::turn::CaseContext;
@@ -18,7 +19,7 @@ const NEVER_AGAIN: Duration = Duration::MAX;
 
 /// `danger` is the currently observed danger, or `None` if it is over.
 pub fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) {
-    if turn.completed_outcome("work-order").is_none() {
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         return;
     }
     let (node, id) = (turn.case.node.clone(), turn.case.id);
@@ -34,20 +35,21 @@ pub fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) {
     }
     let Some(order) = &turn.case.owed.work_order else { return };
     let Some(what) = order.warning.clone() else { return };
-    let subject = format!("work-order/warned-{}", order.warned);
-    if turn.completed_outcome(&subject).is_none() {
+    let number = order.warned;
+    let key = StepKey::WorkOrder(WorkOrderStep::Warning(number));
+    if turn.completed_outcome(&key).is_none() {
         let text = format!(
             "STOP: {what}. This order is about {node} and no other machine: if you have just switched off or unplugged \
              another one, switch it on again and say so. Do not switch {node} off, and take nothing out of it, before \
              you have asked: pitlane show {id}"
         );
-        turn.plan_step(&subject, StepAction::Comment { text }, NEVER_AGAIN);
+        turn.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }
     if danger.is_some() {
         return;
     }
-    let over = format!("{subject}-over");
+    let over = StepKey::WorkOrder(WorkOrderStep::WarningOver(number));
     if turn.completed_outcome(&over).is_none() {
         let text = format!("Over: {what}. Before you switch {node} off, ask: pitlane show {id}");
         turn.plan_step(&over, StepAction::Comment { text }, NEVER_AGAIN);

@@ -6,6 +6,8 @@ use pitlane_model::note::Noted;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
+use pitlane_model::step::OnOff;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
@@ -111,7 +113,7 @@ fn is_still_drained(turn: &CaseContext) -> Result<bool, Wait> {
 
 /// Whether ending HA maintenance or clearing noout has been tried.
 fn was_release_tried(turn: &CaseContext) -> bool {
-    ["noout-off", "maintenance-off"].iter().any(|subject| turn.was_tried_in_phase(subject))
+    turn.was_tried_in_phase(&StepKey::Noout(OnOff::Off)) || turn.was_tried_in_phase(&StepKey::Maintenance(OnOff::Off))
 }
 
 /// Waits until all OSDs of the host are up and in and every PG is clean, for several seconds. In the first second after

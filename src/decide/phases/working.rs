@@ -10,6 +10,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::observed::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
 use pitlane_model::round::{HelperJob, NodeWork, RebootMode, RoundWork, WorkStage};
 use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
@@ -138,7 +139,7 @@ impl NodeWorker<'_, '_> {
 
     /// Requests a job. An installation restarts corosync, so it has the same preconditions as switching the node off.
     fn request_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
-        let (id, subject) = (self.job_id(job), self.job_step_key(job));
+        let (id, key) = (self.job_id(job), self.job_step_key(job));
         let turn = &mut *self.turn;
         turn.ensure_not_observe_only()?;
         self.flags_held.clone()?;
@@ -147,7 +148,7 @@ impl NodeWorker<'_, '_> {
         check_safe_to_power_off(&turn.case, turn.view)?;
         ensure_no_service_restart(turn.view)?;
         turn.plan_step(
-            &subject,
+            &key,
             StepAction::BeginJob { node: turn.case.node.clone(), id, job: job.clone() },
             JOB_SETTLE_TIME,
         );
@@ -186,10 +187,10 @@ impl NodeWorker<'_, '_> {
 
     /// Handles a job that the node does not list.
     fn retry_unlisted_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
-        let (subject, now) = (self.job_step_key(job), self.turn.view.now);
+        let (key, now) = (self.job_step_key(job), self.turn.view.now);
         let may_arrive =
-            self.turn.last_attempt(&subject).is_some_and(|attempt| is_within_last(now, attempt.at, CALL_DELAY_MAX));
-        let failing = self.turn.step_failure(&subject);
+            self.turn.last_attempt(&key).is_some_and(|attempt| is_within_last(now, attempt.at, CALL_DELAY_MAX));
+        let failing = self.turn.step_failure(&key);
         if self.turn.case.pending_cancellation().is_some() {
             return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };
         }
@@ -200,7 +201,7 @@ impl NodeWorker<'_, '_> {
             return self.enter_stage(WorkStage::NotBegun);
         }
         match &failing {
-            Some(wait) if self.turn.attempt_count(&subject) >= TRIES_MAX && !may_arrive => {
+            Some(wait) if self.turn.attempt_count(&key) >= TRIES_MAX && !may_arrive => {
                 return self.fail_job(job, wait.to_string());
             }
             _ => self.request_job(job)?,
@@ -251,8 +252,8 @@ impl NodeWorker<'_, '_> {
         Wait::WorkFailed { round: self.work.round.clone(), node: self.turn.case.node.clone(), why }
     }
 
-    fn job_step_key(&self, job: &HelperJob) -> String {
-        format!("{}-{}", job.name(), self.work.attempt)
+    fn job_step_key(&self, job: &HelperJob) -> StepKey {
+        StepKey::Job { kind: job.kind(), attempt: self.work.attempt }
     }
 
     /// The id includes the case's opening time, because a new store numbers its cases from 1 again.

@@ -5,12 +5,10 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::note::Noted;
 use pitlane_model::owed::{GuestLocation, GuestProblem};
-use pitlane_model::step::{StepId, StepOutcome};
+use pitlane_model::step::{StepAttempt, StepId, StepOutcome, attempts_of_case};
+use pitlane_model::step_key::StepKey;
 
 use crate::turn::CaseContext;
-
-/// The names of the steps that move, start or shut down a guest.
-const GUEST_STEP_NAMES: [&str; 6] = ["away", "home", "back", "start", "wake", "shutdown"];
 
 /// If `guest` is given, only that guest is retried.
 pub(super) fn retry_failed_guests(turn: &mut CaseContext, by: Person, guest: Option<GuestId>) -> Result<(), String> {
@@ -40,15 +38,11 @@ fn failed_guests(turn: &CaseContext) -> BTreeSet<GuestId> {
     let tried = owed.tries.iter().filter(|(_, tries)| tries.phase == phase).map(|(id, _)| *id);
     let left = owed.guests.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Stays { node: Some(_), .. }));
     let refused = owed.guests.keys().filter(|id| {
-        let failed = |(_, attempt): &(StepId, &pitlane_model::step::StepAttempt)| {
-            matches!(attempt.outcome, StepOutcome::Failed { .. })
-        };
-        guest_attempts(turn, **id).iter().any(failed)
+        guest_attempts(turn, **id).iter().any(|(_, attempt)| matches!(attempt.outcome, StepOutcome::Failed { .. }))
     });
     let max = turn.view.rules.limits.migration_tries_max;
     let ignoring_shutdown = owed.guests.iter().filter(|(id, debt)| {
-        matches!(debt.at, GuestLocation::Leaving { to: None, .. })
-            && turn.attempt_count(&format!("shutdown-{id}")) >= max
+        matches!(debt.at, GuestLocation::Leaving { to: None, .. }) && turn.attempt_count(&StepKey::Shutdown(id)) >= max
     });
     tried
         .chain(ignoring_shutdown.map(|(id, _)| *id))
@@ -58,15 +52,17 @@ fn failed_guests(turn: &CaseContext) -> BTreeSet<GuestId> {
         .collect()
 }
 
-fn guest_attempts<'a>(turn: &CaseContext<'a>, guest: GuestId) -> Vec<(StepId, &'a pitlane_model::step::StepAttempt)> {
-    let named = GUEST_STEP_NAMES.map(|step| StepId::new(turn.case.id, &format!("{step}-{guest}")).0);
-    let ours = |id: &str| named.iter().any(|name| id == name || id.starts_with(&format!("{name}-on-")));
-    turn.view.state.ledger.iter().filter(|(id, _)| ours(&id.0)).map(|(id, last)| (id.clone(), last)).collect()
+/// The last attempt of each step that moves, starts or shuts down the guest.
+fn guest_attempts<'a>(turn: &CaseContext<'a>, guest: GuestId) -> Vec<(&'a StepId, &'a StepAttempt)> {
+    let case = turn.case.id;
+    attempts_of_case(&turn.view.state.ledger, case)
+        .filter(|(id, _)| id.key_in_case(case).is_some_and(|key| key.affected_guest() == Some(guest)))
+        .collect()
 }
 
 fn reset_failures(turn: &mut CaseContext, guest: GuestId) {
     for (id, attempt) in guest_attempts(turn, guest) {
-        turn.case.owed.disregarded_attempts.insert(id.0, attempt.tries);
+        turn.case.owed.disregarded_attempts.insert(id.clone(), attempt.tries);
     }
     turn.case.owed.tries.remove(&guest);
     // A guest whose return was given up is migrated back after all.

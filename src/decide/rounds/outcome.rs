@@ -6,6 +6,7 @@ use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::note::Noted;
 use pitlane_model::round::{NodeWork, RoundNodeState, StopOn, WorkStage};
+use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
@@ -66,7 +67,7 @@ fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
 /// Detaches unrepaired faults from a closed case, where they would count as resolved. If no technician came, the case
 /// keeps only the faults that its reboot raised.
 fn detach_unrepaired_faults(case: &mut CaseContext) {
-    let unrepaired = !case.case.is_open() && case.last_attempt("work-order").is_none();
+    let unrepaired = !case.case.is_open() && case.last_attempt(&StepKey::OPEN_WORK_ORDER).is_none();
     let Some(work) = case.case.work.as_ref().filter(|_| unrepaired) else { return };
     let of_the_reboot = |fault: &Fault| {
         work.result.rebooted_at.is_some_and(|at| fault.episodes.iter().all(|one| one.received_at >= at))

@@ -16,7 +16,7 @@ pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use report::RoundReport;
 use serde::{Deserialize, Serialize};
 pub use view::{NodeProgress, RoundView};
-pub use work::{HelperJob, NodeWork, WorkResult, WorkStage};
+pub use work::{HelperJob, HelperJobKind, NodeWork, WorkResult, WorkStage};
 
 use super::calendar::Calendar;
 use super::case::{Case, CaseCancellation, PlanApproval};

@@ -73,6 +73,14 @@ pub enum HelperJob {
     Reboot,
 }
 
+/// A [`HelperJob`] without its arguments.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HelperJobKind {
+    Upgrade,
+    Script,
+    Reboot,
+}
+
 /// What was done on a node, across all its cases in the round.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkResult {
@@ -117,10 +125,27 @@ impl NodeWork {
 }
 
 impl HelperJob {
-    pub fn name(&self) -> &'static str {
+    pub fn kind(&self) -> HelperJobKind {
         match self {
-            Self::Upgrade { .. } => "upgrade",
-            Self::Script { .. } => "script",
+            Self::Upgrade { .. } => HelperJobKind::Upgrade,
+            Self::Script { .. } => HelperJobKind::Script,
+            Self::Reboot => HelperJobKind::Reboot,
+        }
+    }
+
+    pub fn name(&self) -> &'static str {
+        self.kind().name()
+    }
+}
+
+impl HelperJobKind {
+    pub(crate) const ALL: [Self; 3] = [Self::Upgrade, Self::Script, Self::Reboot];
+
+    /// The name is part of stored step keys and of metric labels.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Upgrade => "upgrade",
+            Self::Script => "script",
             Self::Reboot => "reboot",
         }
     }

@@ -154,7 +154,7 @@ impl Clock for ManualClock {
 const CASE: CaseId = CaseId(1);
 
 fn step_id(subject: &str) -> StepId {
-    StepId::new(CASE, subject)
+    StepId::new(CASE, &subject.into())
 }
 
 fn sample_work_order() -> WorkOrder {

@@ -6,7 +6,7 @@ use super::*;
 async fn repeated_ticket_operations_take_effect_once() {
     let bench = StoreFixture::new();
     let board = bench.store().ticket_board();
-    let id = |subject: &str| StepId::new(CaseId(1), subject);
+    let id = |subject: &str| StepId::new(CaseId(1), &subject.into());
     let order = WorkOrder {
         node: "pve1".into(),
         title: "pve1: FAN3 failing".into(),

@@ -29,7 +29,7 @@ async fn what_was_committed_is_there_after_a_restart() {
     assert_eq!(state.paused, Some(pause));
     assert_eq!(state.next_case, 2);
     let owed = StepAttempt { tries: 1, at: time_at(0), outcome: StepOutcome::Owed };
-    assert_eq!(state.ledger, BTreeMap::from([(StepId::new(CaseId(1), "comment/1"), owed)]));
+    assert_eq!(state.ledger, BTreeMap::from([(StepId::new(CaseId(1), &"comment/1".into()), owed)]));
     let entries = bench.store().read_journal(Some(CaseId(1)), 0, 10).await.expect("reads");
     assert_eq!(entries, [(1, journal_entry(1, remark_event("first"))), (2, journal_entry(1, remark_event("second")))]);
 }
@@ -87,7 +87,7 @@ async fn revisions_count_up_and_a_number_is_given_once() {
 #[tokio::test]
 async fn a_planned_step_is_owed_until_it_is_recorded_and_counts_its_tries() {
     let bench = StoreFixture::new();
-    let id = StepId::new(CaseId(1), "comment/1");
+    let id = StepId::new(CaseId(1), &"comment/1".into());
     let plan = |cases| TurnDecision { cases, steps: vec![comment_step(1, "comment/1")], ..TurnDecision::default() };
     bench.commit(plan(vec![fan_case(1, confirming_phase())])).await.expect("commits");
     let done = StepOutcome::Done { ticket: Some(TicketRef::from("WO-1")) };
@@ -100,8 +100,10 @@ async fn a_planned_step_is_owed_until_it_is_recorded_and_counts_its_tries() {
         bench.store().read_attempt_log(CaseId(1)).await.expect("reads"),
         attempt(2, time_at(20), StepOutcome::Owed)
     );
-    let unknown =
-        bench.store().record_step_outcome(&StepId::new(CaseId(1), "never"), time_at(9), &StepOutcome::Expired).await;
+    let unknown = bench
+        .store()
+        .record_step_outcome(&StepId::new(CaseId(1), &"never".into()), time_at(9), &StepOutcome::Expired)
+        .await;
     assert!(matches!(unknown, Err(PortError::BadResponse(why)) if why.contains("never planned")));
 }
 

@@ -137,7 +137,7 @@ fn remark_event(text: &str) -> Noted {
 
 fn comment_step(case: u64, subject: &str) -> Step {
     Step {
-        id: StepId::new(CaseId(case), subject),
+        id: StepId::new(CaseId(case), &subject.into()),
         case: CaseId(case),
         node: "pve1".into(),
         action: StepAction::Comment { text: "words".into() },

@@ -25,10 +25,10 @@ async fn store_with_three_cases() -> StoreFixture {
     bench.commit(story).await.expect("commits");
     let board = bench.store().ticket_board();
     for id in 1..=3 {
-        board.open_work_order(&StepId::new(CaseId(id), "open"), CaseId(id), &order).await.expect("opens");
+        board.open_work_order(&StepId::new(CaseId(id), &"open".into()), CaseId(id), &order).await.expect("opens");
     }
-    board.add_comment(&StepId::new(CaseId(1), "comment/1"), CaseId(1), "words").await.expect("said");
-    board.close_work_order(&StepId::new(CaseId(1), "close"), CaseId(1), "over").await.expect("closes");
+    board.add_comment(&StepId::new(CaseId(1), &"comment/1".into()), CaseId(1), "words").await.expect("said");
+    board.close_work_order(&StepId::new(CaseId(1), &"close".into()), CaseId(1), "over").await.expect("closes");
     bench
 }
 
