@@ -15,9 +15,6 @@ const CODE_LEN: usize = 32;
 /// How many trailing characters of the serial number the technician must type.
 const SERIAL_TYPED: usize = 4;
 
-/// A note with this prefix records a completed step of the job sheet.
-pub const STEP_DONE_PREFIX: &str = "Done: ";
-
 /// Where a machine stands, and what its label says.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

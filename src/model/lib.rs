@@ -19,6 +19,7 @@ pub mod fault;
 pub mod hex;
 pub mod icalendar;
 pub mod ids;
+pub mod job_note;
 pub mod jobs;
 pub mod json;
 pub mod labels;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{LINES_MAX, TimelineEntry};
-use crate::jobs::STEP_DONE_PREFIX;
+use crate::job_note::JobNote;
 use crate::note::{Note, Noted};
 use crate::sanitize::one_line;
 use crate::words;
@@ -28,11 +28,10 @@ pub(super) fn describe_reason(entries: &[Note]) -> String {
 pub(super) fn written_notes(entries: &[Note]) -> Vec<TimelineEntry> {
     let text = |entry: &Note| match &entry.what {
         Noted::ClaimedDone { note: entry, .. } if !entry.trim().is_empty() => Some(entry.clone()),
-        Noted::Remark { text, .. } | Noted::Calls { text, .. }
-            if !text.starts_with(STEP_DONE_PREFIX) && !text.starts_with("Photos: ") =>
-        {
-            Some(text.clone())
-        }
+        Noted::Remark { text, .. } | Noted::Calls { text, .. } => match JobNote::from_stored(text) {
+            JobNote::StepDone { .. } | JobNote::RightMachine | JobNote::Photos { .. } => None,
+            JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some(text.clone()),
+        },
         _ => None,
     };
     entries

@@ -8,7 +8,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::case::{CaseOrigin, Phase};
-use pitlane_model::jobs::{MachineDetails, STEP_DONE_PREFIX};
+use pitlane_model::job_note::JobNote;
+use pitlane_model::jobs::MachineDetails;
 use pitlane_model::note::Noted;
 use pitlane_model::time::Time;
 use pitlane_model::views::CaseView;
@@ -258,7 +259,7 @@ impl JobSheet<'_> {
     fn render_earlier_notes(&self) -> Markup {
         let ours = self.seen.story.iter().rev().filter_map(|line| match &line.note.what {
             Noted::Remark { by, text } | Noted::Calls { by, text } if by.as_str() == TECHNICIAN => {
-                (!text.starts_with(STEP_DONE_PREFIX)).then_some((line.at, text))
+                (!JobNote::from_stored(text).is_tick()).then_some((line.at, text))
             }
             Noted::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => Some((line.at, note)),
             _ => None,

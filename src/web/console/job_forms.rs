@@ -9,12 +9,12 @@ use maud::{Markup, html};
 use pitlane_model::access::Role;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{CaseId, Person};
-use pitlane_model::jobs::STEP_DONE_PREFIX;
+use pitlane_model::job_note::JobNote;
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::views::RequestReceipt;
 
 use super::job::{find_case_by_code, render_job_refusal, render_job_unavailable};
-use super::job_journal::{RIGHT_MACHINE, TECHNICIAN, WRONG_MACHINE, checklist_steps, completed_steps};
+use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps};
 use super::layout;
 use super::login::require_same_site;
 use crate::auth::Caller;
@@ -50,8 +50,8 @@ pub async fn upload_job_photos(
         let (names, failed) = photos::store_uploaded_photos(&shared, case, files).await;
         let mut said = NextPage::Sheet(SENT_QUERY.to_owned());
         if !names.is_empty() {
-            said = submit_and_await(&shared, note_request(case, format!("Photos: {}", names.join(", ")), false), "")
-                .await?;
+            let note = JobNote::Photos { names: &names.join(", ") }.to_string();
+            said = submit_and_await(&shared, note_request(case, note, false), "").await?;
         }
         failed.map_or(Ok(said), Err)
     };
@@ -117,13 +117,15 @@ async fn process_job_form(
     let seen = find_case_by_code(shared, code).await?;
     let case = &seen.case;
     let (key, text) = (fields.get("key"), fields.get("text").to_owned());
-    let calls = match what {
+    let call_text = match what {
         "serial" => {
             let machine = shared.jobs.machines.get(&case.node);
             let typed = fields.get("serial");
             let said = match machine.and_then(|machine| machine.matches_serial(typed)) {
-                Some(false) => format!("{WRONG_MACHINE}: its serial ends with {typed:?}"),
-                _ => format!("{STEP_DONE_PREFIX}{RIGHT_MACHINE}"),
+                Some(false) => {
+                    JobNote::WrongMachine { details: &format!("its serial ends with {typed:?}") }.to_string()
+                }
+                _ => JobNote::RightMachine.to_string(),
             };
             return submit_and_await(shared, note_request(case.id, said, false), key).await;
         }
@@ -135,7 +137,7 @@ async fn process_job_form(
             let (ticked, left): (Vec<_>, Vec<_>) = open.partition(|(n, _)| !fields.get(&format!("step{n}")).is_empty());
             let mut last = None;
             for (n, step) in ticked {
-                let ticked = note_request(case.id, format!("{STEP_DONE_PREFIX}{step}"), false);
+                let ticked = note_request(case.id, JobNote::StepDone { step }.to_string(), false);
                 last = Some(submit_as_technician(shared, ticked, &format!("{key}-{n}")).await?);
             }
             if what == "done" {
@@ -162,12 +164,12 @@ async fn process_job_form(
                 None => Ok(NextPage::Sheet(SENT_QUERY.to_owned())),
             };
         }
-        "wrong-machine" => WRONG_MACHINE,
-        "cannot-finish" => "Cannot finish",
-        "more-damage" => "More damage",
+        "wrong-machine" => JobNote::WrongMachine { details: &text }.to_string(),
+        "cannot-finish" => format!("Cannot finish: {text}"),
+        "more-damage" => format!("More damage: {text}"),
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_await(shared, note_request(case.id, format!("{calls}: {text}"), true), key).await
+    submit_and_await(shared, note_request(case.id, call_text, true), key).await
 }
 
 /// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.

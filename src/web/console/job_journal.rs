@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::jobs::STEP_DONE_PREFIX;
+use pitlane_model::job_note::JobNote;
 use pitlane_model::note::Noted;
 use pitlane_model::recurring_fault::{RecurringFault, fill_work_order_text};
 use pitlane_model::views::{CaseView, JournalLine};
@@ -14,9 +14,6 @@ use crate::WebState;
 
 /// The name under which the journal records whoever uses the job sheet.
 pub const TECHNICIAN: &str = "technician at the machine";
-pub const RIGHT_MACHINE: &str = "it is the right machine";
-/// A note or call with this prefix means that the technician was at the wrong machine.
-pub const WRONG_MACHINE: &str = "Wrong machine";
 /// The start of a checklist step in the shipped policies. It is left out if the sheet checks the serial number itself.
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
 
@@ -68,7 +65,11 @@ pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
             Noted::HandedOver { .. } | Noted::HandedOverInPlace { .. } | Noted::ProofBroken { .. } => {
                 done.clear();
             }
-            Noted::Remark { text, .. } => done.extend(text.strip_prefix(STEP_DONE_PREFIX)),
+            Noted::Remark { text, .. } => {
+                if let JobNote::StepDone { step } = JobNote::from_stored(text) {
+                    done.insert(step);
+                }
+            }
             _ => {}
         }
     }
@@ -79,8 +80,12 @@ pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
 pub fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
     story.iter().rev().find_map(|line| match &line.note.what {
         Noted::HandedOver { .. } | Noted::HandedOverInPlace { .. } => Some(None),
-        Noted::Remark { text, .. } if text.strip_prefix(STEP_DONE_PREFIX) == Some(RIGHT_MACHINE) => Some(Some(true)),
-        Noted::Remark { text, .. } | Noted::Calls { text, .. } if text.starts_with(WRONG_MACHINE) => Some(Some(false)),
+        Noted::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),
+        Noted::Remark { text, .. } | Noted::Calls { text, .. }
+            if matches!(JobNote::from_stored(text), JobNote::WrongMachine { .. }) =>
+        {
+            Some(Some(false))
+        }
         _ => None,
     })?
 }
@@ -99,5 +104,20 @@ pub fn unanswered_call(story: &[JournalLine]) -> Option<&str> {
     match &last.note.what {
         Noted::Calls { by, text } if by.as_str() == TECHNICIAN => Some(text),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Operators keep copies of the shipped policies, and the step is recognised only by its text.
+    #[test]
+    fn the_shipped_policies_keep_the_text_of_the_serial_number_step() {
+        let policies = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../policies");
+        for name in ["ecc", "ecc-correctable", "fan", "manual", "nic", "psu", "storage-controller", "temperature"] {
+            let text = std::fs::read_to_string(policies.join(format!("{name}.yaml"))).expect("a shipped policy");
+            assert!(text.contains(&format!("- {}", SERIAL_STEP.to_lowercase())), "{name}");
+        }
     }
 }
