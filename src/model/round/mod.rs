@@ -15,7 +15,7 @@ pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, Round
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use report::RoundReport;
 use serde::{Deserialize, Serialize};
-pub use view::{NodeProgress, RoundView};
+pub use view::{NodeProgress, NodeProgressState, RoundView};
 pub use work::{HelperJob, HelperJobKind, NodeWork, WorkResult, WorkStage};
 
 use super::calendar::Calendar;

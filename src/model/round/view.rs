@@ -40,13 +40,46 @@ pub struct RoundView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProgress {
     pub node: NodeName,
-    /// One of `waits`, `draining`, `working`, `soaking`, `returning`, `stuck`, `done`, `skipped`, or `left` if the
-    /// round ended before this node.
-    pub state: String,
+    pub state: NodeProgressState,
     pub text: String,
     pub case: Option<CaseId>,
     /// The last output lines of a failed job.
     pub lines: Vec<String>,
+}
+
+/// How far a round has got with one node. `Display` and JSON use the same word.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeProgressState {
+    #[serde(rename = "waits")]
+    Waiting,
+    Draining,
+    Working,
+    Soaking,
+    Returning,
+    /// The node's case needs an operator.
+    Stuck,
+    Done,
+    Skipped,
+    /// The round ended before this node.
+    #[serde(rename = "left")]
+    NotReached,
+}
+
+impl fmt::Display for NodeProgressState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Waiting => "waits",
+            Self::Draining => "draining",
+            Self::Working => "working",
+            Self::Soaking => "soaking",
+            Self::Returning => "returning",
+            Self::Stuck => "stuck",
+            Self::Done => "done",
+            Self::Skipped => "skipped",
+            Self::NotReached => "left",
+        })
+    }
 }
 
 impl RoundView {
@@ -123,21 +156,25 @@ fn node_progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> Nod
     let result = case.and_then(|case| case.work.as_ref()).map_or(&node.result, |work| &work.result);
     let wait = case.and_then(|case| case.wait.as_ref()).map(Wait::to_string).unwrap_or_default();
     let (state, text) = match (case.map(|case| &case.phase), &node.state) {
-        (Some(Phase::Confirming { .. } | Phase::Preparing { .. }), _) => ("waits", wait),
-        _ if case.is_some_and(is_case_stuck) => ("stuck", wait),
-        (Some(Phase::Draining { .. }), _) => ("draining", wait),
-        (Some(Phase::Proving { .. }), _) => ("soaking", format!("{}; {wait}", result.describe_result())),
-        (Some(Phase::GivingBack { .. }), _) => ("returning", wait),
-        (Some(_), _) => ("working", wait),
-        (None, RoundNodeState::Done { .. }) => ("done", result.describe_result()),
-        (None, RoundNodeState::Skipped { why }) => ("skipped", why.clone()),
+        (Some(Phase::Confirming { .. } | Phase::Preparing { .. }), _) => (NodeProgressState::Waiting, wait),
+        _ if case.is_some_and(is_case_stuck) => (NodeProgressState::Stuck, wait),
+        (Some(Phase::Draining { .. }), _) => (NodeProgressState::Draining, wait),
+        (Some(Phase::Proving { .. }), _) => {
+            (NodeProgressState::Soaking, format!("{}; {wait}", result.describe_result()))
+        }
+        (Some(Phase::GivingBack { .. }), _) => (NodeProgressState::Returning, wait),
+        (Some(_), _) => (NodeProgressState::Working, wait),
+        (None, RoundNodeState::Done { .. }) => (NodeProgressState::Done, result.describe_result()),
+        (None, RoundNodeState::Skipped { why }) => (NodeProgressState::Skipped, why.clone()),
         (None, RoundNodeState::Waiting) => {
             let text = result.failure.clone().or_else(|| node.plan.as_ref().map(RoundNodePlan::describe_work));
-            (if round_runs { "waits" } else { "left" }, text.unwrap_or_default())
+            (
+                if round_runs { NodeProgressState::Waiting } else { NodeProgressState::NotReached },
+                text.unwrap_or_default(),
+            )
         }
     };
-    let (state, case, lines) = (state.to_owned(), node.cases.last().copied(), result.lines.clone());
-    NodeProgress { node: node.node.clone(), state, text, case, lines }
+    NodeProgress { node: node.node.clone(), state, text, case: node.cases.last().copied(), lines: result.lines.clone() }
 }
 
 /// Includes the plan while it awaits approval or if it was refused.
@@ -171,4 +208,27 @@ fn write_plan(f: &mut fmt::Formatter<'_>, plan: &RoundPlan) -> fmt::Result {
     writeln!(f, "{}.", capitalize_first(&plan.downtime.describe_downtime()))?;
     plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", one_line(text)))?;
     plan.refusals.iter().try_for_each(|text| writeln!(f, "Refused: {}.", one_line(text)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::NodeProgressState::*;
+
+    #[test]
+    fn every_node_state_keeps_its_published_word() {
+        for (state, word) in [
+            (Waiting, "waits"),
+            (Draining, "draining"),
+            (Working, "working"),
+            (Soaking, "soaking"),
+            (Returning, "returning"),
+            (Stuck, "stuck"),
+            (Done, "done"),
+            (Skipped, "skipped"),
+            (NotReached, "left"),
+        ] {
+            assert_eq!(state.to_string(), word);
+            assert_eq!(serde_json::to_value(state).expect("it is a word"), word);
+        }
+    }
 }

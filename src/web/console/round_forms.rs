@@ -8,7 +8,9 @@ use maud::{Markup, html};
 use pitlane_model::access::AccessRight;
 use pitlane_model::ids::{NodeName, PlanHash};
 use pitlane_model::request::{RequestKind, RequestReply};
-use pitlane_model::round::{FirstNodes, RebootMode, RoundFile, RoundRequest, RoundView, RoundWork, StopOn};
+use pitlane_model::round::{
+    FirstNodes, NodeProgressState, RebootMode, RoundFile, RoundRequest, RoundView, RoundWork, StopOn,
+};
 use pitlane_model::time::Period;
 use pitlane_ports::random_hex;
 use serde::Deserialize;
@@ -171,7 +173,7 @@ pub fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Ma
 pub fn render_round_controls(base: &str, round: &RoundView) -> Markup {
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     let node = html! { label { "Node" select name="node" required { option value="" { "Choose one" }
-    @for line in &round.nodes { option selected[line.state == "stuck"] { (line.node) } } } } };
+    @for line in &round.nodes { option selected[line.state == NodeProgressState::Stuck] { (line.node) } } } } };
     let fold = |ask: &str, title: &str, about: &str, fields: Markup| {
         html! {
             details.fold { summary { (title) }

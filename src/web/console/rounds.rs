@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use pitlane_model::access::AccessRight;
-use pitlane_model::round::{NodeProgress, RoundEnding, RoundPlan, RoundReport, RoundView};
+use pitlane_model::round::{NodeProgress, NodeProgressState, RoundEnding, RoundPlan, RoundReport, RoundView};
 use pitlane_model::time::{Period, Time};
 use pitlane_model::words::{capitalize_first, format_count, format_list};
 
@@ -114,12 +114,15 @@ async fn show_round_page(
 }
 
 fn node_progress_mark(line: &NodeProgress) -> StatusMark {
-    match line.state.as_str() {
-        "done" => StatusMark::Good,
-        "stuck" => StatusMark::ActionNeeded,
-        "waits" => StatusMark::NotStarted,
-        "skipped" | "left" => StatusMark::Idle,
-        _ => StatusMark::Working,
+    match line.state {
+        NodeProgressState::Done => StatusMark::Good,
+        NodeProgressState::Stuck => StatusMark::ActionNeeded,
+        NodeProgressState::Waiting => StatusMark::NotStarted,
+        NodeProgressState::Skipped | NodeProgressState::NotReached => StatusMark::Idle,
+        NodeProgressState::Draining
+        | NodeProgressState::Working
+        | NodeProgressState::Soaking
+        | NodeProgressState::Returning => StatusMark::Working,
     }
 }
 
