@@ -20,7 +20,7 @@ use pitlane_model::views::VerdictWithPlan;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
 
-use super::{CliError, DiscoverArgs, DiscoveredCluster, SiteCopy, StoreCommand};
+use super::{CliError, DiscoverArgs, DiscoveredCluster, DiscoveryError, SiteCopy, StoreCommand};
 
 /// The operations that the command line runs in its own process, without the service.
 #[async_trait]
@@ -45,7 +45,7 @@ pub trait LocalBackend: Send + Sync {
     -> Result<CommandOutput, CliError>;
 
     /// Queries a cluster that is not configured yet, through one of its members.
-    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError>;
+    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, DiscoveryError>;
 
     /// For `config check --send`: queries the configured systems, and sends a test notice to every channel.
     async fn test_connections(&self, config: &ClusterConfig) -> ConnectionTestResults;

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use super::Printer;
 use super::args::DiscoverArgs;
+use super::exit::CliError;
 
 /// What was discovered about a cluster, independent of Proxmox's wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -28,6 +29,28 @@ pub struct DiscoveredCluster {
     pub ceph: DiscoveredCeph,
     /// Each privilege, with its path, that a drain needs and the token lacks.
     pub lacking: Vec<(String, String)>,
+}
+
+/// Why a cluster could not be discovered.
+#[derive(Debug)]
+pub enum DiscoveryError {
+    /// Proxmox answered 401: it does not accept the API token.
+    NotAuthenticated(CliError),
+    Other(CliError),
+}
+
+impl From<CliError> for DiscoveryError {
+    fn from(error: CliError) -> Self {
+        Self::Other(error)
+    }
+}
+
+impl From<DiscoveryError> for CliError {
+    fn from(error: DiscoveryError) -> Self {
+        match error {
+            DiscoveryError::NotAuthenticated(error) | DiscoveryError::Other(error) => error,
+        }
+    }
 }
 
 /// The kind of Ceph setup that was found.

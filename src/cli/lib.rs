@@ -54,7 +54,7 @@ pub use args::{
 pub use backend::{CommandOutput, ConnectionTestResults, Diagnosis, LocalBackend, SystemChecks, TicketCheckResult};
 pub use case_ref::CaseRef;
 pub use complete::handle_completion_request;
-pub use discover::{DiscoveredCeph, DiscoveredCluster};
+pub use discover::{DiscoveredCeph, DiscoveredCluster, DiscoveryError};
 use dispatch::dispatch_command;
 pub use exit::{CliError, CliExit, CliResult};
 pub use news::SiteCopy;

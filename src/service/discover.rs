@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pitlane_adapters::pve::{
-    ApiToken, DetectedCeph, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, TlsTrust, fetch_node_name,
+    ApiToken, DetectedCeph, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveError, TlsTrust, fetch_node_name,
 };
-use pitlane_cli::{CliError, CliExit, DiscoverArgs, DiscoveredCeph, DiscoveredCluster};
+use pitlane_cli::{CliError, CliExit, DiscoverArgs, DiscoveredCeph, DiscoveredCluster, DiscoveryError};
 use pitlane_config::read_secret;
 use pitlane_decide::REQUIRED_PRIVILEGES;
 use pitlane_model::seen::Seen;
@@ -17,7 +17,7 @@ use crate::service::usage_error;
 
 /// # Errors
 /// The token file or the address is invalid, or the cluster cannot be read.
-pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Result<DiscoveredCluster, CliError> {
+pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Result<DiscoveredCluster, DiscoveryError> {
     let unseen = |why: String| CliError::new(CliExit::Unseen, why);
     let file = &args.api_token_file;
     let text = read_secret(file)
@@ -29,7 +29,8 @@ pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Res
         return Err(usage_error(format!(
             "{:?} is no member's address; write for example https://192.0.2.11:8006",
             args.endpoint
-        )));
+        ))
+        .into());
     }
     let trust = match (&args.api_ca_file, &args.fingerprint) {
         (Some(file), _) => TlsTrust::File(file.clone()),
@@ -39,7 +40,13 @@ pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Res
         (None, None) => TlsTrust::System,
     };
     let token = || ApiToken::new(id, secret);
-    let node = fetch_node_name(&args.endpoint, &trust, token()).await.map_err(|e| unseen(format_error_chain(&e)))?;
+    let node = fetch_node_name(&args.endpoint, &trust, token()).await.map_err(|error| {
+        let failure = unseen(format_error_chain(&error));
+        match error {
+            PveError::NotAuthenticated { .. } => DiscoveryError::NotAuthenticated(failure),
+            _ => DiscoveryError::Other(failure),
+        }
+    })?;
     let member = ProxmoxMember { node: node.clone(), url: args.endpoint.clone(), trust };
     let pve = ProxmoxAdapter::with_https(ProxmoxOptions::new(vec![member], token()), clock)
         .map_err(|e| unseen(format_error_chain(&e)))?;
@@ -48,8 +55,8 @@ pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Res
         tokio::join!(pve.observe_cluster(&no_nodes, &no_guests, &no_nodes), pve.detect_ceph(), pve.fetch_version(),);
     let snapshot = match view.first {
         Seen::Known { value, .. } => value,
-        Seen::Unknown { why } => return Err(unseen(why.to_string())),
-        Seen::NotAsked => return Err(unseen("the cluster was not asked".to_owned())),
+        Seen::Unknown { why } => return Err(unseen(why.to_string()).into()),
+        Seen::NotAsked => return Err(unseen("the cluster was not asked".to_owned()).into()),
     };
     let lacking = match &view.privileges {
         Seen::Known { value, .. } => REQUIRED_PRIVILEGES

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pitlane_adapters::store;
 use pitlane_cli::{
-    CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, LocalBackend, SiteCopy,
+    CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, DiscoveryError, LocalBackend, SiteCopy,
     StoreCommand,
 };
 use pitlane_config::{ClusterConfig, StoreLocation};
@@ -80,7 +80,7 @@ impl LocalBackend for InProcessBackend {
         store_command::run_store_command(state, command).await
     }
 
-    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, CliError> {
+    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, DiscoveryError> {
         discover::discover_cluster(at, Arc::new(SystemClock)).await
     }
 

@@ -26,7 +26,7 @@ use tokio::process::Command;
 
 use super::args::{DiscoverArgs, InitArgs};
 use super::check::{self, CheckOptions};
-use super::discover::{ExistingSetup, render_config_yaml};
+use super::discover::{DiscoveryError, ExistingSetup, render_config_yaml};
 use super::exit::{CliError, CliExit, CliResult};
 use super::files::HELPER_SCRIPT;
 use super::{GlobalArgs, LocalBackend, Printer, input, systemd_unit};
@@ -120,7 +120,7 @@ async fn perform_setup(
     };
     let found = match local.discover_cluster(&discover_args).await {
         // The token was deleted on the cluster, so the stored secret is useless.
-        Err(error) if error.text.contains("not authenticated") && !sections.contains_key("proxmox") => {
+        Err(DiscoveryError::NotAuthenticated(error)) if !sections.contains_key("proxmox") => {
             config_dir.remove_file("secrets/proxmox")?;
             let text =
                 format!("{error}\nThe API token here counts no more, and was removed. The same again makes a new one");
