@@ -191,11 +191,7 @@ fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
 /// that owes something must be able to start and undo it.
 fn find_missing_self(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
     let acts = document.json["mode"] == "act" && document.json.get("self").is_none();
-    acts.then(|| Mistake {
-        file: mistakes.current_file().to_owned(),
-        place: document.root.nearest_node("mode").place,
-        text: "mode act needs to know where pitlane itself runs, and lets no node leave before; write self: {vmid: N}, {node: \
-               NAME} or {outside: true}"
-            .to_owned(),
-    })
+    let text = "mode act needs to know where pitlane itself runs, and lets no node leave before; write self: {vmid: N}, {node: \
+               NAME} or {outside: true}";
+    acts.then(|| Mistake::new(mistakes.current_file(), document.root.nearest_node("mode").place, text))
 }

@@ -143,7 +143,7 @@ pub fn find_store_location(path: &Path, cluster: Option<&str>) -> Result<StoreLo
     let file = &mut SectionChecker::for_document(&document, &mut mistakes);
     store::check_database(file);
     let database = file.get("store.postgres");
-    let wrong = mistakes.as_slice().iter().filter(|mistake| mistake.text.starts_with("store.postgres"));
+    let wrong = mistakes.as_slice().iter().filter(|mistake| mistake.is_within("store.postgres"));
     let wrong: Vec<String> = wrong.map(ToString::to_string).collect();
     let (Some(database), []) = (database, &wrong[..]) else { return Err(wrong.join("\n")) };
     match cluster.or_else(|| document.json["name"].as_str()).unwrap_or_default() {

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use super::yaml_tree::YamlNode;
+
 /// A line and a column, both counted from 1 as in editors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 pub struct SourcePosition {
@@ -25,6 +27,23 @@ pub struct Mistake {
     #[serde(flatten)]
     pub place: SourcePosition,
     pub text: String,
+    /// The dotted path of the key that is wrong; empty if the mistake is not tied to one.
+    #[serde(skip)]
+    pub(crate) key_path: String,
+    /// Whether the mistake is that the key's value is null.
+    #[serde(skip)]
+    pub(crate) is_null_value: bool,
+}
+
+impl Mistake {
+    pub(crate) fn new(file: &str, place: SourcePosition, text: impl Into<String>) -> Self {
+        Self { file: file.to_owned(), place, text: text.into(), key_path: String::new(), is_null_value: false }
+    }
+
+    /// Whether the mistake is about the key at `path` or a key below it.
+    pub(crate) fn is_within(&self, path: &str) -> bool {
+        self.key_path.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    }
 }
 
 impl fmt::Display for Mistake {
@@ -66,11 +85,22 @@ impl Mistakes {
     }
 
     pub fn add_mistake(&mut self, place: SourcePosition, text: impl Into<String>) {
-        self.all.push(Mistake { file: self.current_file.clone(), place, text: text.into() });
+        self.all.push(Mistake::new(&self.current_file, place, text));
+    }
+
+    /// Adds a mistake about the key at the dotted `path`.
+    pub(crate) fn add_key_mistake(&mut self, path: &str, place: SourcePosition, text: String) {
+        self.all.push(Mistake { key_path: path.to_owned(), ..Mistake::new(&self.current_file, place, text) });
+    }
+
+    /// Adds a mistake about a value of the wrong type at the dotted `path`.
+    pub(crate) fn add_type_mistake(&mut self, path: &str, value: &YamlNode, text: String) {
+        let mistake = Mistake::new(&self.current_file, value.place, text);
+        self.all.push(Mistake { key_path: path.to_owned(), is_null_value: value.is_null(), ..mistake });
     }
 
     pub fn add_note(&mut self, place: SourcePosition, text: impl Into<String>) {
-        self.notes.push(Mistake { file: self.current_file.clone(), place, text: text.into() });
+        self.notes.push(Mistake::new(&self.current_file, place, text));
     }
 
     pub fn notes(&self) -> &[Mistake] {
@@ -143,6 +173,17 @@ mod tests {
         assert_eq!(closest_match("Steady-For", known), Some("steady_for"));
         assert_eq!(closest_match("or_episode", known), Some("or_episodes"));
         assert_eq!(closest_match("colour", known), None);
+    }
+
+    #[test]
+    fn a_mistake_belongs_to_a_section_by_its_path_and_not_by_its_text() {
+        let mut all = Mistakes::default();
+        for path in ["store.postgres", "store.postgres.url", "store.postgresql", "store"] {
+            all.add_key_mistake(path, SourcePosition::START, "it is wrong".to_owned());
+        }
+        all.add_mistake(SourcePosition::START, "store.postgres is only mentioned");
+        let within: Vec<bool> = all.as_slice().iter().map(|mistake| mistake.is_within("store.postgres")).collect();
+        assert_eq!(within, [true, true, false, false, false]);
     }
 
     #[test]

@@ -179,7 +179,7 @@ impl<'s> SchemaChecker<'s, '_> {
                     .and_then(|k| k.get(name))
                     .map(|s| example_hint(self.resolve_schema(s, None)))
                     .unwrap_or_default();
-                self.mistakes.add_mistake(place, format!("{whole} is missing{hint}"));
+                self.mistakes.add_key_mistake(&whole, place, format!("{whole} is missing{hint}"));
             }
         }
         Some(Value::Object(found))
@@ -200,7 +200,7 @@ impl<'s> SchemaChecker<'s, '_> {
             Some(near) => format!("{whole} is not known; did you mean {near}?"),
             None => format!("{whole} is not known; known here: {}", known.join(", ")),
         };
-        self.mistakes.add_mistake(entry.key_place, text);
+        self.mistakes.add_key_mistake(&whole, entry.key_place, text);
     }
 
     fn check_array(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
@@ -209,11 +209,15 @@ impl<'s> SchemaChecker<'s, '_> {
         };
         let (count, least) = (items.len() as u64, schema["minItems"].as_u64().unwrap_or(0));
         if count < least {
-            self.mistakes.add_mistake(node.place, format!("{path} needs at least {least} entry"));
+            self.mistakes.add_key_mistake(path, node.place, format!("{path} needs at least {least} entry"));
             return None;
         }
         if let Some(most) = schema["maxItems"].as_u64().filter(|most| count > *most) {
-            self.mistakes.add_mistake(node.place, format!("{path} has {count} entries; write {most} at most"));
+            self.mistakes.add_key_mistake(
+                path,
+                node.place,
+                format!("{path} has {count} entries; write {most} at most"),
+            );
             return None;
         }
         // An invalid item becomes null, so that the others keep their indexes.
@@ -225,7 +229,7 @@ impl<'s> SchemaChecker<'s, '_> {
             let same = |other: &Value| other.as_str().map(|other| other.trim_end_matches('/')) == text;
             if schema["uniqueItems"] == true && text.is_some() && found.iter().any(same) {
                 let text = format!("{path}: {} is there twice; keep one", value.as_str().unwrap_or_default());
-                self.mistakes.add_mistake(item.place, text);
+                self.mistakes.add_key_mistake(&path, item.place, text);
             }
             found.push(value);
         }
@@ -240,7 +244,7 @@ impl<'s> SchemaChecker<'s, '_> {
             let one_of = words.join(", ");
             let hint = closest_match(text, words.iter().copied())
                 .map_or_else(|| format!("write one of: {one_of}"), |w| format!("did you mean {w}? (one of: {one_of})"));
-            self.mistakes.add_mistake(node.place, format!("{path} cannot be {text:?}; {hint}"));
+            self.mistakes.add_key_mistake(path, node.place, format!("{path} cannot be {text:?}; {hint}"));
             return None;
         }
         self.report_wrong_type(node, path, &format!("one of: {}", words.join(", ")))
@@ -269,8 +273,11 @@ impl<'s> SchemaChecker<'s, '_> {
                 (_, true) => format!("{text:?}"),
                 _ => format!("{text:?}, a text; take the quotes away"),
             };
-            self.mistakes
-                .add_mistake(node.place, format!("{path} needs {wanted}, found {shown}{}", example_hint(schema)));
+            self.mistakes.add_type_mistake(
+                path,
+                node,
+                format!("{path} needs {wanted}, found {shown}{}", example_hint(schema)),
+            );
             return None;
         };
         if node.cut_by_comment && kind == "string" && schema.get("format").is_none() {
@@ -286,7 +293,7 @@ impl<'s> SchemaChecker<'s, '_> {
         };
         let read = check_bounds(schema, &value).and_then(|()| formats::convert_by_format(schema, value));
         read.and_then(|value| self.resolve_if_reference(schema, value, path, node.place))
-            .map_err(|why| self.mistakes.add_mistake(node.place, format!("{path}: {why}")))
+            .map_err(|why| self.mistakes.add_key_mistake(path, node.place, format!("{path}: {why}")))
             .ok()
     }
 
@@ -313,8 +320,8 @@ impl<'s> SchemaChecker<'s, '_> {
     }
 
     fn report_wrong_type(&mut self, node: &YamlNode, path: &str, wanted: &str) -> Option<Value> {
-        let path = if path.is_empty() { "the file" } else { path };
-        self.mistakes.add_mistake(node.place, format!("{path} needs {wanted}, found {}", node.describe_kind()));
+        let name = if path.is_empty() { "the file" } else { path };
+        self.mistakes.add_type_mistake(path, node, format!("{name} needs {wanted}, found {}", node.describe_kind()));
         None
     }
 }

@@ -84,7 +84,8 @@ impl<'a> SectionChecker<'a> {
     pub fn report_mistake(&mut self, key: &str, text: impl Display) {
         let path = join_key_path(&self.path, key);
         let place = self.document.root.nearest_node(&path).place;
-        self.mistakes.add_mistake(place, if path.is_empty() { text.to_string() } else { format!("{path}: {text}") });
+        let text = if path.is_empty() { text.to_string() } else { format!("{path}: {text}") };
+        self.mistakes.add_key_mistake(&path, place, text);
     }
 
     /// Adds a note about a value that is valid but may be unintended.

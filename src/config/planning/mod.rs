@@ -11,7 +11,7 @@ use pitlane_planner::PlannerInstance;
 pub use plan_output::plan_to_json;
 use wire::InstanceFile;
 
-use super::mistakes::{Mistakes, SourcePosition};
+use super::mistakes::{Mistake, Mistakes, SourcePosition};
 use super::reader::parse_document;
 use super::yaml_tree;
 
@@ -63,8 +63,9 @@ fn find_all_mistakes(text: &str, error: &serde_json::Error) -> Vec<(SourcePositi
     parse_document::<InstanceFile>(text, &mut all);
     // The schema reader rejects every null, but an instance allows some, so drop those mistakes. If none remain, use
     // serde's error: it also checks pairs, which the schema cannot describe.
-    let null = |text: &str| text.ends_with("found nothing") && NULLABLE_PATHS.iter().any(|key| text.contains(key));
-    let mistakes_found = all.as_slice().iter().filter(|one| !null(&one.text));
+    let is_allowed_null =
+        |mistake: &Mistake| mistake.is_null_value && NULLABLE_PATHS.iter().any(|path| mistake.key_path.contains(path));
+    let mistakes_found = all.as_slice().iter().filter(|one| !is_allowed_null(one));
     let mistakes_found: Vec<_> = mistakes_found.map(|one| (one.place, one.text.clone())).collect();
     if mistakes_found.is_empty() { vec![(place, error.to_string())] } else { mistakes_found }
 }
