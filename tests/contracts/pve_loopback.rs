@@ -36,7 +36,7 @@ fn pinned_trust(server: &RawTlsServer) -> TlsTrust {
 }
 
 async fn get_version(client: &PveClient) -> Result<String, PveError> {
-    client.send_call(&calls::version(), &MemberRoute::default()).await.map(|answer| answer.value.version.0)
+    client.send_call(&calls::api_version(), &MemberRoute::default()).await.map(|answer| answer.value.version.0)
 }
 
 async fn request_migration(client: &PveClient) -> Result<String, PveError> {

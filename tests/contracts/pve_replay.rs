@@ -44,9 +44,9 @@ pub fn replay_exchange(exchange: &RecordedExchange) -> String {
 
 fn replay_read(exchange: &RecordedExchange, segments: &[&str]) -> String {
     match segments {
-        ["version"] => run_recorded_call(exchange, calls::version()),
-        ["storage"] => run_recorded_call(exchange, calls::storages()),
-        ["access", "permissions"] => run_recorded_call(exchange, calls::permissions()),
+        ["version"] => run_recorded_call(exchange, calls::api_version()),
+        ["storage"] => run_recorded_call(exchange, calls::storage_configs()),
+        ["access", "permissions"] => run_recorded_call(exchange, calls::token_permissions()),
         ["cluster", rest @ ..] => replay_cluster_read(exchange, rest, segments),
         ["nodes", node, kind @ ("qemu" | "lxc"), rest @ ..] => replay_guest_read(exchange, node, kind, rest, segments),
         ["nodes", node, rest @ ..] => replay_node_read(exchange, node, rest, segments),
@@ -77,8 +77,8 @@ fn replay_node_read(exchange: &RecordedExchange, node: &str, rest: &[&str], segm
         ["time"] => run_recorded_call(exchange, calls::node_time(node)),
         ["services"] => run_recorded_call(exchange, calls::node_services(node)),
         ["replication"] => run_recorded_call(exchange, calls::replication_jobs(node)),
-        ["storage", storage, "content"] => run_recorded_call(exchange, calls::backups(node, storage)),
-        ["tasks"] => run_recorded_call(exchange, calls::tasks(node, &calls::TaskFilter::default())),
+        ["storage", storage, "content"] => run_recorded_call(exchange, calls::storage_backups(node, storage)),
+        ["tasks"] => run_recorded_call(exchange, calls::node_tasks(node, &calls::TaskFilter::default())),
         ["tasks", upid, "log"] => match upid.parse::<ParsedUpid>() {
             // pitlane asks for a task only on the node where it ran, but one recording asks another node.
             Ok(upid) if upid.node == node => run_recorded_call(exchange, calls::task_log(&upid, 0, 50)),
@@ -90,13 +90,13 @@ fn replay_node_read(exchange: &RecordedExchange, node: &str, rest: &[&str], segm
 
 fn replay_guest_read(exchange: &RecordedExchange, node: &str, kind: &str, rest: &[&str], segments: &[&str]) -> String {
     let kind = if kind == "qemu" { GuestKind::Qemu } else { GuestKind::Lxc };
-    let [vmid, rest @ ..] = rest else { return run_recorded_call(exchange, calls::guests(node, kind)) };
+    let [vmid, rest @ ..] = rest else { return run_recorded_call(exchange, calls::node_guests(node, kind)) };
     let Ok(vmid) = vmid.parse() else { return replay_unused_path(exchange, segments) };
     let at = GuestOnNode { node, kind, vmid };
     match rest {
         ["config"] => run_recorded_call(exchange, calls::guest_config(at)),
-        ["status", "current"] => run_recorded_call(exchange, calls::guest_current(at)),
-        ["migrate"] => run_recorded_call(exchange, calls::preconditions(at)),
+        ["status", "current"] => run_recorded_call(exchange, calls::guest_status(at)),
+        ["migrate"] => run_recorded_call(exchange, calls::migration_preconditions(at)),
         _ => replay_unused_path(exchange, segments),
     }
 }
@@ -119,9 +119,9 @@ fn replay_guest_write(
         ["migrate"] => {
             run_recorded_call(exchange, calls::migrate_lxc(node, vmid, &calls::LxcMigrationOptions::default()))
         }
-        ["status", "start"] => run_recorded_call(exchange, calls::start(at)),
-        ["status", "resume"] => run_recorded_call(exchange, calls::resume(at)),
-        ["status", "shutdown"] => run_recorded_call(exchange, calls::shutdown(at, 60)),
+        ["status", "start"] => run_recorded_call(exchange, calls::start_guest(at)),
+        ["status", "resume"] => run_recorded_call(exchange, calls::resume_guest(at)),
+        ["status", "shutdown"] => run_recorded_call(exchange, calls::shutdown_guest(at, 60)),
         _ => replay_unused_path(exchange, segments),
     }
 }

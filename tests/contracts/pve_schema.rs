@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, fs, path::PathBuf};
 
-use pitlane::adapters::pve::call_list::{PveMajorVersion, UntypedCall, example_calls, required_privilege};
+use pitlane::adapters::pve::call_list::{PveMajorVersion, UntypedCall, example_calls};
 use serde_json::Value;
 
 fn schema_methods() -> Vec<Value> {
@@ -106,7 +106,7 @@ fn published_privileges_match_the_schema() {
         }
         let path = path.replace("{node}", "NODE").replace("{vmid}", "VMID");
         let wanted = format!("{} on {path}", right.as_str().expect("a right"));
-        assert_eq!(required_privilege(call.name), wanted, "{}", call.name);
+        assert_eq!(call.privilege, wanted, "{}", call.name);
         compared += 1;
     }
     assert!(compared > 20);
@@ -120,7 +120,7 @@ fn wrong_calls_are_found() {
         let parameters = parameters.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
         schema_violations(
             &methods,
-            &UntypedCall { name: "", method: method.to_owned(), path: path.to_owned(), parameters },
+            &UntypedCall { name: "", method: method.to_owned(), path: path.to_owned(), parameters, privilege: "" },
         )
         .len()
     };

@@ -24,19 +24,35 @@ pub struct UntypedCall {
     pub method: String,
     pub path: String,
     pub parameters: Vec<CallParameter>,
+    /// The privilege that the call needs according to Proxmox's schema, as `pitlane calls` prints it.
+    pub privilege: &'static str,
 }
 
 impl UntypedCall {
-    fn from_call<T>(name: &'static str, call: PveCall<T>) -> Self {
-        Self { name, method: call.method.to_string(), path: call.path, parameters: call.parameters }
+    fn from_call<T>(name: &'static str, call: PveCall<T>, privilege: &'static str) -> Self {
+        Self { name, method: call.method.to_string(), path: call.path, parameters: call.parameters, privilege }
     }
 }
 
-macro_rules! plain {
-    ($($name:ident($($given:expr),*)),* $(,)?) => {
-        vec![$(UntypedCall::from_call(stringify!($name), calls::$name($($given),*))),*]
+/// Builds one call of [`calls`], and records its function's name and the privilege that it needs.
+macro_rules! example {
+    ($name:ident($($argument:expr),*), $privilege:expr) => {
+        UntypedCall::from_call(stringify!($name), calls::$name($($argument),*), $privilege)
     };
 }
+
+const AUDIT_CLUSTER: &str = "Sys.Audit on /";
+const ANY_USER: &str = "anybody who is logged in";
+const AUDIT_NODE: &str = "Sys.Audit on /nodes/NODE";
+const AUDIT_GUEST: &str = "VM.Audit on /vms/VMID";
+const MIGRATE_GUEST: &str = "VM.Migrate on /vms/VMID";
+const POWER_GUEST: &str = "VM.PowerMgmt on /vms/VMID";
+const LIST_STORAGES: &str = "anybody; Datastore.Audit on /storage/STORAGE, or the row is missing";
+const LIST_GUESTS: &str = "anybody; VM.Audit on /vms/VMID, or the row is missing";
+const LIST_NODE_TASKS: &str = "anybody for its own; Sys.Audit on /nodes/NODE for those of others";
+const LIST_BACKUPS: &str = "Datastore.Audit on /storage/STORAGE; each backup also Datastore.AllocateSpace there and VM.Backup on /vms/VMID, or it is missing";
+const LIST_RESOURCES: &str = "anybody; VM.Audit on /vms/VMID, Sys.Audit on /nodes/NODE, or the row is missing";
+const LIST_BRIDGES: &str = "anybody; SDN.Audit on /sdn/zones/localnetwork/BRIDGE, or the row is missing";
 
 const NODE: &str = "NODE";
 const VMID: u32 = 999_999_999;
@@ -55,81 +71,55 @@ pub fn example_calls(newest: PveMajorVersion) -> Vec<UntypedCall> {
     let restart = LxcMigrationOptions { target: "pve2", restart: true, shutdown_secs_max: 60 };
     let filter = TaskFilter { active_only: false, vmid: Some(100), since_secs: Some(1), limit: Some(5) };
     let active = TaskFilter { active_only: true, ..filter };
-    let mut all = plain![
-        version(),
-        cluster_status(),
-        cluster_resources(),
-        cluster_tasks(),
-        cluster_members(),
-        qdevice(),
-        cluster_options(),
-        backup_jobs(),
-        storages(),
-        permissions(),
-        ha_manager_status(),
-        ha_resources(),
-        ha_groups(),
-        ceph_status(),
-        node_status(NODE),
-        node_version(NODE),
-        node_time(NODE),
-        node_services(NODE),
-        backups(NODE, "STORAGE"),
-        replication_jobs(NODE),
-        node_disks(NODE),
-        node_network(NODE),
-        node_bridges(NODE),
-        node_machines(NODE),
-        node_storages(NODE),
-        tasks(NODE, &filter),
-        tasks(NODE, &active),
-        task_log(&upid, 0, 50),
-        cancel_task(&upid),
-        migrate_qemu(NODE, VMID, &live),
-        migrate_lxc(NODE, VMID, &restart),
-        preconditions(qemu),
-        guest_running_config(qemu),
+    let mut all = vec![
+        example!(api_version(), ANY_USER),
+        example!(cluster_status(), AUDIT_CLUSTER),
+        example!(cluster_resources(), LIST_RESOURCES),
+        example!(cluster_tasks(), "anybody for its own; Sys.Audit on / for those of others"),
+        example!(cluster_members(), AUDIT_CLUSTER),
+        example!(qdevice_status(), AUDIT_CLUSTER),
+        example!(cluster_options(), AUDIT_CLUSTER),
+        example!(backup_jobs(), AUDIT_CLUSTER),
+        example!(storage_configs(), LIST_STORAGES),
+        example!(token_permissions(), ANY_USER),
+        example!(ha_manager_status(), AUDIT_CLUSTER),
+        example!(ha_resources(), AUDIT_CLUSTER),
+        example!(ha_groups(), AUDIT_CLUSTER),
+        example!(ceph_status(), "Sys.Audit or Datastore.Audit on /"),
+        example!(node_status(NODE), AUDIT_NODE),
+        example!(node_version(NODE), ANY_USER),
+        example!(node_time(NODE), AUDIT_NODE),
+        example!(node_services(NODE), AUDIT_NODE),
+        example!(storage_backups(NODE, "STORAGE"), LIST_BACKUPS),
+        example!(replication_jobs(NODE), LIST_GUESTS),
+        example!(node_disks(NODE), "Sys.Audit on / or on /nodes/NODE"),
+        example!(node_network(NODE), ANY_USER),
+        example!(node_bridges(NODE), LIST_BRIDGES),
+        example!(node_machines(NODE), ANY_USER),
+        example!(node_storages(NODE), LIST_STORAGES),
+        example!(node_tasks(NODE, &filter), LIST_NODE_TASKS),
+        example!(node_tasks(NODE, &active), LIST_NODE_TASKS),
+        example!(task_log(&upid, 0, 50), LIST_NODE_TASKS),
+        example!(cancel_task(&upid), "anybody for its own"),
+        example!(migrate_qemu(NODE, VMID, &live), MIGRATE_GUEST),
+        example!(migrate_lxc(NODE, VMID, &restart), MIGRATE_GUEST),
+        example!(migration_preconditions(qemu), MIGRATE_GUEST),
+        example!(guest_running_config(qemu), AUDIT_GUEST),
     ];
     for at in [qemu, lxc] {
-        all.extend(plain![
-            guests(at.node, at.kind),
-            guest_config(at),
-            guest_current(at),
-            start(at),
-            resume(at),
-            shutdown(at, 60),
+        all.extend([
+            example!(node_guests(at.node, at.kind), LIST_GUESTS),
+            example!(guest_config(at), AUDIT_GUEST),
+            example!(guest_status(at), AUDIT_GUEST),
+            example!(start_guest(at), POWER_GUEST),
+            example!(resume_guest(at), POWER_GUEST),
+            example!(shutdown_guest(at, 60), POWER_GUEST),
         ]);
     }
     if nine {
-        all.extend(plain![preconditions(lxc), ha_rules()]);
+        all.extend([example!(migration_preconditions(lxc), MIGRATE_GUEST), example!(ha_rules(), AUDIT_CLUSTER)]);
     }
     all
-}
-
-/// Returns the privilege that a call needs, according to Proxmox's schema. `name` is the name of its function in
-/// [`calls`].
-pub fn required_privilege(name: &str) -> &'static str {
-    match name {
-        "version" | "permissions" | "node_version" | "node_network" | "node_machines" => "anybody who is logged in",
-        "node_bridges" => "anybody; SDN.Audit on /sdn/zones/localnetwork/BRIDGE, or the row is missing",
-        "cluster_resources" => "anybody; VM.Audit on /vms/VMID, Sys.Audit on /nodes/NODE, or the row is missing",
-        "storages" | "node_storages" => "anybody; Datastore.Audit on /storage/STORAGE, or the row is missing",
-        "backups" => {
-            "Datastore.Audit on /storage/STORAGE; each backup also Datastore.AllocateSpace there and VM.Backup on /vms/VMID, or it is missing"
-        }
-        "backup_jobs" => "Sys.Audit on /",
-        "ceph_status" => "Sys.Audit or Datastore.Audit on /",
-        "node_status" | "node_time" | "node_services" => "Sys.Audit on /nodes/NODE",
-        "node_disks" => "Sys.Audit on / or on /nodes/NODE",
-        "replication_jobs" | "guests" => "anybody; VM.Audit on /vms/VMID, or the row is missing",
-        "guest_config" | "guest_running_config" | "guest_current" => "VM.Audit on /vms/VMID",
-        "preconditions" | "migrate_qemu" | "migrate_lxc" => "VM.Migrate on /vms/VMID",
-        "start" | "resume" | "shutdown" => "VM.PowerMgmt on /vms/VMID",
-        "tasks" | "task_log" => "anybody for its own; Sys.Audit on /nodes/NODE for those of others",
-        "cluster_tasks" => "anybody for its own; Sys.Audit on / for those of others",
-        "cancel_task" => "anybody for its own",
-        _ => "Sys.Audit on /",
-    }
 }
 
 /// Returns every call that pitlane can make to Proxmox 9.x.
@@ -143,13 +133,7 @@ pub fn list_calls() -> Vec<call_catalog::ExternalCall> {
         let path = format!("/api2/json{path}");
         call_catalog::ExternalCall {
             parameters,
-            ..call_catalog::ExternalCall::new(
-                ExternalSystem::Proxmox,
-                call.method,
-                path,
-                effect,
-                required_privilege(call.name),
-            )
+            ..call_catalog::ExternalCall::new(ExternalSystem::Proxmox, call.method, path, effect, call.privilege)
         }
     };
     let mut all: Vec<call_catalog::ExternalCall> =

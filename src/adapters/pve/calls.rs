@@ -34,7 +34,7 @@ impl GuestOnNode<'_> {
 
 // --- The cluster ---
 
-pub fn version() -> PveCall<VersionResponse> {
+pub fn api_version() -> PveCall<VersionResponse> {
     PveCall::get(&["version"])
 }
 pub fn cluster_status() -> PveCall<ClusterStatusResponse> {
@@ -51,7 +51,7 @@ pub fn cluster_tasks() -> PveCall<Vec<TaskRow>> {
 pub fn cluster_members() -> PveCall<Vec<ClusterMemberRow>> {
     PveCall::get(&["cluster", "config", "nodes"])
 }
-pub fn qdevice() -> PveCall<QdeviceResponse> {
+pub fn qdevice_status() -> PveCall<QdeviceResponse> {
     PveCall::get(&["cluster", "config", "qdevice"])
 }
 pub fn cluster_options() -> PveCall<ClusterOptionsResponse> {
@@ -60,11 +60,11 @@ pub fn cluster_options() -> PveCall<ClusterOptionsResponse> {
 pub fn backup_jobs() -> PveCall<Vec<BackupJobRow>> {
     PveCall::get(&["cluster", "backup"])
 }
-pub fn storages() -> PveCall<Vec<StorageConfigRow>> {
+pub fn storage_configs() -> PveCall<Vec<StorageConfigRow>> {
     PveCall::get(&["storage"])
 }
 /// Lists the token's own permissions; it needs no privilege.
-pub fn permissions() -> PveCall<PermissionsResponse> {
+pub fn token_permissions() -> PveCall<PermissionsResponse> {
     PveCall::get(&["access", "permissions"])
 }
 
@@ -106,7 +106,7 @@ pub fn node_services(node: &str) -> PveCall<Vec<ServiceRow>> {
     PveCall::on_node(Method::GET, node, &["services"])
 }
 /// Lists the backups on a storage, as this node sees it.
-pub fn backups(node: &str, storage: &str) -> PveCall<Vec<BackupRow>> {
+pub fn storage_backups(node: &str, storage: &str) -> PveCall<Vec<BackupRow>> {
     PveCall::on_node(Method::GET, node, &["storage", storage, "content"]).with_param("content", "backup")
 }
 pub fn replication_jobs(node: &str) -> PveCall<Vec<ReplicationJobRow>> {
@@ -134,7 +134,7 @@ pub fn node_machines(node: &str) -> PveCall<Vec<MachineRow>> {
     PveCall::on_node(Method::GET, node, &["capabilities", "qemu", "machines"])
 }
 /// Lists a node's guests, with QEMU's own status for each running VM.
-pub fn guests(node: &str, kind: GuestKind) -> PveCall<Vec<GuestRow>> {
+pub fn node_guests(node: &str, kind: GuestKind) -> PveCall<Vec<GuestRow>> {
     let call = PveCall::on_node(Method::GET, node, &[guest_kind_segment(kind)]);
     if kind == GuestKind::Qemu { call.with_param("full", 1) } else { call }
 }
@@ -149,11 +149,11 @@ pub fn guest_running_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfig> {
 pub fn guest_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfig> {
     at.guest_call(Method::GET, &["config"])
 }
-pub fn guest_current(at: GuestOnNode<'_>) -> PveCall<GuestRow> {
+pub fn guest_status(at: GuestOnNode<'_>) -> PveCall<GuestRow> {
     at.guest_call(Method::GET, &["status", "current"])
 }
 /// On 8.x this exists only for VMs.
-pub fn preconditions(at: GuestOnNode<'_>) -> PveCall<PreconditionsResponse> {
+pub fn migration_preconditions(at: GuestOnNode<'_>) -> PveCall<PreconditionsResponse> {
     at.guest_call(Method::GET, &["migrate"])
 }
 
@@ -198,14 +198,14 @@ pub fn migrate_lxc(node: &str, vmid: u32, how: &LxcMigrationOptions<'_>) -> PveC
 }
 
 /// Proxmox answers 200 with a task ID even if the guest is locked or already running; only the task shows the failure.
-pub fn start(at: GuestOnNode<'_>) -> PveCall<PerlString> {
+pub fn start_guest(at: GuestOnNode<'_>) -> PveCall<PerlString> {
     at.guest_call(Method::POST, &["status", "start"])
 }
-pub fn resume(at: GuestOnNode<'_>) -> PveCall<PerlString> {
+pub fn resume_guest(at: GuestOnNode<'_>) -> PveCall<PerlString> {
     at.guest_call(Method::POST, &["status", "resume"])
 }
 /// Asks the guest to shut down. There is deliberately no call that cuts its power.
-pub fn shutdown(at: GuestOnNode<'_>, secs_max: u32) -> PveCall<PerlString> {
+pub fn shutdown_guest(at: GuestOnNode<'_>, secs_max: u32) -> PveCall<PerlString> {
     at.guest_call(Method::POST, &["status", "shutdown"]).with_param("timeout", secs_max)
 }
 
@@ -222,7 +222,7 @@ pub struct TaskFilter {
     pub limit: Option<u32>,
 }
 
-pub fn tasks(node: &str, filter: &TaskFilter) -> PveCall<Vec<TaskRow>> {
+pub fn node_tasks(node: &str, filter: &TaskFilter) -> PveCall<Vec<TaskRow>> {
     PveCall::on_node(Method::GET, node, &["tasks"])
         .with_param("source", if filter.active_only { "active" } else { "all" })
         .with_optional_param("vmid", filter.vmid)

@@ -163,7 +163,7 @@ impl ProxmoxAdapter {
                 DetectedCeph::Hyperconverged { osds: u64::try_from(osds).unwrap_or(0) }
             }
             Err(e) if e.refusal_reason() == Some(PveRefusal::CephNotConfigured) => {
-                match self.client.send_call(&calls::storages(), &route).await {
+                match self.client.send_call(&calls::storage_configs(), &route).await {
                     Ok(answer) => {
                         let of_ceph = answer.value.iter().filter(|s| matches!(&*s.kind, "rbd" | "cephfs"));
                         external_or_no_ceph(of_ceph.map(|storage| storage.storage.to_string()))
@@ -180,13 +180,13 @@ impl ProxmoxAdapter {
     /// # Errors
     /// No member answers, or none knows the token.
     pub async fn fetch_privileges(&self) -> Result<TokenPrivileges, PveError> {
-        let answer = self.client.send_call(&calls::permissions(), &MemberRoute::default()).await?;
+        let answer = self.client.send_call(&calls::token_permissions(), &MemberRoute::default()).await?;
         Ok(views::build_privileges(&answer.value))
     }
 
     /// Returns the Proxmox release of the member that answers.
     pub async fn fetch_version(&self) -> Option<String> {
-        let answer = self.client.send_call(&calls::version(), &MemberRoute::default()).await.ok()?;
+        let answer = self.client.send_call(&calls::api_version(), &MemberRoute::default()).await.ok()?;
         Some(answer.value.version.to_string())
     }
 }

@@ -55,7 +55,7 @@ impl ProxmoxAdapter {
         order: &MigrationRequest,
         route: &MemberRoute,
     ) -> Result<Option<PreconditionsResponse>, PortError> {
-        let preconditions = match self.client.send_call(&calls::preconditions(at), route).await {
+        let preconditions = match self.client.send_call(&calls::migration_preconditions(at), route).await {
             Ok(answer) => answer.value,
             Err(PveError::NotImplemented { .. }) => return Ok(None),
             // Nothing has been requested yet, so the error must not suggest that the migration may have begun.
@@ -105,7 +105,7 @@ impl ProxmoxAdapter {
             limit: Some(20),
             ..TaskFilter::default()
         };
-        let rows = self.client.send_call(&calls::tasks(order.from.as_str(), &filter), route).await.ok()?.value;
+        let rows = self.client.send_call(&calls::node_tasks(order.from.as_str(), &filter), route).await.ok()?.value;
         let names = rows.into_iter().filter_map(|row| Some((row.upid.parse::<upid::ParsedUpid>().ok()?, row.upid)));
         let own_tasks = names.filter(|(name, _)| {
             matches!(name.kind.as_str(), "qmigrate" | "vzmigrate" | "hamigrate")
@@ -144,15 +144,15 @@ impl ProxmoxAdapter {
         let route = MemberRoute::avoiding([avoid]);
         let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
         let current =
-            self.client.send_call(&calls::guest_current(at), &route).await.map_err(error_before_request)?.value;
+            self.client.send_call(&calls::guest_status(at), &route).await.map_err(error_before_request)?.value;
         let live = detail::live_state(kind, &current);
         match (live.power, live.qemu.as_deref()) {
             (PowerState::Running, Some("paused" | "postmigrate" | "suspended" | "prelaunch")) => {
-                self.submit_task(calls::resume(at), &route).await
+                self.submit_task(calls::resume_guest(at), &route).await
             }
             // The guest is already running, so there is nothing to do.
             (PowerState::Running, _) => Ok(()),
-            _ => self.submit_task(calls::start(at), &route).await,
+            _ => self.submit_task(calls::start_guest(at), &route).await,
         }
     }
 
@@ -166,10 +166,10 @@ impl ProxmoxAdapter {
         let route = MemberRoute::avoiding([avoid]);
         let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
         let current =
-            self.client.send_call(&calls::guest_current(at), &route).await.map_err(error_before_request)?.value;
+            self.client.send_call(&calls::guest_status(at), &route).await.map_err(error_before_request)?.value;
         match detail::live_state(kind, &current).power {
             PowerState::Stopped => Ok(()),
-            _ => self.submit_task(calls::shutdown(at, SHUTDOWN_SECS_MAX), &route).await,
+            _ => self.submit_task(calls::shutdown_guest(at, SHUTDOWN_SECS_MAX), &route).await,
         }
     }
 

@@ -14,9 +14,9 @@ pub(super) async fn read_cluster_layout(
 ) -> Result<ClusterLayout, PortError> {
     let route = MemberRoute::avoiding(avoid);
     // The calls run in sequence, so that a concurrent observation still gets a connection to the member.
-    let storages = pve.client.send_call(&calls::storages(), &route).await?.value;
+    let storages = pve.client.send_call(&calls::storage_configs(), &route).await?.value;
     let members = pve.client.send_call(&calls::cluster_members(), &route).await?.value;
-    let qdevice = pve.client.send_call(&calls::qdevice(), &route).await?.value;
+    let qdevice = pve.client.send_call(&calls::qdevice_status(), &route).await?.value;
     let enabled = storages.iter().filter(|row| !views::is_flag_set(row.disable));
     let links = members.iter().map(|member| {
         (NodeName::from(member.node.0.as_str()), present_addresses([&member.ring0_addr, &member.ring1_addr]).collect())

@@ -54,7 +54,7 @@ pub(super) async fn read_ha_rules(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeNam
     let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
     let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
     if !rules.resources.is_empty() {
-        let release = reader.call_before_deadline(calls::version(), &reader.route).await?.value;
+        let release = reader.call_before_deadline(calls::api_version(), &reader.route).await?.value;
         rules.datacenter.counts_managed_only = views::counts_managed_only(&release.version);
     }
     Ok(rules)
@@ -175,13 +175,13 @@ impl ObservationReader<'_> {
     async fn read_votes(&self, through: &MemberRoute) -> TimedReading<CorosyncVotes> {
         let at = self.pve.clock.now();
         let members = self.call_before_deadline(calls::cluster_members(), through).await?;
-        let qdevice = self.call_before_deadline(calls::qdevice(), through).await?;
+        let qdevice = self.call_before_deadline(calls::qdevice_status(), through).await?;
         Ok((views::build_votes(&members.value, &qdevice.value), at))
     }
 
     async fn read_privileges(&self, through: &MemberRoute) -> TimedReading<TokenPrivileges> {
         let at = self.pve.clock.now();
-        let permissions = self.call_before_deadline(calls::permissions(), through).await?;
+        let permissions = self.call_before_deadline(calls::token_permissions(), through).await?;
         Ok((views::build_privileges(&permissions.value), at))
     }
 }

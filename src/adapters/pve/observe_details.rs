@@ -125,9 +125,9 @@ impl ObservationReader<'_> {
         let time = self.call_before_deadline(calls::node_time(node), &self.route).await?.value;
         let clock_read = self.pve.clock.now();
         let (qemu, lxc, tasks, services, version) = tokio::try_join!(
-            self.call_before_deadline(calls::guests(node, GuestKind::Qemu), &self.route),
-            self.call_before_deadline(calls::guests(node, GuestKind::Lxc), &self.route),
-            self.call_before_deadline(calls::tasks(node, &tasks), &self.route),
+            self.call_before_deadline(calls::node_guests(node, GuestKind::Qemu), &self.route),
+            self.call_before_deadline(calls::node_guests(node, GuestKind::Lxc), &self.route),
+            self.call_before_deadline(calls::node_tasks(node, &tasks), &self.route),
             self.call_before_deadline(calls::node_services(node), &self.route),
             self.call_before_deadline(calls::node_version(node), &self.route),
         )?;
@@ -166,7 +166,7 @@ impl ObservationReader<'_> {
             Some(live) if live.lock.is_none() || live.qemu.is_some() || guest.kind == GuestKind::Lxc => live,
             _ => detail::live_state(
                 guest.kind,
-                &self.call_before_deadline(calls::guest_current(at_node), &self.route).await?.value,
+                &self.call_before_deadline(calls::guest_status(at_node), &self.route).await?.value,
             ),
         };
         let none = BTreeMap::new();
@@ -194,7 +194,7 @@ impl ObservationReader<'_> {
     }
 
     async fn read_preconditions(&self, at: GuestOnNode<'_>) -> Result<Option<PreconditionsResponse>, PortError> {
-        match self.call_before_deadline(calls::preconditions(at), &self.route).await {
+        match self.call_before_deadline(calls::migration_preconditions(at), &self.route).await {
             Ok(answer) => Ok(Some(answer.value)),
             // 8.x has no preconditions for containers. A locked guest has none at all, and its lock is reported
             // elsewhere.

@@ -185,7 +185,7 @@ impl PvePort for ProxmoxAdapter {
         );
         // A locked guest has no preconditions. Its card then says that the nodes of its device mappings are unknown.
         if !setup.requirements.mappings.is_empty()
-            && let Ok(preconditions) = self.client.send_call(&calls::preconditions(at), &route).await
+            && let Ok(preconditions) = self.client.send_call(&calls::migration_preconditions(at), &route).await
         {
             super::requirements::add_nodes_of_mappings(&mut setup.requirements, &preconditions.value);
         }
@@ -247,7 +247,7 @@ impl PvePort for ProxmoxAdapter {
     ) -> Result<BTreeSet<GuestId>, PortError> {
         let filter = TaskFilter { active_only: true, ..TaskFilter::default() };
         let route = MemberRoute::avoiding(avoid);
-        let rows = self.client.send_call(&calls::tasks(node.as_str(), &filter), &route).await?.value;
+        let rows = self.client.send_call(&calls::node_tasks(node.as_str(), &filter), &route).await?.value;
         Ok(views::migrating_guests(&rows))
     }
 

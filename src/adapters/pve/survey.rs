@@ -98,7 +98,7 @@ impl SurveyReader<'_> {
     }
 
     async fn read_storages(&self) -> Result<BTreeMap<String, StorageDefinition>, PortError> {
-        let rows = self.call_until(&calls::storages(), self.until).await?;
+        let rows = self.call_until(&calls::storage_configs(), self.until).await?;
         let enabled = rows.iter().filter(|row| row.disable != Some(wire::PerlBool(true)));
         let mut stores: BTreeMap<String, StorageDefinition> =
             enabled.clone().map(|row| (row.storage.0.clone(), store_from_row(row))).collect();
@@ -176,7 +176,7 @@ impl SurveyReader<'_> {
             let until = self
                 .each_list
                 .map_or(next_shared_deadline(now, self.listed_until, names.len() - done), |each| now + each);
-            let mut call = calls::backups(member.as_str(), storage_of(name));
+            let mut call = calls::storage_backups(member.as_str(), storage_of(name));
             call.deadline = self.each_list;
             let listed = self.call_until(&call, until).await;
             let backups = listed.map(|rows| rows.iter().filter_map(backup_from_row).collect());

@@ -67,8 +67,8 @@ impl ObservationReader<'_> {
 
     async fn read_member_guest_list(&self, name: &NodeName) -> Result<BTreeSet<GuestId>, PortError> {
         let (qemu, lxc) = tokio::try_join!(
-            self.call_before_deadline(calls::guests(name.as_str(), GuestKind::Qemu), &self.route),
-            self.call_before_deadline(calls::guests(name.as_str(), GuestKind::Lxc), &self.route),
+            self.call_before_deadline(calls::node_guests(name.as_str(), GuestKind::Qemu), &self.route),
+            self.call_before_deadline(calls::node_guests(name.as_str(), GuestKind::Lxc), &self.route),
         )?;
         Ok(qemu.value.iter().chain(&lxc.value).filter_map(|row| guest_id(row.vmid)).collect())
     }
