@@ -97,8 +97,9 @@ impl UnmappedAlert {
 
 impl fmt::Display for UnmappedAlert {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let way = if self.why.counter_label() == "unseen" { "cannot be placed yet" } else { "leads nowhere" };
-        write!(f, "Alert {} {way}: {}", self.name, self.why)
+        let is_temporary = matches!(self.why, UnmappedReason::ClusterUnseen | UnmappedReason::CephUnseen { .. });
+        let outcome = if is_temporary { "cannot be placed yet" } else { "leads nowhere" };
+        write!(f, "Alert {} {outcome}: {}", self.name, self.why)
     }
 }
 

@@ -166,6 +166,20 @@ impl From<String> for NodeName {
     }
 }
 
+impl TicketRef {
+    const BOARD_PREFIX: &str = "WO-";
+
+    /// The reference of a work order on pitlane's own board.
+    pub fn on_board(number: impl fmt::Display) -> Self {
+        Self(format!("{}{number}", Self::BOARD_PREFIX))
+    }
+
+    /// Whether the board could have issued this reference. Another ticket system may use the same format.
+    pub fn has_board_format(&self) -> bool {
+        self.0.starts_with(Self::BOARD_PREFIX)
+    }
+}
+
 impl OsdId {
     /// Parses a daemon name such as `osd.12`.
     pub fn from_daemon_name(name: &str) -> Option<Self> {

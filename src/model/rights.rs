@@ -22,6 +22,9 @@ pub const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
     ("User.Modify", "takes over accounts that may more"),
 ];
 
+/// The destructive privileges that Proxmox requires for listing backups.
+const BACKUP_PRIVILEGES: [&str; 2] = ["VM.Backup", "Datastore.AllocateSpace"];
+
 /// Privileges without which a drain works, but less well. Each entry has the alternative privileges, the path, and the
 /// consequence of lacking them.
 pub const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
@@ -53,13 +56,16 @@ pub struct TokenRights {
     pub also_lacks: Vec<String>,
     /// Destructive privileges that the token has, such as `Sys.Modify on /: changes nodes …`.
     pub too_much: Vec<String>,
+    /// The entries of `too_much` that are needed to list backups.
+    #[serde(skip)]
+    needed_for_backups: Vec<String>,
 }
 
 impl TokenRights {
     /// `needed` lists the privilege and path pairs that the verdict's checks require.
     pub fn from_privileges(privileges: &TokenPrivileges, needed: &[(&str, &str)]) -> Self {
         let lacks = needed.iter().filter(|(privilege, path)| !privileges.has_privilege(privilege, path));
-        let too_much = DESTRUCTIVE_PRIVILEGES.iter().flat_map(|(privilege, how)| {
+        let describe_if_granted = |(privilege, how): &(&str, &str)| {
             let paths = privileges.granted.iter().filter(|(_, granted)| granted.contains(*privilege));
             // A privilege on `/` is inherited by all other paths, so only `/` is reported.
             let mut paths: Vec<&str> = paths.map(|(path, _)| path.as_str()).collect();
@@ -67,21 +73,21 @@ impl TokenRights {
                 paths = vec!["/"];
             }
             (!paths.is_empty()).then(|| format!("{privilege} on {}: {how}", paths.join(", ")))
-        });
+        };
+        let for_backups = DESTRUCTIVE_PRIVILEGES.iter().filter(|(privilege, _)| BACKUP_PRIVILEGES.contains(privilege));
         Self {
             lacks: lacks.map(|(privilege, path)| format!("{privilege} on {path}")).collect(),
             also_lacks: missing_optional_privileges(privileges)
                 .map(|(privilege, path, without)| format!("{privilege} on {path}: {without}"))
                 .collect(),
-            too_much: too_much.collect(),
+            too_much: DESTRUCTIVE_PRIVILEGES.iter().filter_map(describe_if_granted).collect(),
+            needed_for_backups: for_backups.filter_map(describe_if_granted).collect(),
         }
     }
 
     /// Removes the two privileges needed to list backups from `too_much`.
     pub fn allow_backup_privileges(&mut self) {
-        let is_for_backups =
-            |line: &str| matches!(line.split(' ').next(), Some("VM.Backup" | "Datastore.AllocateSpace"));
-        self.too_much.retain(|line| !is_for_backups(line));
+        self.too_much.retain(|line| !self.needed_for_backups.contains(line));
     }
 
     /// Whether the token suffices for a drain and could not destroy anything if it were stolen.
@@ -165,6 +171,15 @@ mod tests {
         let drain = [&audit[..], &["VM.Migrate", "VM.PowerMgmt"]].concat();
         let found = TokenRights::from_privileges(&token_privileges(&[("/", &audit), ("/vms", &drain)]), &NEEDED);
         assert!(found.is_acceptable() && found.describe_problems().is_empty(), "{found:?}");
+    }
+
+    #[test]
+    fn only_the_privileges_for_listing_backups_can_be_allowed() {
+        let granted = token_privileges(&[("/", &["VM.Backup", "Datastore.AllocateSpace", "Datastore.Allocate"])]);
+        let mut found = TokenRights::from_privileges(&granted, &[]);
+        assert_eq!(found.too_much.len(), 3);
+        found.allow_backup_privileges();
+        assert_eq!(found.too_much, ["Datastore.Allocate on /: removes storages, volumes and backups"]);
     }
 
     #[test]

@@ -42,6 +42,14 @@ impl<'a> HelperVerb<'a> {
         }
     }
 
+    /// Whether `pitlane-work` runs the verb, rather than `pitlane-hand`.
+    fn is_work_verb(self) -> bool {
+        match self {
+            Self::Show | Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) => false,
+            Self::ReadSoftware | Self::Upgrade { .. } | Self::Script { .. } | Self::Reboot { .. } => true,
+        }
+    }
+
     fn call_effect(self) -> CallEffect {
         match self {
             Self::Show | Self::ReadSoftware => CallEffect::Read,
@@ -66,7 +74,7 @@ impl<'a> HelperVerb<'a> {
         ];
         let describe = |verb: HelperVerb| {
             let command = verb.to_args().join(" ");
-            let (script, right) = match command.starts_with("work-") {
+            let (script, right) = match verb.is_work_verb() {
                 true => ("pitlane-work", "the forced command of a second key, hand.work_key"),
                 false => ("pitlane-hand", "the forced command in root's authorized_keys"),
             };

@@ -262,5 +262,5 @@ fn parse_sheet(row: &SqlRow, comments: Vec<WorkOrderComment>) -> Result<WorkOrde
 }
 
 fn ticket_ref(number: i64) -> TicketRef {
-    TicketRef(format!("WO-{number}"))
+    TicketRef::on_board(number)
 }

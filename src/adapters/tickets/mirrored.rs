@@ -43,7 +43,7 @@ impl TicketPort for MirroredTickets {
     async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
         // A ticket opened before the team's system was configured exists only on the board. Query the board only for
         // references in its own format.
-        let of_the_board = ticket.0.starts_with("WO-")
+        let of_the_board = ticket.has_board_format()
             && matches!(self.board.observe_work_order(case).await, Seen::Known { value, .. } if value.ticket == *ticket);
         if !of_the_board {
             self.team.register_known_ticket(case, ticket).await;

@@ -115,12 +115,8 @@ fn render_report_or_refusal<T>(
 
 fn render_case_report(base: &str, report: &CaseReport, now: Time) -> Markup {
     let guests = &report.guests;
-    let numbers = [
-        ("guests moved", guests.moved),
-        ("restarted", guests.restarted),
-        ("shut down", guests.shut_down),
-        ("did not come home", guests.stay),
-    ];
+    let interruptions =
+        [("restarted", guests.restarted), ("shut down", guests.shut_down), ("did not come home", guests.stay)];
     let summary = CaseSummary::from_report(report, now);
     let began = report.opened_at.unwrap_or(now);
     html! {
@@ -130,7 +126,10 @@ fn render_case_report(base: &str, report: &CaseReport, now: Time) -> Markup {
                 p { @if let Some(end) = report.closed_at { "From " (formatting::render_time(now, began)) " to " (formatting::render_time(now, end)) ". " (words::to_sentence(&report.ending, 400)) "." }
                     @else { "It began at " (formatting::render_time(now, began)) ", and is not over." } } }
             section.card { h2 { "What was done" }
-                dl.nums { @for (words, n) in numbers { @if n > 0 || words == "guests moved" { div { dt { (words) } dd.big { (n) } } } } } }
+                dl.nums {
+                    div { dt { "guests moved" } dd.big { (guests.moved) } }
+                    @for (label, count) in interruptions { @if count > 0 { div { dt { (label) } dd.big { (count) } } } }
+                } }
             section.card { h2 { "What anybody could notice" } (render_guest_downtime(report, now)) }
             section.card { h2 { "Where the time went" } (render_phase_durations(&report.phases))
                 p { "Took " (formatting::format_duration(summary.total_duration(now).0.as_secs())) ", held for " (formatting::format_duration(summary.held_for.0.as_secs())) "."
