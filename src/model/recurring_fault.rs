@@ -47,7 +47,14 @@ pub fn ordinal_word(n: u32) -> String {
     const WORDS: [&str; 10] =
         ["first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"];
     let word = usize::try_from(n).ok().and_then(|n| WORDS.get(n.checked_sub(1)?));
-    word.map_or_else(|| format!("{n}th"), |word| (*word).to_owned())
+    let suffix = match (n % 100, n % 10) {
+        (11..=13, _) => "th",
+        (_, 1) => "st",
+        (_, 2) => "nd",
+        (_, 3) => "rd",
+        _ => "th",
+    };
+    word.map_or_else(|| format!("{n}{suffix}"), |word| (*word).to_owned())
 }
 
 #[cfg(test)]
@@ -56,6 +63,12 @@ mod tests {
 
     use super::*;
     use crate::owed::Owed;
+
+    #[test]
+    fn ordinals_have_the_english_suffixes() {
+        let ordinals = [3, 10, 11, 12, 13, 20, 21, 22, 23, 24, 101, 111, 112].map(ordinal_word).join(" ");
+        assert_eq!(ordinals, "third tenth 11th 12th 13th 20th 21st 22nd 23rd 24th 101st 111th 112th");
+    }
 
     #[test]
     fn placeholders_default_to_the_class_and_a_count_of_one() {

@@ -224,10 +224,15 @@ fn choose_overview_banner(
     let text = match open.is_empty() {
         true => html! { "Nobody is needed, and nothing is held." },
         false => {
-            html! { "Nobody is needed now. " (format_count(open.len(), "case")) " waits or is being confirmed." }
+            html! { "Nobody is needed now. " (describe_waiting_cases(open.len())) }
         }
     };
     banner(StatusMark::Good, true, title, text, None)
+}
+
+fn describe_waiting_cases(count: usize) -> String {
+    let verbs = if count == 1 { "waits or is" } else { "wait or are" };
+    format!("{} {verbs} being confirmed.", format_count(count, "case"))
 }
 
 /// Lists problems that block nothing yet but will matter later.
@@ -289,5 +294,16 @@ fn render_recently_closed(base: &str, closed: &[Case], now: Time) -> Markup {
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_verbs_agree_with_the_number_of_waiting_cases() {
+        assert_eq!(describe_waiting_cases(1), "1 case waits or is being confirmed.");
+        assert_eq!(describe_waiting_cases(2), "2 cases wait or are being confirmed.");
     }
 }
