@@ -2,6 +2,7 @@
 //! released. It is built from the journal alone, so it works for cases of any age.
 
 mod guest_impact;
+mod held_items;
 mod list;
 mod people;
 mod post_mortem;
@@ -148,7 +149,7 @@ impl CaseReport {
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
             promises,
             waits: summarize_waits(entries, end),
-            held: collect_held_items(entries),
+            held: held_items::collect_held_items(entries),
             guests: count_guests(entries),
             touched: guest_impact::collect_guest_impacts(entries, end),
             recovered: recovery::guest_outcomes(entries),
@@ -229,7 +230,9 @@ fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDu
         Noted::LastSafeAbort { within, .. } | Noted::Overrun { time_box: within } => Some(*within),
         _ => None,
     });
-    if let (Some(promised), Some(since)) = (within, collect_held_items(entries).iter().map(|held| held.since).min()) {
+    if let (Some(promised), Some(since)) =
+        (within, held_items::collect_held_items(entries).iter().map(|held| held.since).min())
+    {
         let took = period_between(since, end);
         let what = "the time box".to_owned();
         let by = entries.iter().rev().find_map(|entry| match &entry.what {
@@ -301,42 +304,6 @@ fn is_end_of_wait(what: &Noted) -> bool {
             | Noted::MachineClockWrong { .. }
             | Noted::MachineClockRight
     )
-}
-
-fn collect_held_items(entries: &[Note]) -> Vec<HeldItem> {
-    let mut all: Vec<HeldItem> = Vec::new();
-    let give = |all: &mut Vec<HeldItem>, what: &str, at: Time| {
-        if let Some(held) = all.iter_mut().rev().find(|held| held.what == what && held.until.is_none()) {
-            held.until = Some(at);
-        }
-    };
-    for Note { at, what, .. } in entries {
-        let taken = match what {
-            Noted::MaintenanceAsked { .. } => Some("HA maintenance".to_owned()),
-            Noted::NooutAsked { host } => Some(format!("noout on {host}")),
-            Noted::WorkOrderAsked { .. } => Some("work order".to_owned()),
-            Noted::SilenceAsked { .. } => Some("silence in Alertmanager".to_owned()),
-            Noted::LocateAsked { target, .. } => Some(format!("locate LED ({target})")),
-            _ => None,
-        };
-        if let Some(what) = taken {
-            all.push(HeldItem { what, since: *at, until: None });
-            continue;
-        }
-        match what {
-            Noted::MaintenanceGone { .. } => give(&mut all, "HA maintenance", *at),
-            Noted::NooutGone { host } => give(&mut all, &format!("noout on {host}"), *at),
-            Noted::WorkOrderClosed => give(&mut all, "work order", *at),
-            Noted::SilenceGone { .. } | Noted::SilenceLapsed { .. } | Noted::SilenceLeft { .. } => {
-                give(&mut all, "silence in Alertmanager", *at);
-            }
-            Noted::LocateGone { target, .. } | Noted::LocateLeft { target, .. } => {
-                give(&mut all, &format!("locate LED ({target})"), *at);
-            }
-            _ => {}
-        }
-    }
-    all
 }
 
 fn count_guests(entries: &[Note]) -> GuestCounts {

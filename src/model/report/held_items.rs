@@ -1,0 +1,68 @@
+//! What a case held and for how long, according to its journal.
+
+use std::fmt;
+
+use super::HeldItem;
+use crate::ids::HostName;
+use crate::note::{Note, Noted};
+use crate::observed::LocateTarget;
+
+pub(super) fn collect_held_items(entries: &[Note]) -> Vec<HeldItem> {
+    let mut all: Vec<(Hold, HeldItem)> = Vec::new();
+    for entry in entries {
+        if let Some(hold) = Hold::taken_by(&entry.what) {
+            all.push((hold, HeldItem { what: hold.to_string(), since: entry.at, until: None }));
+        } else if let Some(released) = Hold::released_by(&entry.what)
+            && let Some((_, item)) = all.iter_mut().rev().find(|(hold, item)| *hold == released && item.until.is_none())
+        {
+            item.until = Some(entry.at);
+        }
+    }
+    all.into_iter().map(|(_, item)| item).collect()
+}
+
+/// Something that a case sets or opens, and has to undo.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Hold<'a> {
+    Maintenance,
+    Noout(&'a HostName),
+    WorkOrder,
+    Silence,
+    LocateLed(&'a LocateTarget),
+}
+
+impl<'a> Hold<'a> {
+    fn taken_by(event: &'a Noted) -> Option<Self> {
+        match event {
+            Noted::MaintenanceAsked { .. } => Some(Self::Maintenance),
+            Noted::NooutAsked { host } => Some(Self::Noout(host)),
+            Noted::WorkOrderAsked { .. } => Some(Self::WorkOrder),
+            Noted::SilenceAsked { .. } => Some(Self::Silence),
+            Noted::LocateAsked { target, .. } => Some(Self::LocateLed(target)),
+            _ => None,
+        }
+    }
+
+    fn released_by(event: &'a Noted) -> Option<Self> {
+        match event {
+            Noted::MaintenanceGone { .. } => Some(Self::Maintenance),
+            Noted::NooutGone { host } => Some(Self::Noout(host)),
+            Noted::WorkOrderClosed => Some(Self::WorkOrder),
+            Noted::SilenceGone { .. } | Noted::SilenceLapsed { .. } | Noted::SilenceLeft { .. } => Some(Self::Silence),
+            Noted::LocateGone { target, .. } | Noted::LocateLeft { target, .. } => Some(Self::LocateLed(target)),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Hold<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Maintenance => f.write_str("HA maintenance"),
+            Self::Noout(host) => write!(f, "noout on {host}"),
+            Self::WorkOrder => f.write_str("work order"),
+            Self::Silence => f.write_str("silence in Alertmanager"),
+            Self::LocateLed(target) => write!(f, "locate LED ({target})"),
+        }
+    }
+}
