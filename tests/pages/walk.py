@@ -163,7 +163,7 @@ def wait_for(page: Page, address: str, words: str, link: str) -> str:
 def until_approval(walk: Walk, page: Page, fan: Fan, looks: bool) -> str:
     """Two failures are only watched, the third is believed; the address of the case."""
     fan.stutters(minutes_ago=9)
-    case = wait_for(page, walk.base, "is being confirmed", "ol.lane a")
+    case = wait_for(page, walk.base, "being confirmed", "ol.lane a")
     if looks:
         walk.look("watched", "/")
     fan.stutters(minutes_ago=1)

@@ -170,17 +170,18 @@ fn check_repeated_move(
     accepted: bool,
 ) -> (Option<FailedMigrations>, usize) {
     use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
+    use pitlane_model::step_key::StepKey;
     let (mut state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
     if accepted {
         let last = StepAttempt { tries: 1, at: secs_after_noon(NOW - 59), outcome: StepOutcome::Done { ticket: None } };
-        state.ledger.insert(StepId::new(CaseId(1), &"away-7".into()), last);
+        state.ledger.insert(StepId::new(CaseId(1), &StepKey::Evacuate(GUEST)), last);
     }
     let view = DecisionView::new(&state, &seen, &rules);
     let mut turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
     turn.case.owed.tries.extend(before.map(|tries| (GUEST, tries)));
     let since = secs_after_noon(NOW - 60);
     let moving = migration_tasks(GUEST, &"pve2".into(), since, &view).expect("it is seen");
-    move_retries::check_move(&mut turn, GUEST, "away-7", &moving, since);
+    move_retries::check_move(&mut turn, GUEST, &StepKey::Evacuate(GUEST), &moving, since);
     (turn.case.owed.tries.remove(&GUEST), turn.journal.len())
 }
 

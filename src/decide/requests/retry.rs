@@ -42,7 +42,8 @@ fn failed_guests(turn: &CaseContext) -> BTreeSet<GuestId> {
     });
     let max = turn.view.rules.limits.migration_tries_max;
     let ignoring_shutdown = owed.guests.iter().filter(|(id, debt)| {
-        matches!(debt.at, GuestLocation::Leaving { to: None, .. }) && turn.attempt_count(&StepKey::Shutdown(id)) >= max
+        matches!(debt.at, GuestLocation::Leaving { to: None, .. })
+            && turn.attempt_count(&StepKey::Shutdown(**id)) >= max
     });
     tried
         .chain(ignoring_shutdown.map(|(id, _)| *id))
