@@ -154,7 +154,7 @@ impl<'a> CaseContext<'a> {
     pub fn step_failure(&self, key: &StepKey) -> Option<Wait> {
         match &self.last_attempt(key)?.outcome {
             StepOutcome::Failed { trouble: error } => {
-                Some(Wait::EffectFails { effect: key.to_string(), error: error.to_string() })
+                Some(Wait::EffectFails { effect: key.clone(), error: error.to_string() })
             }
             _ => None,
         }

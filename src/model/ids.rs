@@ -166,6 +166,20 @@ impl From<String> for NodeName {
     }
 }
 
+impl HostName {
+    const DEVICE_CLASS_PREFIX: &str = "class ";
+
+    /// The name under which a device class is listed among the CRUSH buckets that have flags.
+    pub fn for_device_class(class: &str) -> Self {
+        Self(format!("{}{class}", Self::DEVICE_CLASS_PREFIX))
+    }
+
+    /// The name of the bucket or device class, as `ceph osd unset-group` expects it.
+    pub(crate) fn flag_group_name(&self) -> &str {
+        self.0.strip_prefix(Self::DEVICE_CLASS_PREFIX).unwrap_or(&self.0)
+    }
+}
+
 impl TicketRef {
     const BOARD_PREFIX: &str = "WO-";
 

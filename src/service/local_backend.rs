@@ -7,8 +7,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pitlane_adapters::store;
 use pitlane_cli::{
-    CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, DiscoveryError, LocalBackend, SiteCopy,
-    StoreCommand,
+    CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, DiscoveryError,
+    LocalBackend, SiteCopy, StoreCommand,
 };
 use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_model::call_catalog::ExternalCall;

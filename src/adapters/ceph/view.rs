@@ -104,7 +104,7 @@ fn cluster_flags(dump: &OsdDumpResponse) -> BTreeSet<String> {
 /// such a name. pitlane sets flags only on buckets, so the other two kinds were always set by an operator.
 fn scoped_flags(dump: &OsdDumpResponse) -> BTreeMap<HostName, BTreeSet<String>> {
     const GROUP: [&str; 4] = ["noup", "nodown", "noin", "noout"];
-    let of_class = dump.device_class_flags.iter().map(|(class, f)| (format!("class {class}"), f.clone()));
+    let of_class = dump.device_class_flags.iter().map(|(class, f)| (HostName::for_device_class(class).0, f.clone()));
     let of_osd = dump.osds.iter().map(|osd| {
         let flags = osd.state.iter().filter(|s| GROUP.contains(&s.as_str())).cloned().collect();
         (format!("osd.{}", osd.osd), flags)

@@ -51,7 +51,7 @@ pub(super) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Gue
     };
     if turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
         move_retries::forbid_further_moves(turn, id, format!("it does not start on {from}: {why}"));
-        turn.record_event(Noted::BroughtBack { guest: id, name, from: from.clone(), to, why });
+        turn.record_event(Noted::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
         let since = turn.view.now;
         set_location(turn, id, GuestLocation::Returning { from, since });
     }

@@ -6,7 +6,7 @@ use pitlane_model::observed::{Guest, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestDownCause, Wait};
 
 use super::owner_stops;
 use crate::turn::CaseContext;
@@ -21,9 +21,11 @@ pub(super) fn guest_down_wait(turn: &CaseContext, id: GuestId, guest: &Guest) ->
     let failed = tasks.iter().filter(starts).max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     let program = guest.kind.cli_command();
     let why = match (&guest.lock, failed.filter(|end| !end.is_success())) {
-        (Some(lock), _) => format!("it is locked ({lock}), which {program} unlock {id} ends"),
-        (None, Some(end)) => end.status.clone(),
-        (None, None) => "nothing has started it again".to_owned(),
+        (Some(lock), _) => {
+            GuestDownCause::Locked { lock: lock.clone(), unlock_command: format!("{program} unlock {id}") }
+        }
+        (None, Some(end)) => GuestDownCause::StartFailed(end.status.clone()),
+        (None, None) => GuestDownCause::NotStarted,
     };
     Wait::GuestDown { guest: id, kind: guest.kind, node: guest.node.clone(), why }
 }

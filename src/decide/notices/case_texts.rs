@@ -9,7 +9,7 @@ use pitlane_model::note::Noted;
 use pitlane_model::notice::NoticeUrgency::{self, Page, Tell};
 use pitlane_model::time::format_timestamp;
 use pitlane_model::undo_commands;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestDownCause, Wait};
 use pitlane_model::words::format_count;
 use sha2::{Digest as _, Sha256};
 
@@ -83,9 +83,9 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
             Page,
             &format!("down-{guest}"),
             format!("{node}: {wait}"),
-            match why.starts_with("it is locked") {
-                true => "starts it when it is unlocked.",
-                false => "has tried to start it a few times.",
+            match why {
+                GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
+                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => "has tried to start it a few times.",
             },
             wait.remedy_for(id),
         ),

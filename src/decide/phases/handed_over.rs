@@ -259,7 +259,7 @@ mod tests {
 
     #[test]
     fn an_led_error_is_shown_only_while_waiting_for_the_technician() {
-        let fails = || Wait::EffectFails { effect: "locate-on".into(), error: "no".into() };
+        let fails = || Wait::EffectFails { effect: "locate-on/the chassis".into(), error: "no".into() };
         let unseen = Wait::CannotSee { source: Source::Bmc, why: UnseenReason::NotAsked };
         assert_eq!(wait_or_led_error(Wait::Technician, Err(fails())), fails());
         assert_eq!(wait_or_led_error(Wait::HandsOff, Err(fails())), Wait::HandsOff, "somebody may have a hand in it");

@@ -5,6 +5,7 @@
 //! [`ResolvedBy`], each in the file of that name, and a test asks for a line in `tests/data/waits.txt`.
 
 mod backups;
+mod down_cause;
 mod message;
 mod message_parts;
 mod name;
@@ -23,6 +24,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 pub use self::backups::{BackupLack, ReplicationIllness};
+pub use self::down_cause::GuestDownCause;
 pub use self::reasons::Wait;
 pub use self::remedy_parts::retry_command;
 pub use self::resolved_by::ResolvedBy;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{BackupLack, ReplicationIllness, Second, Source};
+use super::{BackupLack, GuestDownCause, ReplicationIllness, Second, Source};
 use crate::calendar::CalendarClosure;
 use crate::fault::FaultKey;
 use crate::ids::{
@@ -14,6 +14,7 @@ use crate::notice::ChannelName;
 use crate::observed::GuestKind;
 use crate::rules::ProofCheck;
 use crate::seen::UnseenReason;
+use crate::step_key::StepKey;
 use crate::time::{Period, Time};
 
 /// Why a case or a round does not continue, or why a check does not pass.
@@ -200,7 +201,7 @@ pub enum Wait {
     GuestFrozen { guest: GuestId, node: NodeName },
     /// The guest is off, although it ran before pitlane moved it or before its node went down.
     #[serde(rename = "guest-down")]
-    GuestDown { guest: GuestId, kind: GuestKind, node: NodeName, why: String },
+    GuestDown { guest: GuestId, kind: GuestKind, node: NodeName, why: GuestDownCause },
     #[serde(rename = "backup-running")]
     BackupRunning { node: NodeName },
     #[serde(rename = "foreign-move")]
@@ -441,5 +442,5 @@ pub enum Wait {
     #[serde(rename = "silence-still-set")]
     SilenceStillSet { node: NodeName, until: Time },
     #[serde(rename = "effect-fails")]
-    EffectFails { effect: String, error: String },
+    EffectFails { effect: StepKey, error: String },
 }

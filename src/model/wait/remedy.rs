@@ -107,7 +107,7 @@ impl Wait {
             Self::ForeignNoout { host } => format!("ask who set it; ceph osd unset-group noout {host}"),
             Self::NooutForgotten { host, .. } => format!("if nobody works on it: ceph osd unset-group noout {host}"),
             Self::OsdsPinned { flag, place } => {
-                format!("ask who set it; ceph osd unset-group {flag} {}", place.as_str().trim_start_matches("class "))
+                format!("ask who set it; ceph osd unset-group {flag} {}", place.flag_group_name())
             }
             Self::DiskUnknown { node, .. } | Self::NoOsdOn { node, .. } => format!(
                 "serve it by hand and pitlane abort {case} --reason WHY, or pitlane drain {node} to empty the node \

@@ -6,6 +6,8 @@ use crate::calendar::CalendarClosure;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestKind;
 use crate::rules::ProofCheck;
+use crate::step::OnOff;
+use crate::step_key::StepKey;
 
 pub(super) const NOTHING_TO_DO: &str = "nothing; pitlane goes on by itself";
 
@@ -102,14 +104,13 @@ pub(super) fn proof_remedy(check: ProofCheck, case: CaseArgument) -> String {
     }
 }
 
-/// `step` is the stored key of the step that failed.
-pub(super) fn failed_step_remedy(step: &str, case: CaseArgument) -> String {
+pub(super) fn failed_step_remedy(step: &StepKey, case: CaseArgument) -> String {
     match step {
-        "silence-off" => "see to Alertmanager, or wait: the silence ends by itself".to_owned(),
-        _ if step.starts_with("work-order") => {
+        StepKey::Silence(OnOff::Off) => "see to Alertmanager, or wait: the silence ends by itself".to_owned(),
+        StepKey::WorkOrder(_) => {
             "look at the ticket system; the board has the work order, and pitlane tries again".to_owned()
         }
-        _ if step.starts_with("locate-off") => {
+        StepKey::Locate(_, OnOff::Off) => {
             format!("see the log; pitlane accept {case} led --reason … leaves the lamp as it is")
         }
         _ => "see the log; pitlane tries again".to_owned(),

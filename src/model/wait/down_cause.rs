@@ -1,0 +1,70 @@
+//! Why a guest that should run is down.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+const NOT_STARTED: &str = "nothing has started it again";
+
+/// Why a guest that should run is down. It is stored and published as its sentence; a stored sentence that is not
+/// recognised is read as `StartFailed`, which prints it unchanged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum GuestDownCause {
+    /// A lock prevents the start. `unlock_command` is for example `qm unlock 101`.
+    Locked {
+        lock: String,
+        unlock_command: String,
+    },
+    /// The last start task failed with this status.
+    StartFailed(String),
+    NotStarted,
+}
+
+impl fmt::Display for GuestDownCause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Locked { lock, unlock_command } => write!(f, "it is locked ({lock}), which {unlock_command} ends"),
+            Self::StartFailed(status) => f.write_str(status),
+            Self::NotStarted => f.write_str(NOT_STARTED),
+        }
+    }
+}
+
+impl From<String> for GuestDownCause {
+    fn from(stored: String) -> Self {
+        if stored == NOT_STARTED {
+            return Self::NotStarted;
+        }
+        parse_locked(&stored).unwrap_or(Self::StartFailed(stored))
+    }
+}
+
+impl From<GuestDownCause> for String {
+    fn from(cause: GuestDownCause) -> Self {
+        cause.to_string()
+    }
+}
+
+fn parse_locked(stored: &str) -> Option<GuestDownCause> {
+    let (lock, command) = stored.strip_prefix("it is locked (")?.strip_suffix(" ends")?.rsplit_once("), which ")?;
+    Some(GuestDownCause::Locked { lock: lock.to_owned(), unlock_command: command.to_owned() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_cause_keeps_its_stored_text() {
+        let locked = GuestDownCause::Locked { lock: "migrate".into(), unlock_command: "qm unlock 101".into() };
+        for (cause, text) in [
+            (locked, "it is locked (migrate), which qm unlock 101 ends"),
+            (GuestDownCause::StartFailed("it is locked away".into()), "it is locked away"),
+            (GuestDownCause::NotStarted, "nothing has started it again"),
+        ] {
+            assert_eq!(serde_json::to_value(&cause).expect("it is text"), text);
+            assert_eq!(serde_json::from_value::<GuestDownCause>(text.into()).expect("it is text"), cause);
+        }
+    }
+}
