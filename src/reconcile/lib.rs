@@ -29,9 +29,9 @@ mod storage_readings;
 mod store_cache;
 pub mod store_outage_alerts;
 mod survey;
+mod turn;
 mod turn_gap;
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
@@ -41,35 +41,29 @@ use async_trait::async_trait;
 use backoff::backoff::Backoff;
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
-use pitlane_model::fault::UnmappedAlert;
-use pitlane_model::ids::{Fingerprint, NodeName};
+use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::note::Noted;
-use pitlane_model::observed::{Observed, StoreBackupFailure};
+use pitlane_model::observed::StoreBackupFailure;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::round::{Round, RoundFile};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::PortError;
-use pitlane_model::state::TurnDecision;
-use pitlane_model::time::{Period, Time};
+use pitlane_model::time::Time;
 use pitlane_model::views::{TurnSnapshot, VerdictWithPlan};
 use pitlane_ports::{
-    AlarmPort, BmcPort, CephPort, Clock, CommitError, HelperPort, LeaseCheck, LetterPorts, LiveQueries, LoopMetrics,
-    PvePort, RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
+    AlarmPort, BmcPort, CephPort, Clock, HelperPort, LeaseCheck, LetterPorts, LiveQueries, LoopMetrics, PvePort,
+    RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
 };
 pub use recovery_catalog::load_recovery_catalog;
 pub use stagger::TurnOffset;
 use store_cache::StoreCache;
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
-use tracing::{Instrument, error, info, info_span, warn};
+use tracing::{Instrument, error, info, info_span};
 use turn_gap::TurnGap;
 
 /// The minimum pause before a turn that was requested immediately, because outside systems need a moment to change.
 const TURN_PAUSE_MIN: Duration = Duration::from_secs(1);
-
-/// The maximum number of newly unmapped alerts that one turn logs. The front ends show all of them.
-const UNPLACED_LOGGED_MAX: usize = 20;
 
 /// All outside systems that the loop uses.
 #[derive(Clone)]
@@ -203,81 +197,6 @@ impl Reconciler {
         self.snapshot.subscribe()
     }
 
-    /// Runs one turn and returns the maximum time until the next.
-    ///
-    /// # Errors
-    /// Fails without acting if the store could not be read or written, or if another process committed first.
-    pub async fn run_turn(&self) -> Result<Period, TurnError> {
-        let began = Instant::now();
-        let inputs = self.current_inputs();
-        let TurnInputs { ports, rules } = &*inputs;
-        ports.meter.record_turn_start();
-        self.check_clock().await;
-        let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
-        let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(&state), &state.requests);
-        let before = Arc::clone(&self.snapshot.borrow());
-        let mut observed =
-            observe::observe_all(ports, rules, &read_plan, &state, &before.observed).await.map_err(TurnError::Load)?;
-        observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
-        self.reasons.lock().await.explain_failed_tasks(ports, &state, &mut observed).await;
-        let decision = budget_slots::decide_and_claim(ports, rules, &state, &mut observed).await?;
-        if !has_nothing_to_write(&decision) {
-            match ports.store.commit(&decision, observed.at).await {
-                Ok(()) => {}
-                Err(CommitError::Conflict) => return Err(TurnError::Conflict),
-                Err(CommitError::Store(error)) => return Err(TurnError::Commit(error)),
-            }
-        }
-        log_decision(&decision, &before.display.unplaced);
-        budget_slots::release_unused_slots(ports, rules, &observed, &decision).await;
-        if !decision.notices.is_empty() {
-            self.delivery.notify_one();
-        }
-        self.log_outages_and_clock_jumps(&observed);
-        act::execute_steps(ports, &decision.steps).await;
-        act::end_leaked_silences(ports, &decision.leaked).await;
-
-        let TurnDecision { display, pace: turn_interval, .. } = decision;
-        let state = self.store_cache.load_state(ports).await.unwrap_or(state);
-        let (turn_at, skipped_members) = (ports.clock.now(), ports.pve.skipped_members());
-        let last_seen = before.last_known_cluster(&observed);
-        let pins = ports.pve.certificate_pins();
-        let snapshot = TurnSnapshot {
-            state,
-            observed,
-            display,
-            turn_at,
-            turn_interval,
-            failing: None,
-            skipped_members,
-            pins,
-            led_by: None,
-            last_seen,
-        };
-        ports.meter.record_turn(began.elapsed(), &snapshot);
-        *self.quick_look.lock().await = MigrationWatch::from_snapshot(&snapshot);
-        self.snapshot.send_replace(Arc::new(snapshot));
-        Ok(turn_interval)
-    }
-
-    /// Logs when the cluster becomes unreadable or readable again, which would otherwise look like a quiet service.
-    /// Also logs clock jumps, which explain gaps between log lines.
-    fn log_outages_and_clock_jumps(&self, observed: &Observed) {
-        if let Some(secs) = observed.jumped {
-            let way = if secs < 0 { "back" } else { "forward" };
-            warn!(
-                "the clock of this machine was set {way} by {} s; what was watched is watched anew",
-                secs.unsigned_abs()
-            );
-        }
-        let was = self.snapshot.borrow().cluster_read_error().is_some();
-        match observed.cluster_read_error() {
-            Some(why) if !was => error!("the cluster cannot be seen: {why}"),
-            None if was => info!("the cluster can be seen again"),
-            _ => {}
-        }
-    }
-
     /// Measures the migrations that the last turn saw finish, from their task logs.
     pub async fn measure_migrations(&self) {
         let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
@@ -378,35 +297,5 @@ impl LiveQueries for Reconciler {
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
         let state = self.store_cache.load_state(&self.current_inputs().ports.for_reading()).await?;
         self.assess_node_with_state(node, &state).await
-    }
-}
-
-/// Whether the decision changes nothing in the store, as in a quiet turn.
-fn has_nothing_to_write(decision: &TurnDecision) -> bool {
-    decision.cases.is_empty()
-        && decision.notes.is_empty()
-        && decision.notices.is_empty()
-        && decision.records.is_empty()
-        && decision.steps.is_empty()
-        && decision.replies.is_empty()
-        && decision.pause.is_none()
-}
-
-/// Logs the decision's journal entries and the newly unmapped alerts. `logged` holds those of the previous turn.
-fn log_decision(decision: &TurnDecision, logged: &[UnmappedAlert]) {
-    for entry in &decision.notes {
-        match entry.case {
-            // Warn about clock problems, because reported durations may be wrong by the same amount.
-            None if matches!(entry.what, Noted::ClockJumped { .. } | Noted::MachineClockWrong { .. }) => {
-                warn!("{}", entry.what);
-            }
-            Some(case) => info!(case.id = %case, "case {case}: {}", entry.what),
-            None => info!("{}", entry.what),
-        }
-    }
-    let logged: BTreeSet<&Fingerprint> = logged.iter().map(|unplaced| &unplaced.fingerprint).collect();
-    let new = decision.display.unplaced.iter().filter(|unplaced| !logged.contains(&unplaced.fingerprint));
-    for unplaced in new.take(UNPLACED_LOGGED_MAX) {
-        warn!(fingerprint = %unplaced.fingerprint, "{unplaced}");
     }
 }

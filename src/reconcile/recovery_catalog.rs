@@ -76,7 +76,7 @@ impl Reconciler {
         last.cards = cards;
         if !decision.records.is_empty() {
             world.store.commit(&decision, now).await.map_err(|why| PortError::Refused(why.to_string()))?;
-            super::log_decision(&decision, &[]);
+            crate::turn::log_journal_entries(&decision.notes);
             self.delivery.notify_one();
             if request.is_some() {
                 self.wake.notify_one();

@@ -1,0 +1,236 @@
+//! The steps of [`crate::decide`], in their order, and the working state that they share.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::CaseId;
+use pitlane_model::note::Noted;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
+
+use crate::display_state::fill_display_state;
+use crate::recovery::{self, OutageTracker};
+use crate::rounds::{self, RoundContext};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+use crate::{customers, effects, in_place, notices, phases, queue, requests, schedule, shared_budgets, time_box};
+
+/// The most phases that one case may pass in one turn, so that a bug cannot cause an endless loop.
+const PHASES_PER_TURN_MAX: usize = 4;
+
+/// The cases, the round and the outages of a cluster while one turn is decided.
+pub(crate) struct ClusterTurn<'a> {
+    view: &'a DecisionView<'a>,
+    cases: Vec<CaseContext<'a>>,
+    /// The ID of the next case to be opened.
+    next_case: u64,
+    round: Option<RoundContext<'a>>,
+    outages: OutageTracker<'a>,
+    decision: TurnDecision,
+}
+
+impl<'a> ClusterTurn<'a> {
+    pub(crate) fn from_view(view: &'a DecisionView<'a>) -> Self {
+        let mut decision = TurnDecision { pace: view.rules.limits.turn_quiet, ..TurnDecision::default() };
+        Self {
+            view,
+            cases: view.state.cases.iter().map(|case| CaseContext::new(view, case.clone())).collect(),
+            next_case: view.state.next_case,
+            round: view.state.round.clone().map(|round| RoundContext::new(view, round)),
+            outages: OutageTracker::from_observation(view, &mut decision),
+            decision,
+        }
+    }
+
+    /// Applies or refuses each request of an operator, oldest first.
+    pub(crate) fn apply_requests(&mut self) {
+        let Self { view, cases, next_case, round, outages, decision } = self;
+        for request in &view.state.requests {
+            requests::apply_request(request, cases, round, outages, next_case, view, decision);
+        }
+    }
+
+    /// Opens a case for each fault on a node without one. A fault on a node that has a case joins that case.
+    pub(crate) fn open_cases_for_faults(&mut self) {
+        let view = self.view;
+        let Ok(faults) = view.all_faults() else { return };
+        for fault in faults {
+            if !view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case()) {
+                continue;
+            }
+            match self.cases.iter_mut().find(|turn| turn.case.node == fault.key.node) {
+                // Whoever cancelled the case did not know of this fault, so it gets its own case after this one has
+                // closed.
+                Some(turn) if is_cancelled(&turn.case) && !turn.case.faults.contains(&fault.key) => {}
+                Some(turn) => join_fault(turn, fault),
+                None => {
+                    self.cases.push(open_alarm_case(CaseId(self.next_case), fault, view));
+                    self.next_case += 1;
+                }
+            }
+        }
+    }
+
+    pub(crate) fn advance_outages(&mut self) {
+        self.outages.advance_outages(&mut self.cases, &mut self.decision);
+    }
+
+    /// Lets the round open its next case or hold back its open one.
+    pub(crate) fn advance_round(&mut self) {
+        let paused_by = self.paused_by();
+        let Some(round) = &mut self.round else { return };
+        match paused_by {
+            Some(by) => round.set_wait(Some(Wait::Paused { by })),
+            None => rounds::advance_round(round, &mut self.cases, &mut self.next_case),
+        }
+        round.flush_events(&mut self.decision);
+    }
+
+    /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
+    /// begin in this turn.
+    pub(crate) fn advance_cases(&mut self) {
+        let paused_by = self.paused_by();
+        let mut starting_node = None;
+        let mut queue_position = 0;
+        let mut new_moves = BTreeMap::new();
+        for turn in &mut self.cases {
+            turn.new_moves = new_moves;
+            effects::observe_guests(turn);
+            effects::observe_arrivals(turn, paused_by.is_some());
+            if let Some(by) = &paused_by {
+                phases::reset_soak_timer(&mut turn.case);
+                turn.set_wait(Wait::Paused { by: by.clone() });
+            } else {
+                let was_holding_node = turn.case.is_holding_node();
+                turn.starting_node = starting_node.clone();
+                turn.queue_position = queue_position;
+                advance_case(turn);
+                queue_position += usize::from(queue::is_queueable(&turn.case));
+                if !was_holding_node && turn.case.is_holding_node() {
+                    starting_node = Some(turn.case.node.clone());
+                }
+            }
+            customers::inform_customers(turn, &mut self.decision);
+            if let Some(round) = &mut self.round {
+                rounds::update_round_from_case(round, turn);
+            }
+            new_moves = std::mem::take(&mut turn.new_moves);
+        }
+        if paused_by.is_none() {
+            self.decision.leaked = effects::leaked_silences(self.view, &self.cases);
+        }
+    }
+
+    /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
+    pub(crate) fn into_decision(self) -> TurnDecision {
+        let Self { view, mut cases, round, outages, mut decision, .. } = self;
+        fill_display_state(&mut cases, view, &mut decision);
+        for turn in cases {
+            collect_case_changes(turn, view.state, &mut decision);
+        }
+        let round_is_busy = round.is_some_and(|round| round.finish_turn(&mut decision));
+        let guests_are_down = outages.finish_turn(&mut decision);
+        notices::add_fault_notices(view, &mut decision);
+        notices::add_self_health_notices(view, &mut decision);
+        decision.places = shared_budgets::wanted_budget_slots(&decision, view);
+        decision.pace = next_turn_interval(&decision, view);
+        if round_is_busy || guests_are_down {
+            decision.pace = decision.pace.min(view.rules.limits.turn_busy);
+        }
+        decision
+    }
+
+    /// Who has paused pitlane, if anybody. A pause that is requested or lifted in this turn already counts.
+    fn paused_by(&self) -> Option<String> {
+        match &self.decision.pause {
+            Some(Some(pause)) => Some(pause.by.to_string()),
+            Some(None) if !self.view.seen.kill_file => None,
+            _ => self.view.paused_by(),
+        }
+    }
+}
+
+fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) -> CaseContext<'a> {
+    let origin = CaseOrigin::Alarm { fault: fault.key.clone() };
+    let phase = Phase::Confirming { since: view.now };
+    let case = requests::new_case(id, &fault.key.node, fault.policy.clone(), origin, phase, view);
+    let mut turn = CaseContext::new(view, case);
+    turn.case.faults.insert(fault.key.clone());
+    turn.case.in_place = view.rules.find_policy(&fault.policy).and_then(in_place::initial_state);
+    turn.record_event(Noted::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
+    turn
+}
+
+/// Whether the case ends regardless of further faults. Closing it suppresses the faults that it contains.
+fn is_cancelled(case: &Case) -> bool {
+    matches!(
+        &case.phase,
+        Phase::GivingBack { why: CaseEnding::Aborted { .. } | CaseEnding::FalseAlarm, .. }
+            | Phase::HandedOver { cancelled: Some(_), .. }
+            | Phase::Proving { cancelled: Some(_), .. }
+    )
+}
+
+fn join_fault(turn: &mut CaseContext, fault: &Fault) {
+    if turn.case.faults.insert(fault.key.clone()) {
+        turn.record_event(Noted::FaultJoined { fault: fault.key.clone() });
+    }
+}
+
+/// Advances the case through as many phases as possible in this turn.
+fn advance_case(turn: &mut CaseContext) {
+    effects::observe_silence(turn);
+    in_place::turn_into_drain(turn);
+    time_box::abort_if_late(turn);
+    for _ in 0..PHASES_PER_TURN_MAX {
+        match phases::run_phase(turn) {
+            Err(wait) => {
+                turn.set_wait(wait);
+                break;
+            }
+            Ok(phase) => {
+                turn.case.phase = phase;
+                turn.case.wait = None;
+                if !turn.case.is_open() {
+                    break;
+                }
+            }
+        }
+    }
+    time_box::report_passed_limits(turn);
+}
+
+/// Adds the case's notices, journal entries and steps to the decision, and the case itself if it has changed.
+fn collect_case_changes(turn: CaseContext, state: &StoredState, out: &mut TurnDecision) {
+    notices::add_case_notices(&turn, out);
+    if let Some(entry) = recovery::vendor::current_vendor_entry(&turn) {
+        notices::recovery::add_vendor_notices(entry, &turn, out);
+    }
+    let CaseContext { case, journal, steps, .. } = turn;
+    let before: Option<&Case> = state.cases.iter().find(|old| old.id == case.id);
+    if before != Some(&case) {
+        out.cases.push(case);
+    }
+    out.notes.extend(journal);
+    out.steps.extend(steps);
+}
+
+/// The time until the next turn: zero if the cluster is about to change or a new phase needs a detailed read, otherwise
+/// the busy or the quiet interval. Work that only waits for its date counts as quiet.
+fn next_turn_interval(out: &TurnDecision, view: &DecisionView) -> Period {
+    let rules = view.rules;
+    let unchanged = view.state.cases.iter().filter(|old| out.cases.iter().all(|case| case.id != old.id));
+    let is_dormant = |case: &Case| {
+        let judged = case.wait.as_ref().is_some_and(|wait| !wait.wants_a_deeper_look());
+        let missed = matches!(case.wait, Some(Wait::DateMissed { .. }));
+        missed || (judged && schedule::time_until_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
+    };
+    if out.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {
+        return rules.limits.turn_quiet;
+    }
+    let fresh_phase =
+        out.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::wants_a_deeper_look));
+    if fresh_phase { Period::secs(0) } else { rules.limits.turn_busy }
+}

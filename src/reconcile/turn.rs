@@ -1,0 +1,166 @@
+//! One turn of the loop: observe, decide, commit, act, and publish the result for the front ends.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Instant;
+
+use pitlane_model::fault::UnmappedAlert;
+use pitlane_model::ids::Fingerprint;
+use pitlane_model::locks::MutexExt;
+use pitlane_model::note::{Note, Noted};
+use pitlane_model::observed::Observed;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::time::{Period, Time};
+use pitlane_model::views::TurnSnapshot;
+use pitlane_ports::CommitError;
+use tracing::{error, info, warn};
+
+use crate::migration_watch::MigrationWatch;
+use crate::{Ports, Reconciler, TurnError, TurnInputs, act, budget_slots, drain_requests, observe};
+
+/// The maximum number of newly unmapped alerts that one turn logs. The front ends show all of them.
+const UNMAPPED_LOGGED_MAX: usize = 20;
+
+impl Reconciler {
+    /// Runs one turn and returns the maximum time until the next.
+    ///
+    /// # Errors
+    /// Fails without acting if the store could not be read or written, or if another process committed first.
+    pub async fn run_turn(&self) -> Result<Period, TurnError> {
+        let began = Instant::now();
+        let inputs = self.current_inputs();
+        let TurnInputs { ports, rules } = &*inputs;
+        ports.meter.record_turn_start();
+        self.check_clock().await;
+
+        let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
+        let previous = Arc::clone(&self.snapshot.borrow());
+        let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
+        let decision = budget_slots::decide_and_claim(ports, rules, &state, &mut observed).await?;
+        commit_decision(ports, &decision, observed.at).await?;
+        log_journal_entries(&decision.notes);
+        log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
+        self.log_clock_and_visibility_changes(&observed);
+        self.carry_out_decision(&inputs, &observed, &decision).await;
+
+        let turn_interval = decision.pace;
+        let state = self.store_cache.load_state(ports).await.unwrap_or(state);
+        self.publish_snapshot(ports, new_snapshot(ports, state, observed, decision, &previous), began).await;
+        Ok(turn_interval)
+    }
+
+    /// Reads everything that the decision about `state` needs. Slow lists are taken from `previous` while they are
+    /// fresh.
+    async fn observe_cluster(
+        &self,
+        inputs: &TurnInputs,
+        state: &StoredState,
+        previous: &Observed,
+    ) -> Result<Observed, TurnError> {
+        let TurnInputs { ports, rules } = inputs;
+        let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
+        let mut observed =
+            observe::observe_all(ports, rules, &read_plan, state, previous).await.map_err(TurnError::Load)?;
+        observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
+        self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
+        Ok(observed)
+    }
+
+    /// Acts on a decision. Call it only after the decision is committed, so that every debt is stored before its step.
+    async fn carry_out_decision(&self, inputs: &TurnInputs, observed: &Observed, decision: &TurnDecision) {
+        let TurnInputs { ports, rules } = inputs;
+        budget_slots::release_unused_slots(ports, rules, observed, decision).await;
+        if !decision.notices.is_empty() {
+            self.delivery.notify_one();
+        }
+        act::execute_steps(ports, &decision.steps).await;
+        act::end_leaked_silences(ports, &decision.leaked).await;
+    }
+
+    /// Hands the turn's result to the metrics, the poll between turns and the front ends.
+    async fn publish_snapshot(&self, ports: &Ports, snapshot: TurnSnapshot, turn_began: Instant) {
+        ports.meter.record_turn(turn_began.elapsed(), &snapshot);
+        *self.quick_look.lock().await = MigrationWatch::from_snapshot(&snapshot);
+        self.snapshot.send_replace(Arc::new(snapshot));
+    }
+
+    /// Logs when the cluster becomes unreadable or readable again, which would otherwise look like a quiet service.
+    /// Also logs clock jumps, which explain gaps between log lines.
+    fn log_clock_and_visibility_changes(&self, observed: &Observed) {
+        if let Some(secs) = observed.jumped {
+            let way = if secs < 0 { "back" } else { "forward" };
+            warn!(
+                "the clock of this machine was set {way} by {} s; what was watched is watched anew",
+                secs.unsigned_abs()
+            );
+        }
+        let was_unreadable = self.snapshot.borrow().cluster_read_error().is_some();
+        match observed.cluster_read_error() {
+            Some(why) if !was_unreadable => error!("the cluster cannot be seen: {why}"),
+            None if was_unreadable => info!("the cluster can be seen again"),
+            _ => {}
+        }
+    }
+}
+
+async fn commit_decision(ports: &Ports, decision: &TurnDecision, at: Time) -> Result<(), TurnError> {
+    if has_nothing_to_write(decision) {
+        return Ok(());
+    }
+    ports.store.commit(decision, at).await.map_err(|failure| match failure {
+        CommitError::Conflict => TurnError::Conflict,
+        CommitError::Store(error) => TurnError::Commit(error),
+    })
+}
+
+/// Whether the decision changes nothing in the store, as in a quiet turn.
+fn has_nothing_to_write(decision: &TurnDecision) -> bool {
+    decision.cases.is_empty()
+        && decision.notes.is_empty()
+        && decision.notices.is_empty()
+        && decision.records.is_empty()
+        && decision.steps.is_empty()
+        && decision.replies.is_empty()
+        && decision.pause.is_none()
+}
+
+fn new_snapshot(
+    ports: &Ports,
+    state: Arc<StoredState>,
+    observed: Observed,
+    decision: TurnDecision,
+    previous: &TurnSnapshot,
+) -> TurnSnapshot {
+    TurnSnapshot {
+        turn_at: ports.clock.now(),
+        turn_interval: decision.pace,
+        skipped_members: ports.pve.skipped_members(),
+        pins: ports.pve.certificate_pins(),
+        last_seen: previous.last_known_cluster(&observed),
+        display: decision.display,
+        state,
+        observed,
+        failing: None,
+        led_by: None,
+    }
+}
+
+pub(crate) fn log_journal_entries(entries: &[Note]) {
+    for entry in entries {
+        match entry.case {
+            // Warn about clock problems, because reported durations may be wrong by the same amount.
+            None if matches!(entry.what, Noted::ClockJumped { .. } | Noted::MachineClockWrong { .. }) => {
+                warn!("{}", entry.what);
+            }
+            Some(case) => info!(case.id = %case, "case {case}: {}", entry.what),
+            None => info!("{}", entry.what),
+        }
+    }
+}
+
+fn log_newly_unmapped_alerts(current: &[UnmappedAlert], previous: &[UnmappedAlert]) {
+    let logged: BTreeSet<&Fingerprint> = previous.iter().map(|alert| &alert.fingerprint).collect();
+    for alert in current.iter().filter(|alert| !logged.contains(&alert.fingerprint)).take(UNMAPPED_LOGGED_MAX) {
+        warn!(fingerprint = %alert.fingerprint, "{alert}");
+    }
+}
