@@ -11,7 +11,7 @@ mod rounds;
 use std::time::Duration;
 
 use case_texts::{NoticeText, notice_for_event, notice_text};
-use pitlane_model::case::Phase;
+use pitlane_model::case::{Phase, Worker};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::note::{Note, Noted};
@@ -54,9 +54,9 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
             continue;
         }
         let usual = planned::planned_work_notice(&entry.what, case).or_else(|| notice_for_event(&entry.what, case));
-        let text = match &case.work {
-            Some(work) => rounds::round_case_notice(&entry.what, case, work, usual),
-            None => usual,
+        let text = match case.worker() {
+            Worker::Technician => usual,
+            Worker::Helper(work) => rounds::round_case_notice(&entry.what, case, work, usual),
         };
         if let Some(text) = text {
             // A verdict's first reason changes every few minutes, so only one notice says that the node may not leave.
@@ -141,7 +141,7 @@ fn is_rebooting_in_round(node: &NodeName, view: &DecisionView) -> bool {
 /// person if it stays down.
 fn is_with_the_technician(node: &NodeName, view: &DecisionView) -> bool {
     use pitlane_model::case::Phase::{HandedOver, Proving};
-    let mut cases = view.state.cases.iter().filter(|case| &case.node == node && case.work.is_none());
+    let mut cases = view.state.cases.iter().filter(|case| &case.node == node && case.worker() == Worker::Technician);
     cases.any(|case| matches!(&case.phase, HandedOver { handover, .. } | Proving { handover, .. } if !handover.is_node_in_service()))
 }
 

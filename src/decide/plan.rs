@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::case::{Case, CaseOrigin, Worker};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
@@ -171,8 +171,9 @@ fn build_plan(
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_times(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;
-    if case.is_some_and(|case| case.work.is_some()) {
-        own_guest::move_own_guest_first(&mut plan, view)?;
+    match case.map(Case::worker) {
+        Some(Worker::Helper(_)) => own_guest::move_own_guest_first(&mut plan, view)?,
+        Some(Worker::Technician) | None => {}
     }
     if request.canary && plan.canary.is_none() {
         warnings.push(Wait::NoCanary);

@@ -5,7 +5,7 @@ mod expiry;
 mod retry;
 
 use pitlane_model::case::{
-    Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, PlanApproval,
+    Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, PlanApproval, Worker,
 };
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
 use pitlane_model::note::{Note, Noted};
@@ -332,7 +332,11 @@ pub(super) fn abort_case(turn: &mut CaseContext, cancel: CaseCancellation) -> Re
     // If the alarms cannot be observed, the case keeps all its faults.
     let _ = detach_unconfirmed_faults(turn);
     // The abort cancels only the scheduled work or the round's work. The faults get a case of their own.
-    if turn.case.schedule.pending_date().is_some() || turn.case.work.is_some() {
+    let is_planned_work = match turn.case.worker() {
+        Worker::Technician => turn.case.schedule.pending_date().is_some(),
+        Worker::Helper(_) => true,
+    };
+    if is_planned_work {
         turn.case.faults.clear();
     }
     let ending = CaseEnding::Aborted { by: cancel.by.clone(), reason: cancel.reason.clone() };

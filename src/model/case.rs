@@ -50,11 +50,21 @@ pub struct Case {
     pub parts: CaseHardware,
     #[serde(default, skip_serializing_if = "WorkSchedule::is_empty")]
     pub schedule: WorkSchedule,
-    /// Set if the case belongs to a round.
+    /// Set if the case belongs to a round. To tell the two kinds of case apart, use [`Case::worker`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub work: Option<Box<NodeWork>>,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
+}
+
+/// Who is meant to work on a case's node once it is drained.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Worker<'a> {
+    /// A person, who gets a work order.
+    Technician,
+    /// The node's helper, because the case belongs to a round. If the helper's work fails, a technician may still get a
+    /// work order; [`Case::active_helper_work`] tells whether the helper has the node at present.
+    Helper(&'a NodeWork),
 }
 
 /// The disks that are replaced while their node stays in service.
@@ -252,15 +262,45 @@ impl Case {
         begun.map_or(self.opened_at, |at| at.max(self.opened_at))
     }
 
+    pub fn worker(&self) -> Worker<'_> {
+        match &self.work {
+            Some(work) => Worker::Helper(work),
+            None => Worker::Technician,
+        }
+    }
+
+    /// For finding a round's case among others. Where the two kinds of case behave differently, match on
+    /// [`Case::worker`].
+    pub fn belongs_to_round(&self) -> bool {
+        matches!(self.worker(), Worker::Helper(_))
+    }
+
+    /// Whether the case's drain counts against the daily limit. That limit is reserved for faulty nodes; the drains of a
+    /// round were approved together.
+    pub fn counts_against_daily_limit(&self) -> bool {
+        match self.worker() {
+            Worker::Technician => true,
+            Worker::Helper(_) => false,
+        }
+    }
+
     /// The round's work, if the node's helper rather than a technician is currently doing it.
     pub fn active_helper_work(&self) -> Option<&NodeWork> {
         let drained = matches!(self.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
-        self.work.as_deref().filter(|work| drained && work.stage != WorkStage::Over && self.owed.work_order.is_none())
+        match self.worker() {
+            Worker::Technician => None,
+            Worker::Helper(work) => {
+                (drained && work.stage != WorkStage::Over && self.owed.work_order.is_none()).then_some(work)
+            }
+        }
     }
 
     /// How long the checks must keep passing in `Proving`.
     pub fn soak_period(&self, policy: &Policy) -> Period {
-        self.work.as_ref().map_or(policy.prove.soak, |work| work.soak)
+        match self.worker() {
+            Worker::Technician => policy.prove.soak,
+            Worker::Helper(work) => work.soak,
+        }
     }
 
     /// The plan that can currently be approved, by a first or a second person.

@@ -80,7 +80,7 @@ impl StoredState {
 
     /// Whether the guest is part of an outage that is not closed.
     pub fn is_in_outage(&self, guest: GuestId) -> bool {
-        self.outages.iter().any(|outage| !outage.closed && outage.find_restore(guest).is_some())
+        self.outages.iter().any(|outage| !outage.response.is_closed() && outage.find_restore(guest).is_some())
     }
 
     /// The headline of each node's newest visible outage.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Worker};
 use pitlane_model::clock::STEP_MIN;
 use pitlane_model::customers::CustomerList;
 use pitlane_model::fault::FaultKey;
@@ -87,7 +87,10 @@ pub async fn observe_all(
             ports,
             read_plan,
             state,
-            |case| case.work.is_some() || uses_locate_led(rules, case),
+            |case| match case.worker() {
+                Worker::Technician => uses_locate_led(rules, case),
+                Worker::Helper(_) => true,
+            },
             SOURCE_MAX
         ),
         survey::read_surveys(ports, read_plan, before, SOURCE_MAX),

@@ -282,7 +282,7 @@ impl StoryRunner {
         if !self.events.is_empty() || cases.iter().any(|case| case.is_open()) {
             return Ok(false);
         }
-        if self.newest_round().await?.map_or(cases.is_empty(), |round| round.end.is_none()) {
+        if self.newest_round().await?.map_or(cases.is_empty(), |round| !round.status.has_ended()) {
             return Ok(false);
         }
         Ok(self

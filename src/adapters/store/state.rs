@@ -109,8 +109,7 @@ fn parse_closed_cases(rows: &[SqlRow]) -> Result<Vec<ClosedCase>, StoreError> {
     for (case, drained_at) in cases::parse_cases(rows)? {
         if let Phase::Closed { at, ref ending, .. } = case.phase {
             let called_off = matches!(ending, case::CaseEnding::Aborted { .. });
-            // A round's drains do not count against the daily limit, which is reserved for faulty nodes.
-            let drained_at = drained_at.filter(|_| case.work.is_none());
+            let drained_at = drained_at.filter(|_| case.counts_against_daily_limit());
             let Case { id, node, faults, .. } = case;
             past.push(ClosedCase { case: id, node, faults, closed_at: at, drained_at, called_off });
         }

@@ -12,7 +12,7 @@ pub fn is_off_on_purpose(node: &NodeName, cluster: &ClusterSnapshot, view: &Deci
         return false;
     }
     let listed_as_running = cluster.guests_on(node).any(|(_, guest)| guest.power == PowerState::Running);
-    let mut outages = view.state.outages.iter().filter(|outage| &outage.node == node && !outage.closed);
+    let mut outages = view.state.outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
     let mut services = view.seen.pve.ha.last_value().into_iter().flat_map(|ha| ha.services.values());
     !listed_as_running
         && !outages.any(|outage| outage.guests_still_down().next().is_some())

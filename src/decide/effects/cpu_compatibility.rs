@@ -4,6 +4,7 @@
 //!
 //! A processor that cannot be observed must never count as compatible for such a guest.
 
+use pitlane_model::case::Worker;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::owed::GuestDebt;
@@ -36,8 +37,10 @@ pub fn record_return_conditions(turn: &mut CaseContext, id: GuestId) {
 }
 
 fn home_has_older_packages(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
-    guest.kind == GuestKind::Qemu
-        && turn.case.work.as_ref().is_some_and(|work| work.is_downgrade(&debt.home, &guest.node))
+    match turn.case.worker() {
+        Worker::Technician => false,
+        Worker::Helper(work) => guest.kind == GuestKind::Qemu && work.is_downgrade(&debt.home, &guest.node),
+    }
 }
 
 /// Why the running guest must not migrate to its home node. A stopped guest may go anywhere.
@@ -116,11 +119,13 @@ pub fn check_ha_failback(turn: &CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let cluster = turn.view.cluster()?;
-    for (id, debt) in turn
-        .case
-        .owed
-        .guests_to_return()
-        .filter(|(_, debt)| debt.ha && (debt.native || turn.case.work.is_some()) && &debt.home == node)
+    let may_be_incompatible = |debt: &GuestDebt| match turn.case.worker() {
+        Worker::Technician => debt.native,
+        // During a round the home node may have older packages than the guest's present node.
+        Worker::Helper(_) => true,
+    };
+    for (id, debt) in
+        turn.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && may_be_incompatible(debt) && &debt.home == node)
     {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
             continue;

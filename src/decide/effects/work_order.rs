@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker};
 use pitlane_model::ids::OsdId;
 use pitlane_model::note::Noted;
 use pitlane_model::observed::WorkOrderStatus;
@@ -185,7 +185,8 @@ fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {
     let why = match &case.origin {
         CaseOrigin::Alarm { .. } => format_list(&case.faults),
         CaseOrigin::Person { reason, .. }
-            if let Some(why) = case.work.as_ref().and_then(|work| work.result.failure.as_ref()) =>
+            if let Worker::Helper(work) = case.worker()
+                && let Some(why) = &work.result.failure =>
         {
             format!("after {reason}: {why}")
         }

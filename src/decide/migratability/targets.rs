@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::Worker;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, NodeStatus, NodeSurvey, PowerState};
 use pitlane_model::round::NodeWork;
@@ -37,7 +38,10 @@ impl<'a> MigrationTargets<'a> {
         view: &DecisionView<'a>,
     ) -> Result<Self, Wait> {
         let case = view.state.cases.iter().find(|case| &case.node == leaving);
-        let round = case.and_then(|case| Some((case.work.as_deref()?, &case.node)));
+        let round = case.and_then(|case| match case.worker() {
+            Worker::Technician => None,
+            Worker::Helper(work) => Some((work, &case.node)),
+        });
         Ok(Self { round, ..Self::new(id, row, detail, view.node_survey(leaving).ok(), view)? })
     }
 

@@ -81,9 +81,9 @@ pub fn add_outage_notice(outage: &Outage, what: &Noted, view: &DecisionView, out
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
     let at_work = outage.guests_still_down().next().is_some()
-        && (outage.begun_by.is_some() || outage.lines.iter().any(|restore| restore.started_at.is_some()));
+        && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
     let (urgency, subject, does, todo) = match what {
-        Noted::OutageCauseGone { .. } if outage.closed => return,
+        Noted::OutageCauseGone { .. } if outage.response.is_closed() => return,
         Noted::OutageSeen { .. } => (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}")),
         Noted::OffUnproved { .. } if at_work => {
             (Page, "unproved", "holds the commands back.".to_owned(), format!("paste nothing more; see {plan}"))

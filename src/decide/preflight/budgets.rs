@@ -52,8 +52,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     for full in shared_budgets::exhausted_budgets(node, &out, view)? {
         result.add_blocker(full);
     }
-    // The daily limit does not apply to a round, whose drains were approved together.
-    if today >= budgets.drains_per_day_max && case.is_none_or(|case| case.work.is_none()) {
+    if today >= budgets.drains_per_day_max && case.is_none_or(Case::counts_against_daily_limit) {
         result.add_blocker(Wait::DrainsToday { count: today, max: budgets.drains_per_day_max });
     }
     if let (Some(count), Some(bound)) = (case_history::recent_alarm_drains(case, view), &budgets.attempts_per_node)
@@ -75,7 +74,12 @@ fn drains_today(case: Option<&Case>, view: &DecisionView) -> u32 {
         .state
         .cases
         .iter()
-        .filter(|c| Some(c.id) != case.map(|c| c.id) && c.is_holding_node() && c.in_place.is_none() && c.work.is_none())
+        .filter(|c| {
+            Some(c.id) != case.map(|c| c.id)
+                && c.is_holding_node()
+                && c.in_place.is_none()
+                && c.counts_against_daily_limit()
+        })
         .count();
     u32::try_from(closed + open).unwrap_or(u32::MAX)
 }

@@ -4,6 +4,7 @@
 //! pitlane moves itself only in a round: it is paused during the last part of that migration, and could not react if it
 //! failed.
 
+use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, GuestKind};
 use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
@@ -24,7 +25,11 @@ fn evaluate_own_host(q: &CheckContext, policy: &Policy) -> Result<CheckResult, W
     let declared = &q.view.rules.own.declared;
     if let Some((id, guest)) = find_own_guest(q.node, q.view)? {
         let mut result = CheckResult::new(format!("pitlane is guest {id}"));
-        if q.case.is_some_and(|case| case.work.is_some()) && may_move_itself(id, guest, &q.plan_result()?.plan) {
+        let moves_itself = match q.case.map(Case::worker) {
+            Some(Worker::Helper(_)) => may_move_itself(id, guest, &q.plan_result()?.plan),
+            Some(Worker::Technician) | None => false,
+        };
+        if moves_itself {
             return Ok(result);
         }
         let command = Some(own_migration_command(q, id, guest));

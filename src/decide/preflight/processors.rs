@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, NodeCapabilities};
 use pitlane_model::plan::{MoveMethod, Plan};
@@ -56,7 +57,10 @@ fn evaluate_processors(q: &CheckContext) -> Result<CheckResult, Wait> {
         result.add_warning(Wait::NoWayHome { guests: stranded.into_iter().collect() });
     }
     // A rolling update upgrades the node before its guests return.
-    let upgraded_meanwhile = q.case.is_some_and(|case| case.work.is_some());
+    let upgraded_meanwhile = match q.case.map(Case::worker) {
+        Some(Worker::Helper(_)) => true,
+        Some(Worker::Technician) | None => false,
+    };
     let on_newer = guests_going_to_newer_proxmox(q, plan);
     if !upgraded_meanwhile && !on_newer.is_empty() {
         result.add_warning(Wait::HomeIsOlder { node: q.node.clone(), guests: on_newer });

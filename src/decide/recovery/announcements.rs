@@ -12,7 +12,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::maintenance::{EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod};
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::status_page::{ID_BYTES, Impact, Progress, Sentence, StatusPost};
@@ -31,7 +31,7 @@ const MARGIN: Duration = Duration::from_secs(15 * 60);
 
 pub fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &RecoveryFacts, out: &mut TurnDecision) {
     let view = facts.view;
-    if outage.begun_by.is_none()
+    if !outage.response.was_begun()
         || !view.rules.public
         || view.rules.mode == AutomationMode::Observe
         || outage.over_at.is_some_and(|at| at != view.now)
@@ -70,11 +70,7 @@ pub fn announceable_forecast(outage: &Outage, earlier: &[Outage], facts: &Recove
         forecast::forecast_recovery(outage, earlier, facts.view.now, facts),
         power_off_evidence::may_run_commands(outage, facts.view),
     );
-    for restore in outage
-        .lines
-        .iter()
-        .filter(|restore| restore.end.is_none() && restore.started_at.or(restore.running_since).is_none())
-    {
+    for restore in outage.lines.iter().filter(|restore| restore.progress == RestoreProgress::Waiting) {
         if !outage.affects_guest(&restore.recovery_info) || !(cleared || restore.restore_plan.way == RestoreMethod::Ha)
         {
             back.remove(&restore.recovery_info.guest);
@@ -85,7 +81,7 @@ pub fn announceable_forecast(outage: &Outage, earlier: &[Outage], facts: &Recove
 
 fn latest_recovery_time<'a>(restores: impl Iterator<Item = &'a GuestRestore>, back: &RecoveryForecast) -> Option<Time> {
     restores
-        .filter(|restore| restore.end.is_none())
+        .filter(|restore| restore.progress.is_open())
         .try_fold(Time::MIN, |last, restore| Some(last.max(*back.get(&restore.recovery_info.guest)?)))
 }
 
@@ -159,7 +155,7 @@ fn next_letter(
         .filter(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
     let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
     let (occasion, stage, (eta, ends)) =
-        match restores.iter().try_fold(Time::MIN, |last, restore| Some(last.max(restore.end?.1))) {
+        match restores.iter().try_fold(Time::MIN, |last, restore| Some(last.max(restore.progress.ended_at()?))) {
             Some(_) if of_outage.next_back().is_some_and(|last| last.occasion == LetterOccasion::Recovered) => {
                 return None;
             }

@@ -42,7 +42,7 @@ fn is_answered(requested_at: Time, read_at: Option<Time>, now: Time) -> bool {
 }
 
 fn is_not_started(restore: &GuestRestore) -> bool {
-    restore.end.is_none() && restore.started_at.is_none()
+    restore.progress.may_be_replanned()
 }
 
 /// Ends the outage's wait once the lists have been read or take too long. The guests that waited are then planned

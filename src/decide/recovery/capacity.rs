@@ -212,8 +212,8 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Reserves the memory, devices and storage that this guest's recovery will use.
-    pub fn reserve_for_guest(&mut self, GuestRestore { recovery_info, restore_plan, end, .. }: &GuestRestore) {
-        if end.is_none() {
+    pub fn reserve_for_guest(&mut self, GuestRestore { recovery_info, restore_plan, progress, .. }: &GuestRestore) {
+        if progress.is_open() {
             self.reserve_for_plan(recovery_info, restore_plan);
         }
     }

@@ -30,7 +30,7 @@ pub fn needs_manual_failback(restore: &GuestRestore, facts: Option<&RecoveryFact
 }
 
 fn has_left_home_node(restore: &GuestRestore) -> bool {
-    restore.started_at.is_some() || restore.folder != restore.recovery_info.node
+    restore.progress.started_at().is_some() || restore.folder != restore.recovery_info.node
 }
 
 /// Whether a drain should wait because operators are moving guests back to the returned node. Each arrival would change
@@ -43,10 +43,10 @@ pub fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
         row.is_some_and(|row| row.node == outage.node)
     };
     let returned =
-        |restore: &GuestRestore| matches!(restore.end, Some((RestoreResult::Elsewhere, _))) && is_home(restore);
+        |restore: &GuestRestore| restore.progress.result() == Some(RestoreResult::Elsewhere) && is_home(restore);
     let is_quiet = |key| view.find_fault(key).is_ok_and(|fault| !fault.is_some_and(Fault::is_firing));
     outage.case == Some(case.id)
-        && !outage.closed
+        && !outage.response.is_closed()
         && !outage.is_cause_present()
         && case.schedule.date.is_none()
         && case.owed.is_settled_except_order()
@@ -107,7 +107,7 @@ fn boot_advice(outage: &Outage, on_node: &[(&GuestRestore, &Guest)]) -> Vec<Reco
         ),
         [],
     )];
-    for restore in own.filter(|restore| matches!(restore.end, Some((RestoreResult::Marked, _)))) {
+    for restore in own.filter(|restore| restore.progress.result() == Some(RestoreResult::Marked)) {
         let text = format!(
             "{} is marked as done, but its file is still on {node}. Park it, or it may run twice:",
             restore.recovery_info.id_and_name()
@@ -128,7 +128,7 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
         {
             hold.extend(commands::disable_replication_commands(&restore.recovery_info));
         }
-        let held = now.replicas.iter().filter(|job| job.disabled && restore.end.is_some());
+        let held = now.replicas.iter().filter(|job| job.disabled && !restore.progress.is_open());
         release.extend(held.map(|job| format!("pvesr enable {}", shell_word(&job.job))));
     }
     let all = [

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod};
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::time::{Time, time_after};
 
 use super::facts::RecoveryFacts;
@@ -26,7 +26,7 @@ type RestoreQueues<'a> = BTreeMap<Option<&'a String>, Option<Time>>;
 /// first.
 pub fn forecast_recovery(outage: &Outage, earlier: &[Outage], now: Time, facts: &RecoveryFacts) -> RecoveryForecast {
     let mut queues = RestoreQueues::new();
-    for other in earlier.iter().filter(|other| other.begun_by.is_some() && other.is_cause_present()) {
+    for other in earlier.iter().filter(|other| other.response.was_begun() && other.is_cause_present()) {
         schedule_restores(other, now, &mut queues, facts);
     }
     schedule_restores(outage, now, &mut queues, facts)
@@ -41,24 +41,27 @@ fn schedule_restores<'a>(
     let mut back: RecoveryForecast = outage
         .lines
         .iter()
-        .filter_map(|restore| Some((restore.recovery_info.guest, restore.recovered_at().or(restore.running_since)?)))
+        .filter_map(|restore| {
+            Some((restore.recovery_info.guest, restore.recovered_at().or(restore.progress.running_since())?))
+        })
         .collect();
-    let open = outage
-        .lines
-        .iter()
-        .filter(|restore| restore.end.is_none() && restore.running_since.is_none() && restore.has_restore_method());
+    let open = outage.lines.iter().filter(|restore| {
+        matches!(restore.progress, RestoreProgress::Waiting | RestoreProgress::Started { .. })
+            && restore.has_restore_method()
+    });
     let mut open: Vec<_> = open.collect();
-    open.sort_by_key(|restore| restore.started_at.unwrap_or(Time::MAX));
+    open.sort_by_key(|restore| restore.progress.started_at().unwrap_or(Time::MAX));
     for (n, restore) in open.iter().enumerate() {
         let takes = restore.restore_plan.takes.map(|takes| takes.0);
         let end =
             |begins: Option<Time>| Some(time_after(begins?, takes?).max(time_after(now, takes? / OVERDUE_DIVISOR)));
         let ends = if restore.restore_plan.way == RestoreMethod::Ha {
-            end(outage.offline_since.filter(|since| now < time_after(*since, HA_RESTART_TIMEOUT)))
+            end(outage.availability.offline_since().filter(|since| now < time_after(*since, HA_RESTART_TIMEOUT)))
         } else {
-            let mut needed =
-                open[..n].iter().filter(|other| restore.started_at.is_none() && must_wait_for(restore, other, facts));
-            let ready = needed.try_fold(restore.started_at.unwrap_or(now), |at, other| {
+            let mut needed = open[..n]
+                .iter()
+                .filter(|other| restore.progress.started_at().is_none() && must_wait_for(restore, other, facts));
+            let ready = needed.try_fold(restore.progress.started_at().unwrap_or(now), |at, other| {
                 Some(at.max(*back.get(&other.recovery_info.guest)?))
             });
             let free = queues.entry(backup_server(restore, facts)).or_insert(Some(Time::MIN));
@@ -87,8 +90,8 @@ fn backup_server<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Op
     facts.cluster.stores.get(from).and_then(|store| store.base.as_ref()).or(Some(from))
 }
 
-/// Whether `line` must wait for `other`: all guests need `other`, or it serves a storage of `line`, or it comes earlier
-/// in the owner's start order.
+/// Whether `restore` must wait for `other`: all guests need `other`, or it serves a storage of `restore`, or it comes
+/// earlier in the owner's start order.
 pub fn must_wait_for(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let serves =
         |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.recovery_info.guest);

@@ -25,8 +25,9 @@ const REMOVE_FROM_HA_TEXT: &str =
 pub fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
     let (view, outages) = (facts.view, &facts.view.state.outages);
     let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
-    let Some(at) =
-        outages.iter().rposition(|outage| &outage.node == node && !outage.closed && !(offline && outage.is_past()))
+    let Some(at) = outages
+        .iter()
+        .rposition(|outage| &outage.node == node && !outage.response.is_closed() && !(offline && outage.is_past()))
     else {
         return facts.nodes.contains_key(node).then(|| hypothetical_plan(node, offline, facts));
     };
@@ -37,8 +38,8 @@ pub fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<Rec
         may_run_commands: power_off_evidence::may_run_commands(outage, view),
         forecast: announcements::announceable_forecast(outage, &outages[..at], facts),
     };
-    let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.closed);
-    let open = outage.lines.iter().any(|restore| restore.end.is_none());
+    let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
+    let open = outage.lines.iter().any(|restore| restore.progress.is_open());
     Some(RecoveryPlan {
         node: node.clone(),
         at: view.now,
@@ -46,7 +47,7 @@ pub fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<Rec
         since: Some(outage.since),
         offline: outage.is_node_offline(),
         case: outage.case,
-        begun: outage.begun_by.is_some(),
+        begun: outage.response.was_begun(),
         first: if open { reader.first_steps() } else { Vec::from_iter(lost_quorum::lost_quorum_advice(facts)) },
         witnesses: if open && outage.is_node_offline() {
             power_off_evidence::collect_evidence(outage, view)
@@ -118,7 +119,7 @@ impl InstructionBuilder<'_> {
         if outage.is_node_offline() {
             all.extend(node_loss_texts::node_loss_advice(&self.facts.loss_in_outage(outage), self.facts));
         }
-        if outage.begun_by.is_none() && (outage.guests_still_down().next().is_some() || !outage.is_node_offline()) {
+        if !outage.response.was_begun() && (outage.guests_still_down().next().is_some() || !outage.is_node_offline()) {
             let when = if outage.is_node_offline() {
                 "If the guests are really down"
             } else {
@@ -157,8 +158,8 @@ impl InstructionBuilder<'_> {
             return waiting;
         }
         let (recovery_info, way) = (&restore.recovery_info, &restore.restore_plan);
-        let (state, todo) = match restore.end {
-            Some((RestoreResult::Skipped, _)) => (GuestRestoreState::Skipped, None),
+        let (state, todo) = match restore.progress.result() {
+            Some(RestoreResult::Skipped) => (GuestRestoreState::Skipped, None),
             Some(_) => (GuestRestoreState::Done, None),
             None => {
                 let (state, todo) = self.next_action(restore);
@@ -214,9 +215,9 @@ impl InstructionBuilder<'_> {
         let goes_on = |row: &&Guest| {
             self.outage.affects_guest(recovery_info) || restore.restore_plan.copy_id().is_none() || row.lock.is_some()
         };
-        if let Some(row) =
-            row.filter(|row| restore.running_since.is_some() || (restore.started_at.is_some() && goes_on(row)))
-        {
+        if let Some(row) = row.filter(|row| {
+            restore.progress.running_since().is_some() || (restore.progress.started_at().is_some() && goes_on(row))
+        }) {
             let rest = commands::remaining_block(restore, &row.node, self.outage, self.facts);
             return (GuestRestoreState::UnderWay, in_progress_advice(restore, row, rest));
         } else if row.map_or(recovery_info.ha, |row| row.ha) && !unlisted {
@@ -275,9 +276,13 @@ impl InstructionBuilder<'_> {
                 self.comment_out_unless_cleared(advice)
             };
         }
-        let late = self.outage.announced
+        let late = self.outage.response.is_reported()
             && recovery_info.runs
-            && self.outage.offline_since.is_some_and(|since| age_at(view.now, since) >= HA_RESTART_TIMEOUT);
+            && self
+                .outage
+                .availability
+                .offline_since()
+                .is_some_and(|since| age_at(view.now, since) >= HA_RESTART_TIMEOUT);
         // HA leaves guests in `freeze` if their node never returns from a reboot, and in `recovery` if a strict rule
         // allows no node.
         if late && matches!(state, Some("freeze" | "recovery")) {
@@ -361,7 +366,7 @@ impl InstructionBuilder<'_> {
 /// any besides the start.
 fn in_progress_advice(restore: &GuestRestore, row: &Guest, rest: Option<Vec<String>>) -> RecoveryInstruction {
     let (id, node, restored) = (restore.recovery_info.guest, &row.node, restore.is_from_backup());
-    if restore.running_since.is_some() {
+    if restore.progress.running_since().is_some() {
         return RecoveryInstruction::new(format!("It is on {node}; pitlane looks once more."), []);
     } else if restored && row.lock.is_some() {
         let unlock = format!("{} unlock {id}", row.kind.cli_command());

@@ -45,13 +45,13 @@ pub fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &RecoveryFacts
 /// Drops an operator's power-off confirmation if the member shows up or was not observed for too long.
 pub fn expire_off_confirmations(all: &mut [Outage], view: &DecisionView) {
     let Some(cluster) = snapshot_without_quorum(view) else { return };
-    for outage in all.iter_mut().filter(|outage| outage.seen_off_by.is_some()) {
+    for outage in all.iter_mut().filter(|outage| outage.availability.seen_off_by().is_some()) {
         let unseen = age_at(view.now, outage.seen_at);
         if cluster.is_online(&outage.node)
             || unseen > MAX_OBSERVATION_GAP
             || power_off_evidence::verified_power_state(&outage.node, view) == Ok(OnOff::On)
         {
-            outage.seen_off_by = None;
+            outage.availability.drop_off_confirmation();
         } else if unseen > MAX_OBSERVATION_GAP / 5 {
             outage.seen_at = view.now;
         }
@@ -65,7 +65,9 @@ pub fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> 
     missing.first()?;
     let is_seen_off = |node: &NodeName| {
         let mut outages = view.state.outages.iter().filter(|outage| &outage.node == node && !outage.is_past());
-        outages.any(|outage| outage.seen_off_by.is_some() && age_at(view.now, outage.seen_at) <= MAX_OBSERVATION_GAP)
+        outages.any(|outage| {
+            outage.availability.seen_off_by().is_some() && age_at(view.now, outage.seen_at) <= MAX_OBSERVATION_GAP
+        })
     };
     let member = &cluster.member;
     let unconfirmed: Vec<_> = missing.iter().filter(|node| !is_seen_off(node)).collect();

@@ -58,8 +58,8 @@ use super::view::DecisionView;
 
 /// Adds a dead node's BMC to the read plan: its power state is evidence, and its parts list gives the serial number.
 pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
-    for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.closed) {
-        if outage.lines.iter().any(|restore| restore.end.is_none()) {
+    for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.response.is_closed()) {
+        if outage.lines.iter().any(|restore| restore.progress.is_open()) {
             read_plan.bmc.insert(outage.node.clone());
             read_plan.inventory.insert(outage.node.clone());
         }
@@ -121,7 +121,7 @@ pub fn build_recovery_view(
 /// The saved member list may predate a node's failure, and no plan may send a guest to that node.
 fn with_dead_nodes_offline(catalog: &RecoveryCatalog, state: &StoredState) -> RecoveryCatalog {
     let mut catalog = catalog.clone();
-    for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.closed) {
+    for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.response.is_closed()) {
         catalog.cluster.nodes.entry(outage.node.clone()).and_modify(|row| row.online = false);
     }
     catalog

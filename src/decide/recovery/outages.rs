@@ -8,7 +8,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{Outage, RestoreResult};
+use pitlane_model::recovery::{NodeAvailability, Outage, RestoreResult};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::OnOff;
@@ -74,7 +74,8 @@ impl<'a> OutageTracker<'a> {
             }
             all.iter_mut().for_each(|outage| backup_reading::observe_backup_reading(outage, facts));
             all.retain(|outage| {
-                outage.announced || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
+                outage.response.is_reported()
+                    || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
             });
         }
         super::lost_quorum::expire_off_confirmations(&mut all, view);
@@ -113,7 +114,7 @@ impl<'a> OutageTracker<'a> {
         for restore in
             self.all.iter_mut().filter(|outage| outage.is_cause_present()).flat_map(|outage| &mut outage.lines)
         {
-            if restore.end.is_none() && restore.started_at.is_none() && !rooms.is_target_still_usable(restore) {
+            if restore.progress.may_be_replanned() && !rooms.is_target_still_usable(restore) {
                 restore.reset_restore_plan();
             }
             rooms.reserve_for_guest(restore);
@@ -166,7 +167,7 @@ fn update_outage_plan(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: 
     plan::complete_restore_plans(outage, rooms, facts, grown);
     if outage.guests_still_down().any(|restore| restore.forecast.is_none()) {
         let back = announcements::announceable_forecast(outage, &[], facts);
-        for restore in outage.lines.iter_mut().filter(|restore| restore.end.is_none()) {
+        for restore in outage.lines.iter_mut().filter(|restore| restore.progress.is_open()) {
             restore.forecast = restore.forecast.or(back
                 .get(&restore.recovery_info.guest)
                 .map(|at| Period::rounded_up_to_minutes(age_at(*at, outage.since))));
@@ -178,10 +179,10 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, out: &mut 
     let (view, node) = (facts.view, outage.node.clone());
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= ANNOUNCE_AFTER).is_some();
     if due && outage.is_cause_present() && outage.guests_still_down().next().is_some() {
-        outage.announced = true;
+        outage.response.mark_reported();
         record_outage_event(outage, Noted::OutageSeen { node, headline: outage.headline() }, view, out);
     }
-    if outage.announced {
+    if outage.response.is_reported() {
         track_power_off_proof(outage, view, out);
         track_outage_end(outage, facts, out);
     }
@@ -190,11 +191,16 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, out: &mut 
 /// Writes a journal entry when the node is proved to be off, and when that proof is lost.
 fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, out: &mut TurnDecision) {
     let node = outage.node.clone();
-    outage.seen_off_by.take_if(|_| power_off_evidence::verified_power_state(&node, view) == Ok(OnOff::On));
+    if outage.availability.seen_off_by().is_some()
+        && power_off_evidence::verified_power_state(&node, view) == Ok(OnOff::On)
+    {
+        outage.availability.drop_off_confirmation();
+    }
     let proof = power_off_evidence::power_off_proof(outage, view);
-    let changed = outage.proved != proof.is_some();
-    outage.proved = proof.is_some();
-    if changed && outage.is_node_offline() && outage.guests_still_down().next().is_some() {
+    let NodeAvailability::Offline { proof_journaled, .. } = &mut outage.availability else { return };
+    let changed = *proof_journaled != proof.is_some();
+    *proof_journaled = proof.is_some();
+    if changed && outage.guests_still_down().next().is_some() {
         let what = match proof {
             Some(witness) => Noted::OffProved { node, witness },
             None => Noted::OffUnproved { node },
@@ -212,10 +218,11 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDe
         outage.returned_at = Some(view.now);
         record_outage_event(outage, Noted::OutageCauseGone { node: node.clone() }, view, out);
     }
-    if outage.begun_by.is_none() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
-        for restore in outage.lines.iter_mut().filter(|restore| restore.started_at.is_none() && restore.folder == node)
+    if !outage.response.was_begun() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
+        for restore in
+            outage.lines.iter_mut().filter(|restore| restore.progress.started_at().is_none() && restore.folder == node)
         {
-            restore.end.get_or_insert((RestoreResult::Skipped, view.now));
+            restore.progress.end_if_open(RestoreResult::Skipped, view.now);
         }
     }
     if outage.guests_still_down().next().is_some() {
@@ -235,7 +242,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDe
 fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> bool {
     let now = facts.view.now;
     let home = |returned| {
-        outage.closed
+        outage.response.is_closed()
             || age_at(now, returned) >= MAX_FAILBACK_TIME
             || failback::failback_advice(outage, cluster, facts).is_empty()
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestorePlan};
+use pitlane_model::recovery::{GuestRestore, NodeAvailability, Outage, RestoreMethod, RestorePlan};
 use pitlane_model::time::Time;
 
 use super::backups::LostResources;
@@ -18,7 +18,7 @@ pub fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &Re
     let at = facts.cluster.read_at.unwrap_or(facts.view.now);
     let on_node = facts.guests.values().filter(|recovery_info| &recovery_info.node == node && !recovery_info.template);
     let mut outage = Outage {
-        offline_since: Some(at),
+        availability: NodeAvailability::newly_offline(at),
         lines: on_node.cloned().map(GuestRestore::new).collect(),
         ..Outage::new(node.clone(), at)
     };
@@ -30,7 +30,7 @@ pub fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &Re
 /// their commands. `card_cache` replays the two passes of this function, so a change here must be made there too.
 pub fn complete_restore_plans(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: &RecoveryFacts, reorder: bool) {
     let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
-    let wanting = |restore: &GuestRestore| restore.end.is_none() && !restore.has_restore_method();
+    let wanting = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
     if reorder {
         // Capacity goes to the guests in order, but the order depends on the restore times. So each guest is first
         // planned as if it were alone.

@@ -49,7 +49,7 @@ pub fn power_off_proof(outage: &Outage, view: &DecisionView) -> Option<String> {
 pub fn may_run_commands(outage: &Outage, view: &DecisionView) -> bool {
     match outage.is_node_offline() {
         true => power_off_proof(outage, view).is_some(),
-        false => outage.is_cause_present() && outage.begun_by.is_some() && view.cluster().is_ok(),
+        false => outage.is_cause_present() && outage.response.was_begun() && view.cluster().is_ok(),
     }
 }
 
@@ -57,7 +57,11 @@ fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
     let ha = view.ha_status().map_err(|wait| wait.to_string())?;
     let in_service = ha.nodes.get(&outage.node).is_some_and(|node| node.lrm == Some(LrmMode::Active));
     // If the node was back between two observations, its local resource manager has written a newer timestamp.
-    let since = outage.offline_since.max(ha.nodes.get(&outage.node).and_then(|node| node.lrm_at)).unwrap_or(view.now);
+    let since = outage
+        .availability
+        .offline_since()
+        .max(ha.nodes.get(&outage.node).and_then(|node| node.lrm_at))
+        .unwrap_or(view.now);
     if !ha.armed {
         Err("HA is disarmed".to_owned())
     } else if !in_service || !ha.watchdogs.contains(&outage.node) {
@@ -91,7 +95,7 @@ pub fn verified_power_state(node: &NodeName, view: &DecisionView) -> Result<OnOf
 }
 
 fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
-    let by = outage.seen_off_by.as_ref().ok_or("no person has said that it is off")?;
+    let by = outage.availability.seen_off_by().ok_or("no person has said that it is off")?;
     let compared =
         view.rules.recovery.machines.get(&outage.node).is_some_and(|machine| machine.split_serial().is_some());
     Ok(format!(

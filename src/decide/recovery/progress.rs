@@ -9,7 +9,9 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreResult};
+use pitlane_model::recovery::{
+    DataState, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, RestoreMethod, RestoreProgress, RestoreResult,
+};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, Time, age_at};
 
@@ -30,7 +32,7 @@ pub fn update_outage(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &Rec
     let now = facts.view.now;
     let unseen = age_at(now, outage.seen_at);
     if unseen > MAX_OBSERVATION_GAP {
-        (outage.seen_off_by, outage.offline_since) = (None, outage.offline_since.and(Some(now)));
+        outage.availability.restart_offline_period(now);
     }
     if unseen > MAX_OBSERVATION_GAP / 5 {
         outage.seen_at = now;
@@ -43,7 +45,7 @@ pub fn update_outage(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &Rec
         let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
         let what = Noted::GuestRecovered { guest, name, node: row.node.clone(), down };
-        out.notes.extend(outage.announced.then_some(Note { at: now, case: outage.case, what }));
+        out.notes.extend(outage.response.is_reported().then_some(Note { at: now, case: outage.case, what }));
         update_restore_estimates(outage, n, facts);
     }
 }
@@ -56,7 +58,7 @@ pub fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts
         if outage.is_node_offline() {
             outage.declared.clear();
         }
-        (outage.offline_since, outage.seen_off_by) = (None, None);
+        outage.availability = NodeAvailability::Online;
         if cluster.nodes.get(&node).is_some_and(|row| row.capacity.is_some()) {
             let on_node = cluster.guests_on(&node).filter_map(|(id, _)| facts.guests.get(id));
             let used: BTreeSet<_> = on_node
@@ -64,12 +66,12 @@ pub fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts
                 .flat_map(|recovery_info| recovery_info.setup.disk_storages())
                 .collect();
             outage.storages = &inactive_storages(&node, cluster) & &used;
-        } else if !outage.announced {
+        } else if !outage.response.is_reported() {
             // The node's status daemon hangs: the storages only looked inactive because their rows expired first.
             outage.storages.clear();
         }
-    } else {
-        outage.offline_since.get_or_insert(facts.view.now);
+    } else if !outage.is_node_offline() {
+        outage.availability = NodeAvailability::newly_offline(facts.view.now);
     }
     outage.storages.extend(outage.declared.clone());
     if before != (outage.is_node_offline(), outage.storages.clone()) && outage.is_cause_present() {
@@ -94,11 +96,13 @@ fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &R
     let node = outage.node.clone();
     for (id, row) in cluster.guests_on(&node) {
         let recovery_info = guest_info_at_fault(*id, row, facts);
-        let known = outage
-            .find_restore(*id)
-            .is_some_and(|restore| !matches!(restore.end, Some((RestoreResult::AtHome | RestoreResult::Elsewhere, _))));
+        let known = outage.find_restore(*id).is_some_and(|restore| {
+            !matches!(restore.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Elsewhere))
+        });
         if !known && !recovery_info.template && outage.affects_guest(&recovery_info) {
-            outage.closed &= !recovery_info.runs;
+            if recovery_info.runs {
+                outage.response.reopen();
+            }
             outage.lines.retain(|restore| restore.recovery_info.guest != *id);
             outage.lines.push(GuestRestore::new(recovery_info));
         }
@@ -109,7 +113,7 @@ pub fn reset_unstarted_plans(outage: &mut Outage) {
     outage
         .lines
         .iter_mut()
-        .filter(|restore| restore.end.is_none() && restore.started_at.is_none())
+        .filter(|restore| restore.progress.may_be_replanned())
         .for_each(GuestRestore::reset_restore_plan);
 }
 
@@ -146,11 +150,11 @@ fn track_guest_recovery<'c>(
 ) -> Option<&'c Guest> {
     let (id, now) = (restore.recovery_info.guest, facts.view.now);
     let row = cluster.guests.get(&id);
-    if let Some((end, _)) = &mut restore.end {
+    if let RestoreProgress::Ended { result, started_at, .. } = &mut restore.progress {
         let runs_at_home =
             !hit && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
-        if runs_at_home && restore.started_at.is_none() && *end != RestoreResult::Elsewhere {
-            *end = RestoreResult::AtHome;
+        if runs_at_home && started_at.is_none() && *result != RestoreResult::Elsewhere {
+            *result = RestoreResult::AtHome;
         }
         return None;
     }
@@ -162,7 +166,7 @@ fn track_guest_recovery<'c>(
         restore.folder = row.node.clone();
     }
     let moved = restoring || row.is_none_or(|row| row.node != restore.folder);
-    restore.started_at = restore.started_at.or(Some(now)).filter(|_| moved);
+    let started_at = moved.then(|| restore.progress.started_at().unwrap_or(now));
     if !moved {
         reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
     }
@@ -175,9 +179,10 @@ fn track_guest_recovery<'c>(
         false => !at_home && !restore.is_from_backup(),
     };
     let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
-    restore.running_since = row.and(restore.running_since.or(Some(now)));
-    let since = restore.running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
-    restore.end = Some((if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since));
+    let running_since = row.map(|_| restore.progress.running_since().unwrap_or(now));
+    restore.progress = RestoreProgress::open(started_at, running_since);
+    let since = running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
+    restore.progress.end_with(if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since);
     restore.restore_plan.target = row.map(|row| row.node.clone());
     row
 }
@@ -214,10 +219,10 @@ pub fn update_restore_estimates(outage: &mut Outage, ended: usize, facts: &Recov
         .lines
         .iter_mut()
         .filter(|restore| pair(restore).as_ref() == Some(&storages))
-        .partition(|restore| restore.end.is_some());
+        .partition(|restore| !restore.progress.is_open());
     let spans = over.iter().filter_map(|restore| {
         Some((
-            restore.started_at.filter(|at| facts.view.is_watched_since(*at))?,
+            restore.progress.started_at().filter(|at| facts.view.is_watched_since(*at))?,
             restore.recovered_at()?,
             restore.recovery_info.setup.backup_bytes(),
         ))

@@ -69,7 +69,7 @@ pub fn alert_on_red_cards(
 fn is_cluster_disturbed(view: &DecisionView) -> bool {
     view.state.cases.iter().any(|case| case.is_holding_node())
         || view.state.past.iter().any(|case| age_at(view.now, case.closed_at) < SETTLE_TIME)
-        || view.state.outages.iter().any(|outage| !outage.closed && outage.is_cause_present())
+        || view.state.outages.iter().any(|outage| !outage.response.is_closed() && outage.is_cause_present())
 }
 
 /// Keeps only the findings that were not alerted yet, and records them as alerted.

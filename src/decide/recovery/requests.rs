@@ -5,7 +5,7 @@ use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::observed::PowerState;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{Outage, RecoveryRequest, RestoreResult, RestoreTest};
+use pitlane_model::recovery::{Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest};
 use pitlane_model::sanitize::sanitize_name;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::OnOff;
@@ -49,7 +49,8 @@ pub fn apply_recovery_request<'a>(
             let outage = request.declare_outage(node, storages)?;
             let turn = strand_case(&request.outages[outage], by, turns, next_case, view)?;
             let outage = &mut request.outages[outage];
-            (outage.case, outage.announced, outage.begun_by) = (Some(turn.case.id), true, Some(by.clone()));
+            outage.case = Some(turn.case.id);
+            outage.response = OutageResponse::Begun { by: by.clone() };
             outage.unpaged_since = None;
             outage.backups_requested_at = Some(view.now);
             turn.record_event(Noted::RecoveryBegun {
@@ -121,13 +122,16 @@ impl RecoveryRequestHandler<'_> {
         if storages.iter().any(|name| !outage.declared.contains(name)) {
             outage.declared.extend(storages.iter().cloned());
             progress::reset_unstarted_plans(&mut outage);
-        } else if let Some(first) = outage.begun_by.as_ref().filter(|_| !outage.closed) {
+        } else if let OutageResponse::Begun { by: first } = &outage.response {
             return Err(format!("{first} has begun it already, and there is only one plan: pitlane recovery {node}"));
         }
         progress::update_outage_cause(&mut outage, cluster, self.facts);
-        let reopened = std::mem::take(&mut outage.closed);
+        let reopened = outage.response.is_closed();
+        outage.response.reopen();
         for restore in &mut outage.lines {
-            restore.end.take_if(|(end, _)| reopened && *end == RestoreResult::Skipped);
+            if reopened {
+                restore.progress.reopen_if_skipped();
+            }
             restore.recovery_info.runs |=
                 restore.recovery_info.stopped_at.is_some_and(|at| age_at(outage.since, at) < FAULT_STOP_WINDOW.0);
         }
@@ -169,7 +173,7 @@ impl RecoveryRequestHandler<'_> {
         let outage = &mut self.outages[at.ok_or_else(|| {
             format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more")
         })?];
-        outage.seen_off_by = Some(self.by.clone());
+        outage.availability.confirm_off(self.by.clone());
         record_outage_event(
             outage,
             Noted::SeenOff { node: node.clone(), by: self.by.clone(), serial: serial.to_owned() },
@@ -183,7 +187,7 @@ impl RecoveryRequestHandler<'_> {
     /// finished recovery, because a guest may boot with broken disks.
     fn mark_guest(&mut self, guest: GuestId, end: Option<RestoreResult>, reason: &str) -> RecoveryReply {
         let view = self.facts.view;
-        let mut open = self.outages.iter_mut().rev().filter(|outage| !outage.closed);
+        let mut open = self.outages.iter_mut().rev().filter(|outage| !outage.response.is_closed());
         let found = open.find_map(|outage| {
             Some((outage.lines.iter().position(|restore| restore.recovery_info.guest == guest)?, outage))
         });
@@ -193,7 +197,8 @@ impl RecoveryRequestHandler<'_> {
         let mark = match end {
             Some(RestoreResult::Marked) if restore.recovered_at().is_some() => return Ok(outage.case),
             Some(end) => {
-                restore.end = Some((end, restore.running_since.unwrap_or(view.now)));
+                let ended_at = restore.progress.running_since().unwrap_or(view.now);
+                restore.progress.end_with(end, ended_at);
                 if end == RestoreResult::Marked { "done" } else { "skipped" }
             }
             None => {
@@ -213,7 +218,7 @@ impl RecoveryRequestHandler<'_> {
                 })?;
                 restore.failed.push(copy.clone());
                 restore.folder = row.map_or(&restore.folder, |row| &row.node).clone();
-                (restore.end, restore.started_at, restore.running_since) = (None, None, None);
+                restore.progress = RestoreProgress::Waiting;
                 restore.reset_restore_plan();
                 "failed"
             }
@@ -237,7 +242,7 @@ impl RecoveryRequestHandler<'_> {
     fn close_outage(&mut self, node: &NodeName) -> RecoveryReply {
         let view = self.facts.view;
         let cluster = view.cluster().map_err(|wait| wait.to_string())?;
-        let outage = self.outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.closed);
+        let outage = self.outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.response.is_closed());
         let outage = outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))?;
         let before = outage.clone();
         outage.declared.clear();
@@ -245,7 +250,7 @@ impl RecoveryRequestHandler<'_> {
             progress::update_outage_cause(outage, cluster, self.facts);
         }
         let whole = !outage.is_cause_present();
-        if !whole && outage.begun_by.is_some() && outage.guests_still_down().next().is_some() {
+        if !whole && outage.response.was_begun() && outage.guests_still_down().next().is_some() {
             *outage = before;
             return Err(format!("{}, and people wait for them; mark each as done or skip it first", outage.headline()));
         }
@@ -256,14 +261,14 @@ impl RecoveryRequestHandler<'_> {
                 .is_some_and(|row| &row.node == node && row.power == PowerState::Running);
             let end = if whole && runs {
                 RestoreResult::AtHome
-            } else if restore.running_since.is_some() {
+            } else if restore.progress.running_since().is_some() {
                 RestoreResult::Elsewhere
             } else {
                 RestoreResult::Skipped
             };
-            restore.end.get_or_insert((end, view.now));
+            restore.progress.end_if_open(end, view.now);
         }
-        (outage.closed, outage.announced) = (true, true);
+        outage.response.close();
         record_outage_event(outage, Noted::OutageClosed { node: node.clone(), by: self.by.clone() }, view, self.out);
         Ok(outage.case)
     }

@@ -20,9 +20,10 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 pub fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
-    let halted =
-        round.halt.as_ref().map(|halt| Wait::RoundHalted { round: round.name().to_owned(), why: halt.why.clone() });
-    halted.map_or(Ok(()), Err)
+    match round.status.halt() {
+        Some(halt) => Err(Wait::RoundHalted { round: round.name().to_owned(), why: halt.why.clone() }),
+        None => Ok(()),
+    }
 }
 
 /// Waits for other cases: a faulty node goes first, and so does planned work whose date comes before this node would be
@@ -32,7 +33,7 @@ pub fn ensure_no_other_case_first(turn: &RoundContext, node: &NodeName, cases: &
     let comes_soon = |other: &Case| {
         time_until_date(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
     };
-    let others = cases.iter().map(|other| &other.case).filter(|other| other.work.is_none());
+    let others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
     // A case that is due soon is named first, because skipping the node would not avoid it.
     let first = others.filter(|other| &other.node == node || comes_soon(other)).min_by_key(|other| !comes_soon(other));
     let Some(first) = first else { return Ok(()) };
@@ -99,7 +100,7 @@ pub fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> 
         Ok(cluster) if !cluster.is_online(node) => node_unfit_wait(&turn.round, node, "it is offline".to_owned()),
         _ => unseen,
     })?;
-    let Some(approved) = turn.round.approved.as_ref().map(|approved| &approved.plan) else {
+    let Some(approved) = turn.round.plan.approved().map(|approved| &approved.plan) else {
         return Ok(software);
     };
     let mut refusals = fitness::reasons_to_refuse(&turn.round.file, software);
@@ -107,8 +108,9 @@ pub fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> 
     refusals.extend(versions::version_refusal(&turn.round, approved, node, software, view)?);
     let other = fitness::find_package_mismatch(&turn.round.file, approved, software).filter(|_| refusals.is_empty());
     let (offer, differences) = other.unzip();
-    if offer != turn.round.offer {
-        (turn.round.offer, turn.round.first_approver) = (offer, None);
+    match offer {
+        Some(plan) => turn.round.plan.make_offer(plan),
+        None => turn.round.plan.withdraw_change(),
     }
     if !refusals.is_empty() {
         return Err(node_unfit_wait(&turn.round, node, refusals.join(". Also: ")));
@@ -116,10 +118,8 @@ pub fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> 
     let Some(differences) = differences.map(|differences| format!("{node} would end with {differences}")) else {
         return Ok(software);
     };
-    if !turn.round.file.stop_on.contains(&StopOn::OtherPackages)
-        && let (Some(approved), Some(offer)) = (&mut turn.round.approved, turn.round.offer.take())
-    {
-        approved.plan = offer;
+    if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) {
+        turn.round.plan.adopt_change();
         turn.record_event(Noted::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
     turn.ensure_offer_approved(differences).map(|()| software)
@@ -131,7 +131,7 @@ fn node_unfit_wait(round: &Round, node: &NodeName, why: String) -> Wait {
 
 /// Returns the round's approval as the approval of a node's drain plan, unless that plan has a new kind of downtime.
 pub fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
-    let approved = view.state.round.as_ref().filter(|_| case.work.is_some())?.approved.as_ref()?;
+    let approved = view.state.round.as_ref().filter(|_| case.belongs_to_round())?.plan.approved()?;
     let covered = approved.plan.downtime.covers_downtime(&PlannedDowntime::from_plan(plan, view.cluster().ok()));
     covered.then(|| PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() })
 }

@@ -37,7 +37,7 @@ use super::view::not_read_yet;
 
 /// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
 pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case: &mut u64) {
-    let own = cases.iter().position(|case| case.case.work.is_some());
+    let own = cases.iter().position(|case| case.case.belongs_to_round());
     outcome::halt_on_cluster_changes(turn, cases);
     let result = match own {
         Some(own) => {
@@ -55,13 +55,13 @@ fn open_next_case<'a>(
     cases: &mut Vec<CaseContext<'a>>,
     next_case: &mut u64,
 ) -> Result<(), Wait> {
-    if turn.round.stop.is_some() {
+    if turn.round.status.is_stopping() {
         turn.end_round(RoundEnding::Stopped);
         return Ok(());
     }
     if turn.round.latest_plan().is_none() {
         planning::plan_round(turn)?;
-        if turn.round.end.is_some() {
+        if turn.round.status.has_ended() {
             return Ok(());
         }
         if turn.round.yes {
@@ -69,7 +69,7 @@ fn open_next_case<'a>(
         }
     }
     gate::ensure_not_halted(&turn.round)?;
-    if turn.round.approved.is_none() {
+    if !turn.round.plan.was_approved() {
         return turn.ensure_offer_approved(String::new());
     }
     loop {

@@ -18,7 +18,7 @@ use crate::view::DecisionView;
 /// Halts the round on a new alarm, or if a finished node goes down.
 pub fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
     let Ok(cluster) = turn.view.cluster() else { return };
-    if turn.round.approved.is_none() {
+    if !turn.round.plan.was_approved() {
         return;
     }
     // Alarms of the node being worked on are ignored: a reboot raises some, and the node's own proof waits until they
@@ -26,7 +26,7 @@ pub fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
     let at_work = |key: &FaultKey| {
         cases
             .iter()
-            .any(|CaseContext { case, .. }| case.node == key.node && case.work.is_some() && case.is_holding_node())
+            .any(|CaseContext { case, .. }| case.node == key.node && case.belongs_to_round() && case.is_holding_node())
     };
     let alarms: BTreeSet<FaultKey> =
         turn.confirmed_firing_faults().map(|fault| fault.key.clone()).filter(|key| !at_work(key)).collect();
@@ -51,7 +51,7 @@ pub fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
     for node in down {
         turn.record_event(Noted::NodeDownAgain { round: turn.round_name(), node: node.clone() });
         turn.halt_round(format!("{node} went down"), None);
-        turn.round.halt.iter_mut().for_each(|halt| halt.holds_jobs = true);
+        turn.round.status.hold_jobs();
     }
 }
 
@@ -107,7 +107,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
         _ => {
             entry.left_at = None;
-            if turn.round.stop.is_none() {
+            if !turn.round.status.is_stopping() {
                 turn.halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
             }
         }

@@ -21,7 +21,7 @@ pub fn control_own_case(turn: &mut RoundContext, cases: &mut [CaseContext], own:
         return control_begun_case(turn, &mut cases[own]);
     }
     let faulty = !case.faults.is_empty() && case.schedule.date.is_none();
-    if faulty || turn.round.stop.is_some() {
+    if faulty || turn.round.status.is_stopping() {
         withdraw_case(
             &mut cases[own],
             if faulty { "the node has an alarm, which goes first" } else { "its round was stopped" },
@@ -51,8 +51,8 @@ fn control_begun_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result
     if !goes_on || !(not_begun || installed) {
         return Ok(());
     }
-    let jobs_held = turn.round.halt.as_ref().is_some_and(|halt| halt.holds_jobs);
-    if let Some(stop) = turn.round.stop.clone().filter(|_| not_begun || jobs_held) {
+    let jobs_held = turn.round.status.halt().is_some_and(|halt| halt.holds_jobs);
+    if let Some(stop) = turn.round.status.stop_request().cloned().filter(|_| not_begun || jobs_held) {
         // The abort is refused only if the node has died, and then its case has already alerted an operator.
         drop(abort_case(case, stop));
     } else if case.case.active_helper_work().is_some() && !convert_to_alarm_case(turn, case) {

@@ -7,8 +7,8 @@ use pitlane_model::ids::{GuestId, NodeName, Person};
 use pitlane_model::observed::Observed;
 use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::round::{
-    PlannedDowntime, Round, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundWork,
-    WorkResult,
+    PlannedDowntime, Round, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
+    RoundPlanState, RoundStatus, RoundWork, WorkResult,
 };
 use pitlane_model::rules::{DeclaredLocation, Rules};
 use pitlane_model::state::StoredState;
@@ -86,12 +86,8 @@ pub fn draft_round(
         started_at: view.now,
         yes: false,
         nodes: nodes.into_iter().map(entry).collect(),
-        offer: None,
-        first_approver: None,
-        approved: None,
-        halt: None,
-        stop: None,
-        end: None,
+        plan: RoundPlanState::Planning,
+        status: RoundStatus::Running,
         wait: None,
         known_faults: BTreeSet::new(),
         journal: Vec::new(),
@@ -157,7 +153,7 @@ pub fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     plan.warnings.extend(warnings.into_lines(all.len()));
     plan.refusals.extend(refusals.into_lines(all.len()));
     let refused = !plan.refusals.is_empty();
-    round.offer = Some(plan);
+    round.plan.make_offer(plan);
     if refused {
         turn.end_round(RoundEnding::Refused);
     }

@@ -31,7 +31,7 @@ pub fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
         return;
     }
     let Some((case, work)) = state.cases.iter().find_map(|case| Some((case, case.work.as_ref()?))) else {
-        let next = round.remaining_nodes().next().filter(|_| round.approved.is_some() && round.halt.is_none());
+        let next = round.remaining_nodes().next().filter(|_| round.plan.was_approved() && !round.status.is_halted());
         return read_plan.software.extend(next.map(|entry| (entry.node.clone(), MAX_AGE_WAITING)));
     };
     let failed = matches!(work.stage, WorkStage::Failed { .. }) && state.requests.is_empty();

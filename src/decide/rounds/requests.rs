@@ -35,15 +35,15 @@ pub fn apply_round_request<'a>(
         }
         RoundRequest::Resume { round, reason } => {
             let turn = find_running_round(round, current)?;
-            turn.round
-                .halt
-                .take()
-                .ok_or_else(|| format!("round {round} is not halted; pitlane round show tells what it waits for"))?;
+            if !turn.round.status.is_halted() {
+                return Err(format!("round {round} is not halted; pitlane round show tells what it waits for"));
+            }
+            turn.round.status.lift_halt();
             turn.record_event(Noted::RoundResumed { round: turn.round_name(), by: by.clone(), reason: reason.clone() });
         }
         RoundRequest::Stop { round, reason } => {
             let turn = find_running_round(round, current)?;
-            turn.round.stop = Some(cancel(reason));
+            turn.round.status.request_stop(cancel(reason));
             turn.record_event(Noted::RoundStops { round: turn.round_name(), by: by.clone(), reason: reason.clone() });
         }
         RoundRequest::Skip { round, node, reason } => {
@@ -88,9 +88,9 @@ fn start_round<'a>(
 fn approve_round(turn: &mut RoundContext, by: &Person, hash: &PlanHash) -> Result<(), String> {
     let (round, name) = (&turn.round, turn.round_name());
     let offer =
-        round.offer.as_ref().ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
-    offer.approval_hash(&round.file).check_prefix(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
-    if round.first_approver.as_ref().is_some_and(|first| is_same_person(first, by) || is_same_person(&round.by, by)) {
+        round.plan.offer().ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
+    offer.plan.approval_hash(&round.file).check_prefix(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
+    if offer.first_approver.as_ref().is_some_and(|first| is_same_person(first, by) || is_same_person(&round.by, by)) {
         return Err(format!("round {name}: a second person has to approve, and {by} started it or approved first"));
     }
     turn.record_approval(by.clone());
@@ -152,7 +152,9 @@ fn retry_node(
 }
 
 fn clear_halt_for_node(turn: &mut RoundContext, node: &NodeName) {
-    turn.round.halt.take_if(|halt| halt.node.as_ref() == Some(node));
+    if turn.round.status.halt().is_some_and(|halt| halt.node.as_ref() == Some(node)) {
+        turn.round.status.lift_halt();
+    }
 }
 
 fn node_state(turn: &RoundContext, node: &NodeName) -> Result<RoundNodeState, String> {
@@ -180,5 +182,5 @@ fn find_running_round<'t, 'a>(
 }
 
 fn find_round_case<'t, 'a>(node: &NodeName, cases: &'t mut [CaseContext<'a>]) -> Option<&'t mut CaseContext<'a>> {
-    cases.iter_mut().find(|turn| &turn.case.node == node && turn.case.work.is_some())
+    cases.iter_mut().find(|turn| &turn.case.node == node && turn.case.belongs_to_round())
 }

@@ -6,7 +6,7 @@ use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::note::{Note, Noted};
 use pitlane_model::record::Record as _;
 use pitlane_model::report::{LINES_MAX, TimelineEntry};
-use pitlane_model::round::{ApprovedRoundPlan, Round, RoundEnd, RoundEnding, RoundHalt, RoundNodeState};
+use pitlane_model::round::{Round, RoundEnd, RoundEnding, RoundNodeState};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::Wait;
 
@@ -37,7 +37,7 @@ impl<'a> RoundContext<'a> {
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
     pub fn set_wait(&mut self, wait: Option<Wait>) {
         let wait = super::gate::ensure_not_halted(&self.round).err().or(wait);
-        let wait = wait.filter(|wait| self.round.end.is_none() && !wait.wants_a_deeper_look());
+        let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.wants_a_deeper_look());
         if wait.as_ref().map(Wait::subject) == self.round.wait.as_ref().map(Wait::subject) {
             return;
         }
@@ -50,10 +50,7 @@ impl<'a> RoundContext<'a> {
     /// `node` is the node whose failure causes the halt, if any.
     pub fn halt_round(&mut self, why: String, node: Option<NodeName>) {
         self.record_event(Noted::RoundHalted { round: self.round_name(), why: why.clone() });
-        // An earlier halt that is not tied to a node stays until the round is resumed.
-        if self.round.halt.as_ref().is_none_or(|earlier| earlier.node.is_some()) {
-            self.round.halt = Some(RoundHalt { why, node, holds_jobs: false });
-        }
+        self.round.status.halt_for(why, node);
         self.set_wait(None);
     }
 
@@ -66,10 +63,7 @@ impl<'a> RoundContext<'a> {
 
     pub fn end_round(&mut self, how: RoundEnding) {
         let round = &mut self.round;
-        (round.end, round.halt) = (Some(RoundEnd { at: self.view.now, how }), None);
-        if round.approved.is_some() {
-            round.offer = None;
-        }
+        round.end_with(RoundEnd { at: self.view.now, how });
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
         self.record_event(match how {
@@ -80,27 +74,31 @@ impl<'a> RoundContext<'a> {
 
     /// Records one person's approval of the offered plan.
     pub fn record_approval(&mut self, by: Person) {
-        let Some(plan) = self.round.offer.clone() else { return };
-        let (hash, at) = (plan.approval_hash(&self.round.file), self.view.now);
+        let Some(offer) = self.round.plan.offer() else { return };
+        let first_approver = offer.first_approver.clone();
+        let (hash, at) = (offer.plan.approval_hash(&self.round.file), self.view.now);
         self.record_event(Noted::RoundApproved { round: self.round_name(), by: by.clone(), hash: hash.clone() });
         let wants_two =
             self.view.rules.find_policy(&MANUAL_POLICY.into()).is_some_and(|policy| policy.respond.second_person);
-        let approval = match self.round.first_approver.take() {
-            None if wants_two => return self.round.first_approver = Some(by),
+        let approval = match first_approver {
+            None if wants_two => {
+                self.round.plan.record_first_approver(by);
+                return;
+            }
             None => PlanApproval { by, at, hash, second: None },
             Some(first) => PlanApproval { by: first, at, hash, second: Some(by) },
         };
-        if self.round.approved.is_none() {
+        if !self.round.plan.was_approved() {
             self.round.known_faults = self.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
         }
-        (self.round.offer, self.round.approved) = (None, Some(ApprovedRoundPlan { plan, approval }));
+        self.round.plan.approve_offer(approval);
     }
 
     /// # Errors
     /// A plan is offered and not approved yet. `differences` describes how it differs from the approved plan.
     pub fn ensure_offer_approved(&self, differences: String) -> Result<(), Wait> {
-        let Some(offer) = &self.round.offer else { return Ok(()) };
-        let (hash, second) = (offer.approval_hash(&self.round.file), self.round.first_approver.is_some());
+        let Some(offer) = self.round.plan.offer() else { return Ok(()) };
+        let (hash, second) = (offer.plan.approval_hash(&self.round.file), offer.first_approver.is_some());
         Err(Wait::RoundApproval { round: self.round_name(), hash, news: differences, second })
     }
 
@@ -126,6 +124,6 @@ impl<'a> RoundContext<'a> {
         if self.view.state.round.as_ref() != Some(&self.round) {
             out.records.push(self.round.to_write());
         }
-        self.round.end.is_none() && self.round.wait.is_none()
+        !self.round.status.has_ended() && self.round.wait.is_none()
     }
 }

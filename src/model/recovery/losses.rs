@@ -34,7 +34,7 @@ impl GuestRestore {
     /// What the recovery loses. Empty if the guest was not recovered by the planned method.
     pub fn recovery_losses(&self) -> RecoveryLosses {
         if self.was_recovered_manually()
-            || matches!(self.end, Some((RestoreResult::AtHome | RestoreResult::Skipped, _)))
+            || matches!(self.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Skipped))
         {
             return RecoveryLosses::default();
         }

@@ -5,8 +5,12 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, GuestRecoveryInfo, RecoveryLosses, RestoreMethod, RestorePlan};
-use crate::ids::{CaseId, GuestId, NodeName, Person};
+use super::stored_outage::StoredOutage;
+use super::{
+    DataState, GuestRecoveryInfo, NodeAvailability, OutageResponse, RecoveryLosses, RestoreMethod, RestorePlan,
+    RestoreProgress,
+};
+use crate::ids::{CaseId, GuestId, NodeName};
 use crate::maintenance::EtaStatus;
 use crate::record::Record;
 use crate::time::{Period, Time, age_at, format_timestamp};
@@ -15,31 +19,23 @@ use crate::words::{format_count, format_list};
 /// An outage of one node or its storage. `decide` keeps it from the first observation until the failback is done; the
 /// journal keeps the guests' outcomes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredOutage", into = "StoredOutage")]
 pub struct Outage {
     pub node: NodeName,
     pub since: Time,
-    /// `None` while the node is online.
-    pub offline_since: Option<Time>,
+    pub availability: NodeAvailability,
     /// The storages of the node's guests that the node cannot use.
     pub storages: BTreeSet<String>,
     /// The storages that an operator declared lost, whatever Proxmox lists.
     pub declared: BTreeSet<String>,
+    pub response: OutageResponse,
     /// When a failure was first seen for which nobody has been paged yet.
     pub unpaged_since: Option<Time>,
     /// When the outage was last observed, accurate to a few minutes.
     pub seen_at: Time,
-    /// The outage has lasted long enough for operators to be notified.
-    pub announced: bool,
     pub case: Option<CaseId>,
-    /// The operator who confirmed the outage. Customers are informed only after that.
-    pub begun_by: Option<Person>,
-    /// The operator who verified that the machine is off.
-    pub seen_off_by: Option<Person>,
-    /// Whether the journal last recorded proof that the guests do not run. The proof itself is evaluated in each turn.
-    pub proved: bool,
     pub lines: Vec<GuestRestore>,
     /// Restores that depend on backups wait for a backup list that is not older than this.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backups_requested_at: Option<Time>,
     /// The end estimates published on the status page, oldest first.
     pub posted: Vec<(EtaStatus, Time)>,
@@ -47,16 +43,13 @@ pub struct Outage {
     pub over_at: Option<Time>,
     /// Since when the node and its storage have been working again.
     pub returned_at: Option<Time>,
-    /// An operator closed the outage. It is kept while its cause lasts, so that the same cause does not open a new one.
-    pub closed: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// The recovery of one guest in an outage.
+#[derive(Clone, Debug, PartialEq)]
 pub struct GuestRestore {
     /// The guest's recovery info from before the failure.
-    #[serde(rename = "will")]
     pub recovery_info: GuestRecoveryInfo,
-    #[serde(rename = "way")]
     pub restore_plan: RestorePlan,
     /// HA managed the guest at the time of the failure. `recovery_info.ha` is cleared when HA gives the guest up.
     pub was_ha: bool,
@@ -66,11 +59,7 @@ pub struct GuestRestore {
     pub failed: Vec<String>,
     /// The planned downtime, as estimated when the commands were first released.
     pub forecast: Option<Period>,
-    /// When the guest's configuration file left the directory of `folder`.
-    pub started_at: Option<Time>,
-    /// Since when the guest has been listed as running.
-    pub running_since: Option<Time>,
-    pub end: Option<(RestoreResult, Time)>,
+    pub progress: RestoreProgress,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,27 +94,23 @@ impl Outage {
         Self {
             node,
             since,
-            offline_since: None,
+            availability: NodeAvailability::Online,
             storages: BTreeSet::new(),
             declared: BTreeSet::new(),
+            response: OutageResponse::Unreported,
             unpaged_since: None,
             seen_at: since,
-            announced: false,
             case: None,
-            begun_by: None,
-            seen_off_by: None,
-            proved: false,
             lines: Vec::new(),
             backups_requested_at: None,
             posted: Vec::new(),
             over_at: None,
             returned_at: None,
-            closed: false,
         }
     }
 
     pub fn is_node_offline(&self) -> bool {
-        self.offline_since.is_some()
+        matches!(self.availability, NodeAvailability::Offline { .. })
     }
 
     pub fn is_cause_present(&self) -> bool {
@@ -143,12 +128,12 @@ impl Outage {
     }
 
     pub fn is_shown(&self) -> bool {
-        self.announced && !self.closed
+        matches!(self.response, OutageResponse::Reported | OutageResponse::Begun { .. })
     }
 
     /// The guests that were running and are not yet recovered.
     pub fn guests_still_down(&self) -> impl Iterator<Item = &GuestRestore> {
-        self.lines.iter().filter(|restore| restore.recovery_info.runs && restore.end.is_none())
+        self.lines.iter().filter(|restore| restore.recovery_info.runs && restore.progress.is_open())
     }
 
     pub fn find_restore(&self, guest: GuestId) -> Option<&GuestRestore> {
@@ -180,9 +165,7 @@ impl GuestRestore {
             restore_plan: RestorePlan::unrecoverable("it is not planned yet".to_owned()),
             failed: Vec::new(),
             forecast: None,
-            started_at: None,
-            running_since: None,
-            end: None,
+            progress: RestoreProgress::Waiting,
         }
     }
 
@@ -201,21 +184,25 @@ impl GuestRestore {
     }
 
     pub fn recovered_at(&self) -> Option<Time> {
-        self.end.filter(|(end, _)| *end != RestoreResult::Skipped).map(|(_, at)| at)
+        match self.progress {
+            RestoreProgress::Ended { result, at, .. } if result != RestoreResult::Skipped => Some(at),
+            _ => None,
+        }
     }
 
     /// Whether the guest was recovered other than by the planned method.
     pub(super) fn was_recovered_manually(&self) -> bool {
-        self.end.is_some_and(|(end, _)| {
-            !self.has_restore_method()
-                || (end == RestoreResult::Marked && self.started_at.or(self.running_since).is_none())
-        })
+        match self.progress {
+            RestoreProgress::Ended { result: RestoreResult::Marked, started_at: None, running_since: None, .. } => true,
+            RestoreProgress::Ended { .. } => !self.has_restore_method(),
+            _ => false,
+        }
     }
 
     pub fn recovered_data(&self) -> DataState {
-        match self.end {
-            Some((RestoreResult::AtHome, _)) => DataState::Whole,
-            Some((RestoreResult::Skipped, _)) => DataState::Unknown,
+        match self.progress.result() {
+            Some(RestoreResult::AtHome) => DataState::Whole,
+            Some(RestoreResult::Skipped) => DataState::Unknown,
             _ if self.was_recovered_manually() => DataState::Unknown,
             _ => self.restore_plan.data,
         }
@@ -227,9 +214,9 @@ impl GuestRestore {
     }
 
     pub fn describe_method_used(&self) -> String {
-        match self.end {
-            Some((RestoreResult::AtHome, _)) => format!("back on {}", self.recovery_info.node),
-            Some((RestoreResult::Skipped, _)) => "left out".to_owned(),
+        match self.progress.result() {
+            Some(RestoreResult::AtHome) => format!("back on {}", self.recovery_info.node),
+            Some(RestoreResult::Skipped) => "left out".to_owned(),
             _ if self.was_recovered_manually() => "brought back by hand".to_owned(),
             _ => self.restore_plan.to_string(),
         }

@@ -4,7 +4,10 @@
 mod file;
 mod forecast;
 mod plan;
+mod plan_state;
 mod report;
+mod status;
+mod stored;
 mod view;
 mod waiting;
 mod work;
@@ -13,13 +16,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, check_round_name};
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
+pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
 pub use report::RoundReport;
 use serde::{Deserialize, Serialize};
+pub use status::{RoundEnd, RoundEnding, RoundHalt, RoundStatus};
+use stored::StoredRound;
 pub use view::{NodeProgress, NodeProgressState, RoundView};
 pub use work::{HelperJob, HelperJobKind, NodeWork, WorkResult, WorkStage};
 
 use super::calendar::Calendar;
-use super::case::{Case, CaseCancellation, PlanApproval};
+use super::case::Case;
 use super::fault::FaultKey;
 use super::ids::{CalendarName, CaseId, NodeName, Person, PlanHash};
 use super::record::Record;
@@ -29,6 +35,7 @@ use super::wait::Wait;
 
 /// A rolling update. Only the turns write it, and a cluster has at most one that is unfinished.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredRound", into = "StoredRound")]
 pub struct Round {
     pub file: RoundFile,
     pub by: Person,
@@ -37,52 +44,13 @@ pub struct Round {
     pub yes: bool,
     /// The nodes, in the order of the work once the round is planned.
     pub nodes: Vec<RoundNode>,
-    /// The plan that awaits approval: the first one, or a later one with different packages.
-    pub offer: Option<RoundPlan>,
-    /// The first approver of `offer`, if the policy requires two.
-    pub first_approver: Option<Person>,
-    pub approved: Option<ApprovedRoundPlan>,
-    /// While set, no further node is drained until an operator resumes the round.
-    pub halt: Option<RoundHalt>,
-    /// A request to stop. The round ends once the current node is back in service.
-    pub stop: Option<CaseCancellation>,
-    pub end: Option<RoundEnd>,
+    pub plan: RoundPlanState,
+    pub status: RoundStatus,
     pub wait: Option<Wait>,
     /// Faults that existed when an operator resumed the round. They do not halt it.
     pub known_faults: BTreeSet<FaultKey>,
     /// The round's own journal entries. Those about its nodes belong to their cases.
-    #[serde(rename = "story")]
     pub journal: Vec<TimelineEntry>,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ApprovedRoundPlan {
-    pub plan: RoundPlan,
-    pub approval: PlanApproval,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoundHalt {
-    pub why: String,
-    /// The node whose failure is the only cause of the halt. `skip` or `again` for that node resumes the round.
-    pub node: Option<NodeName>,
-    /// The work itself may be the cause, so no further job is started even on a node that is already drained.
-    pub holds_jobs: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoundEnd {
-    pub at: Time,
-    pub how: RoundEnding,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum RoundEnding {
-    Finished,
-    Stopped,
-    /// The round's plan was refused, and nothing was changed.
-    Refused,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -185,7 +153,13 @@ impl Round {
 
     /// The plan that awaits approval, or else the approved one.
     pub fn latest_plan(&self) -> Option<&RoundPlan> {
-        self.offer.as_ref().or(self.approved.as_ref().map(|approved| &approved.plan))
+        self.plan.offer().map(|offer| &offer.plan).or(self.plan.approved().map(|approved| &approved.plan))
+    }
+
+    /// Ends the round. That lifts its halt and drops a changed plan that awaits approval.
+    pub fn end_with(&mut self, end: RoundEnd) {
+        self.status = RoundStatus::Ended { end, stop_request: self.status.stop_request().cloned() };
+        self.plan.abandon_change();
     }
 
     /// The nodes that are neither done nor skipped, including the one being worked on.
@@ -196,7 +170,7 @@ impl Round {
     /// The open case of the node that is being worked on or is next.
     pub fn current_case<'c>(&self, open: &'c [Case]) -> Option<&'c Case> {
         let is_listed = |case: &Case| self.nodes.iter().any(|entry| entry.cases.contains(&case.id));
-        open.iter().find(|case| self.end.is_none() && case.work.is_some() && is_listed(case))
+        open.iter().find(|case| !self.status.has_ended() && case.belongs_to_round() && is_listed(case))
     }
 
     pub fn node_mut(&mut self, name: &NodeName) -> Option<&mut RoundNode> {
@@ -228,6 +202,6 @@ impl Record for Round {
     }
 
     fn is_pending(&self) -> bool {
-        self.end.is_none()
+        !self.status.has_ended()
     }
 }

@@ -85,16 +85,16 @@ impl fmt::Display for NodeProgressState {
 impl RoundView {
     /// `cases` holds the open cases.
     pub fn from_round(round: &Round, cases: &[Case], rules: &RoundRules, now: Time) -> Self {
-        let runs = round.end.is_none();
+        let runs = !round.status.has_ended();
         let case = round.current_case(cases);
         let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, cases);
         // Scheduled work ends by itself, and a first plan is forecast as if it were approved now.
         let has_an_end = match round.wait {
             Some(Wait::PlannedWorkFirst { .. }) => true,
-            Some(Wait::RoundApproval { .. }) => round.approved.is_none(),
+            Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),
             _ => !needs_a_person,
         };
-        let known = round.latest_plan().is_some() && round.stop.is_none() && has_an_end;
+        let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
         let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
         let over_by = calendar.and_then(|calendar| round.expected_end(calendar, cases, now));
         let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
@@ -104,13 +104,13 @@ impl RoundView {
             started_at: round.started_at,
             line: summary_line(round, needs_a_person, over_by),
             over_by,
-            end: round.end.clone(),
-            halted: round.halt.is_some(),
+            end: round.status.end().cloned(),
+            halted: round.status.is_halted(),
             needs_a_person,
             waits_for: what,
             remedy,
             plan: round.latest_plan().cloned(),
-            to_approve: round.offer.as_ref().filter(|_| runs).map(|plan| plan.approval_hash(&round.file)),
+            to_approve: round.plan.offer().filter(|_| runs).map(|offer| offer.plan.approval_hash(&round.file)),
             nodes: round.nodes.iter().map(progress).collect(),
             story: round.journal.clone(),
         }
@@ -124,12 +124,12 @@ impl RoundView {
 fn summary_line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
     let (done, all) = (round.completion_times().len(), round.nodes.len());
     let skipped = all - done - round.remaining_nodes().count();
-    let state = match (round.end.as_ref().map(|end| end.how), &round.wait) {
+    let state = match (round.status.end().map(|end| end.how), &round.wait) {
         (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was touched", round.name()),
         (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
         (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
-        _ if round.stop.is_some() => Some("stops after this node".to_owned()),
-        _ if round.halt.is_some() => Some("halted".to_owned()),
+        _ if round.status.is_stopping() => Some("stops after this node".to_owned()),
+        _ if round.status.is_halted() => Some("halted".to_owned()),
         _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
         (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
         (_, Some(Wait::OutsideWindow { shut })) => {

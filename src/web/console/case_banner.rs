@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 use pitlane_model::access::AccessRight;
-use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::case::{Case, CaseEnding, Phase, Worker};
 use pitlane_model::plan::Plan;
 use pitlane_model::time::Time;
 use pitlane_model::views::CaseView;
@@ -68,7 +68,9 @@ pub fn describe_current_work(case: &Case) -> String {
     let node = &case.node;
     let what = match (&case.phase, case.in_place.is_some()) {
         _ if let Some(work) = case.active_helper_work() => format!("{node} {}", work.describe_activity()),
-        (Phase::Proving { .. }, _) if case.work.is_some() => format!("pitlane looks whether {node} is well"),
+        (Phase::Proving { .. }, _) if let Worker::Helper(_) = case.worker() => {
+            format!("pitlane looks whether {node} is well")
+        }
         (Phase::Proving { cancelled: Some(_), .. }, _) => {
             format!("Called off. pitlane looks whether {node} is well")
         }

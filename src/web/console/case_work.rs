@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 use pitlane_model::access::AccessRight;
-use pitlane_model::case::{Case, DoneClaim, Phase};
+use pitlane_model::case::{Case, DoneClaim, Phase, Worker};
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::time_box::TimeBox;
 use pitlane_model::views::CaseView;
@@ -29,12 +29,12 @@ pub fn render_technician_card(shared: &WebState, who: &Caller, seen: &CaseView, 
     let title = work_order_title(shared, seen).filter(|_| ordered);
     let reports = who.role.has_right(AccessRight::Report);
     html! {
-        @if let Some(work) = &case.work { section.card data-live="round" {
+        @if let Worker::Helper(work) = case.worker() { section.card data-live="round" {
             h2 { a href={ (shared.base_path()) "/rounds/" (work.round) } { "Round " (work.round) } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
             (super::rounds::render_job_output(&work.result.lines))
         } }
-        @if (with_technician && case.work.is_none()) || ordered { section.card {
+        @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The technician")) }
             @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(seen, now)) } }
             @if let Some(claim) = claim { (render_done_claim(claim, now)) }

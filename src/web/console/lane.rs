@@ -1,7 +1,7 @@
 //! Draws the phases of a case as a pit lane with six stations. The line dips where the node is out of service.
 
 use maud::{Markup, PreEscaped, html};
-use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::case::{Case, PhaseName, Worker};
 use pitlane_model::time::Time;
 
 use super::marks::StatusMark;
@@ -81,8 +81,10 @@ pub fn phase_label(phase: PhaseName) -> &'static str {
 
 /// The name of a phase for this case. In a round, the helper does the work instead of a technician.
 pub fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
-    let by_helper = phase == PhaseName::HandedOver && case.work.is_some() && case.owed.work_order.is_none();
-    if by_helper { "At work" } else { phase_label(phase) }
+    match case.worker() {
+        Worker::Helper(_) if phase == PhaseName::HandedOver && case.owed.work_order.is_none() => "At work",
+        Worker::Helper(_) | Worker::Technician => phase_label(phase),
+    }
 }
 
 /// The status mark of a case in the lane and in lists.

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::access::AccessRight;
-use pitlane_model::case::{Case, Phase};
+use pitlane_model::case::{Case, Phase, Worker};
 use pitlane_model::jobs::MachineDetails;
 use pitlane_model::recovery::{LastBackup, RecoverabilityCard};
 use pitlane_model::time::Time;
@@ -99,7 +99,9 @@ fn render_node_out_banner(base: &str, case: &Case, now: Time) -> Markup {
     let disk = case.in_place.is_some();
     let text = match case.phase {
         _ if disk => "A disk is being changed",
-        Phase::HandedOver { .. } | Phase::Proving { .. } if case.work.is_some() => "A round works on it",
+        Phase::HandedOver { .. } | Phase::Proving { .. } if let Worker::Helper(_) = case.worker() => {
+            "A round works on it"
+        }
         Phase::Draining { .. } => "Its guests are leaving",
         Phase::HandedOver { .. } => "The technician has it",
         Phase::Proving { .. } => "Its repair is watched",

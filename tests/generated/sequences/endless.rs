@@ -30,10 +30,10 @@ pub async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(), String
     let blocker = snapshot.state.cases.iter().find(|case| match &round.wait {
         Some(Wait::OtherCaseFirst { case: first, .. }) => case.id == *first,
         Some(_) => false,
-        None => case.work.is_some(),
+        None => case.belongs_to_round(),
     });
     // Another case's planned work is no acceptable end, because it may leave the cluster half updated for months.
-    let blocker = blocker.filter(|case| case.work.is_some() || case.schedule.pending_date().is_none());
+    let blocker = blocker.filter(|case| case.belongs_to_round() || case.schedule.pending_date().is_none());
     let ends = has_known_end(blocker.map_or(round.wait.as_ref(), |case| case.wait.as_ref()));
     let somebody_works = snapshot.state.cases.iter().any(|case| case.wait == Some(Wait::Technician));
     let holds = ends || (view.remedy.is_some() && (view.needs_a_person || somebody_works));
@@ -84,6 +84,6 @@ fn names_who_must_act(case: &Case, snapshot: &TurnSnapshot) -> bool {
         }
         Some(Wait::NodesOut { out, .. }) => out.iter().all(stands_out),
         // A case that shares its round's wait is covered by the check of the round.
-        wait => case.work.is_some() && snapshot.state.round.as_ref().is_some_and(|round| round.wait == *wait),
+        wait => case.belongs_to_round() && snapshot.state.round.as_ref().is_some_and(|round| round.wait == *wait),
     }
 }

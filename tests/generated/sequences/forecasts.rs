@@ -57,8 +57,8 @@ fn timed_blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
 
 /// The reason, if any, why the end of an approved round cannot be forecast.
 fn why_end_is_unknown(round: &Round, cases: &[Case]) -> Option<String> {
-    round.approved.as_ref()?;
-    let own = cases.iter().find(|case| case.work.is_some());
+    round.plan.approved()?;
+    let own = cases.iter().find(|case| case.belongs_to_round());
     let waits = round.wait.iter().chain(own.and_then(|case| case.wait.as_ref()));
     let mut waits = waits.flat_map(|wait| match wait {
         Wait::Verdict { reasons } => reasons.iter().collect(),

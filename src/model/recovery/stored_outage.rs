@@ -1,0 +1,153 @@
+//! The stored form of an outage. Released versions wrote its states as separate fields, and every version must open
+//! their records, so the states are converted on reading and writing.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageResponse, RestorePlan, RestoreProgress,
+    RestoreResult,
+};
+use crate::ids::{CaseId, NodeName, Person};
+use crate::maintenance::EtaStatus;
+use crate::time::{Period, Time};
+
+/// `seen_off_by` and `proved` are set only with `offline_since`; `begun_by` and `closed` only with `announced`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredOutage {
+    node: NodeName,
+    since: Time,
+    offline_since: Option<Time>,
+    storages: BTreeSet<String>,
+    declared: BTreeSet<String>,
+    unpaged_since: Option<Time>,
+    seen_at: Time,
+    announced: bool,
+    case: Option<CaseId>,
+    begun_by: Option<Person>,
+    seen_off_by: Option<Person>,
+    proved: bool,
+    lines: Vec<StoredGuestRestore>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    backups_requested_at: Option<Time>,
+    posted: Vec<(EtaStatus, Time)>,
+    over_at: Option<Time>,
+    returned_at: Option<Time>,
+    closed: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredGuestRestore {
+    will: GuestRecoveryInfo,
+    way: RestorePlan,
+    was_ha: bool,
+    folder: NodeName,
+    failed: Vec<String>,
+    forecast: Option<Period>,
+    started_at: Option<Time>,
+    running_since: Option<Time>,
+    end: Option<(RestoreResult, Time)>,
+}
+
+impl From<StoredOutage> for Outage {
+    fn from(stored: StoredOutage) -> Self {
+        let availability = match stored.offline_since {
+            Some(since) => {
+                NodeAvailability::Offline { since, seen_off_by: stored.seen_off_by, proof_journaled: stored.proved }
+            }
+            None => NodeAvailability::Online,
+        };
+        let response = match stored.begun_by {
+            begun_by if stored.closed => OutageResponse::Closed { begun_by },
+            Some(by) => OutageResponse::Begun { by },
+            None if stored.announced => OutageResponse::Reported,
+            None => OutageResponse::Unreported,
+        };
+        Self {
+            node: stored.node,
+            since: stored.since,
+            availability,
+            storages: stored.storages,
+            declared: stored.declared,
+            response,
+            unpaged_since: stored.unpaged_since,
+            seen_at: stored.seen_at,
+            case: stored.case,
+            lines: stored.lines.into_iter().map(GuestRestore::from).collect(),
+            backups_requested_at: stored.backups_requested_at,
+            posted: stored.posted,
+            over_at: stored.over_at,
+            returned_at: stored.returned_at,
+        }
+    }
+}
+
+impl From<Outage> for StoredOutage {
+    fn from(outage: Outage) -> Self {
+        let (offline_since, seen_off_by, proved) = match outage.availability {
+            NodeAvailability::Online => (None, None, false),
+            NodeAvailability::Offline { since, seen_off_by, proof_journaled } => {
+                (Some(since), seen_off_by, proof_journaled)
+            }
+        };
+        Self {
+            node: outage.node,
+            since: outage.since,
+            offline_since,
+            storages: outage.storages,
+            declared: outage.declared,
+            unpaged_since: outage.unpaged_since,
+            seen_at: outage.seen_at,
+            announced: outage.response.is_reported(),
+            case: outage.case,
+            begun_by: outage.response.begun_by().cloned(),
+            seen_off_by,
+            proved,
+            lines: outage.lines.into_iter().map(StoredGuestRestore::from).collect(),
+            backups_requested_at: outage.backups_requested_at,
+            posted: outage.posted,
+            over_at: outage.over_at,
+            returned_at: outage.returned_at,
+            closed: outage.response.is_closed(),
+        }
+    }
+}
+
+impl From<StoredGuestRestore> for GuestRestore {
+    fn from(stored: StoredGuestRestore) -> Self {
+        let mut progress = RestoreProgress::open(stored.started_at, stored.running_since);
+        if let Some((result, at)) = stored.end {
+            progress.end_with(result, at);
+        }
+        Self {
+            recovery_info: stored.will,
+            restore_plan: stored.way,
+            was_ha: stored.was_ha,
+            folder: stored.folder,
+            failed: stored.failed,
+            forecast: stored.forecast,
+            progress,
+        }
+    }
+}
+
+impl From<GuestRestore> for StoredGuestRestore {
+    fn from(restore: GuestRestore) -> Self {
+        let progress = restore.progress;
+        Self {
+            will: restore.recovery_info,
+            way: restore.restore_plan,
+            was_ha: restore.was_ha,
+            folder: restore.folder,
+            failed: restore.failed,
+            forecast: restore.forecast,
+            started_at: progress.started_at(),
+            running_since: progress.running_since(),
+            end: progress.result().zip(progress.ended_at()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

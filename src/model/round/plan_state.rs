@@ -1,0 +1,118 @@
+//! How far the plan of a round is approved.
+
+use serde::{Deserialize, Serialize};
+
+use super::RoundPlan;
+use crate::case::PlanApproval;
+use crate::ids::Person;
+
+/// A round's plan on its way to approval. A node that would get other packages leads to a changed plan, which needs an
+/// approval of its own.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub enum RoundPlanState {
+    /// The nodes are still being read.
+    #[default]
+    Planning,
+    /// The first plan awaits approval. A round that was refused, or stopped before the approval, stays in this state.
+    Offered(PlanOffer),
+    Approved(ApprovedRoundPlan),
+    /// A plan with other packages awaits approval. Until then the approved one stays in force.
+    ChangeOffered {
+        approved: ApprovedRoundPlan,
+        offer: PlanOffer,
+    },
+    /// The round ended while a changed plan had the first of two approvals.
+    ChangeAbandoned {
+        approved: ApprovedRoundPlan,
+        first_approver: Person,
+    },
+}
+
+/// A plan that awaits approval.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PlanOffer {
+    pub plan: RoundPlan,
+    /// The first approver, if the policy requires two.
+    pub first_approver: Option<Person>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ApprovedRoundPlan {
+    pub plan: RoundPlan,
+    pub approval: PlanApproval,
+}
+
+impl RoundPlanState {
+    pub fn offer(&self) -> Option<&PlanOffer> {
+        match self {
+            Self::Offered(offer) | Self::ChangeOffered { offer, .. } => Some(offer),
+            Self::Planning | Self::Approved(_) | Self::ChangeAbandoned { .. } => None,
+        }
+    }
+
+    pub fn approved(&self) -> Option<&ApprovedRoundPlan> {
+        match self {
+            Self::Planning | Self::Offered(_) => None,
+            Self::Approved(approved)
+            | Self::ChangeOffered { approved, .. }
+            | Self::ChangeAbandoned { approved, .. } => Some(approved),
+        }
+    }
+
+    /// Whether any plan was approved, even if a changed one awaits approval.
+    pub fn was_approved(&self) -> bool {
+        self.approved().is_some()
+    }
+
+    /// Offers a plan for approval. A first approval is kept only if the same plan is on offer already.
+    pub fn make_offer(&mut self, plan: RoundPlan) {
+        if self.offer().is_some_and(|offer| offer.plan == plan) {
+            return;
+        }
+        let offer = PlanOffer { plan, first_approver: None };
+        *self = match self.approved().cloned() {
+            Some(approved) => Self::ChangeOffered { approved, offer },
+            None => Self::Offered(offer),
+        };
+    }
+
+    /// Records the first of two approvals of the offered plan.
+    pub fn record_first_approver(&mut self, by: Person) {
+        if let Self::Offered(offer) | Self::ChangeOffered { offer, .. } = self {
+            offer.first_approver = Some(by);
+        }
+    }
+
+    /// Puts the offered plan in force with this approval.
+    pub fn approve_offer(&mut self, approval: PlanApproval) {
+        if let Some(offer) = self.offer() {
+            *self = Self::Approved(ApprovedRoundPlan { plan: offer.plan.clone(), approval });
+        }
+    }
+
+    /// Puts a changed plan in force under the earlier approval.
+    pub fn adopt_change(&mut self) {
+        if let Self::ChangeOffered { approved, .. } = self {
+            let approval = approved.approval.clone();
+            self.approve_offer(approval);
+        }
+    }
+
+    /// Drops a changed plan that is no longer needed, together with its first approval.
+    pub fn withdraw_change(&mut self) {
+        if let Self::ChangeOffered { approved, .. } = self {
+            *self = Self::Approved(approved.clone());
+        }
+    }
+
+    /// Drops a changed plan because the round ends.
+    pub(super) fn abandon_change(&mut self) {
+        if let Self::ChangeOffered { approved, offer } = self {
+            let approved = approved.clone();
+            *self = match offer.first_approver.take() {
+                Some(first_approver) => Self::ChangeAbandoned { approved, first_approver },
+                None => Self::Approved(approved),
+            };
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Whether a round runs, is halted, is stopping or has ended.
+
+use serde::{Deserialize, Serialize};
+
+use crate::case::CaseCancellation;
+use crate::ids::NodeName;
+use crate::time::Time;
+
+/// Whether a round may go on. An ended round stays ended, and a request to stop cannot be withdrawn.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RoundStatus {
+    Running,
+    /// No further node is drained until an operator resumes the round.
+    Halted(RoundHalt),
+    /// The round ends once the current node is back in service. A halt can still hold back that node's job.
+    Stopping {
+        request: CaseCancellation,
+        halt: Option<RoundHalt>,
+    },
+    /// `stop_request` is set if the round was stopped.
+    Ended {
+        end: RoundEnd,
+        stop_request: Option<CaseCancellation>,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoundHalt {
+    pub why: String,
+    /// The node whose failure is the only cause of the halt. `skip` or `again` for that node resumes the round.
+    pub node: Option<NodeName>,
+    /// The work itself may be the cause, so no further job is started even on a node that is already drained.
+    pub holds_jobs: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoundEnd {
+    pub at: Time,
+    pub how: RoundEnding,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RoundEnding {
+    Finished,
+    Stopped,
+    /// The round's plan was refused, and nothing was changed.
+    Refused,
+}
+
+impl RoundStatus {
+    pub fn halt(&self) -> Option<&RoundHalt> {
+        match self {
+            Self::Running | Self::Ended { .. } => None,
+            Self::Halted(halt) => Some(halt),
+            Self::Stopping { halt, .. } => halt.as_ref(),
+        }
+    }
+
+    pub fn stop_request(&self) -> Option<&CaseCancellation> {
+        match self {
+            Self::Running | Self::Halted(_) => None,
+            Self::Stopping { request, .. } => Some(request),
+            Self::Ended { stop_request, .. } => stop_request.as_ref(),
+        }
+    }
+
+    pub fn end(&self) -> Option<&RoundEnd> {
+        match self {
+            Self::Ended { end, .. } => Some(end),
+            Self::Running | Self::Halted(_) | Self::Stopping { .. } => None,
+        }
+    }
+
+    pub fn is_halted(&self) -> bool {
+        self.halt().is_some()
+    }
+
+    pub fn is_stopping(&self) -> bool {
+        matches!(self, Self::Stopping { .. })
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.end().is_some()
+    }
+
+    /// Halts the round. An earlier halt that is not tied to a node stays until the round is resumed.
+    pub fn halt_for(&mut self, why: String, node: Option<NodeName>) {
+        if self.halt().is_some_and(|earlier| earlier.node.is_none()) {
+            return;
+        }
+        let new = RoundHalt { why, node, holds_jobs: false };
+        match self {
+            Self::Running | Self::Halted(_) => *self = Self::Halted(new),
+            Self::Stopping { halt, .. } => *halt = Some(new),
+            Self::Ended { .. } => {}
+        }
+    }
+
+    /// Extends the present halt to the job of a node that is already drained.
+    pub fn hold_jobs(&mut self) {
+        if let Self::Halted(halt) | Self::Stopping { halt: Some(halt), .. } = self {
+            halt.holds_jobs = true;
+        }
+    }
+
+    pub fn lift_halt(&mut self) {
+        match self {
+            Self::Halted(_) => *self = Self::Running,
+            Self::Stopping { halt, .. } => *halt = None,
+            Self::Running | Self::Ended { .. } => {}
+        }
+    }
+
+    /// Records a request to stop, in place of an earlier one.
+    pub fn request_stop(&mut self, request: CaseCancellation) {
+        if !self.has_ended() {
+            *self = Self::Stopping { request, halt: self.halt().cloned() };
+        }
+    }
+}

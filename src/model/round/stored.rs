@@ -1,0 +1,105 @@
+//! The stored form of a round. Released versions wrote its states as separate fields, and every version must open
+//! their records, so the states are converted on reading and writing.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    ApprovedRoundPlan, PlanOffer, Round, RoundEnd, RoundFile, RoundHalt, RoundNode, RoundPlan, RoundPlanState,
+    RoundStatus,
+};
+use crate::case::CaseCancellation;
+use crate::fault::FaultKey;
+use crate::ids::Person;
+use crate::report::TimelineEntry;
+use crate::time::Time;
+use crate::wait::Wait;
+
+/// `halt` is never set with `end`, and `first_approver` never without a plan.
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredRound {
+    file: RoundFile,
+    by: Person,
+    started_at: Time,
+    yes: bool,
+    nodes: Vec<RoundNode>,
+    offer: Option<RoundPlan>,
+    first_approver: Option<Person>,
+    approved: Option<ApprovedRoundPlan>,
+    halt: Option<RoundHalt>,
+    stop: Option<CaseCancellation>,
+    end: Option<RoundEnd>,
+    wait: Option<Wait>,
+    known_faults: BTreeSet<FaultKey>,
+    story: Vec<TimelineEntry>,
+}
+
+impl From<StoredRound> for Round {
+    fn from(stored: StoredRound) -> Self {
+        let plan = match (stored.approved, stored.offer, stored.first_approver) {
+            (None, None, _) => RoundPlanState::Planning,
+            (None, Some(plan), first_approver) => RoundPlanState::Offered(PlanOffer { plan, first_approver }),
+            (Some(approved), None, None) => RoundPlanState::Approved(approved),
+            (Some(approved), Some(plan), first_approver) => {
+                RoundPlanState::ChangeOffered { approved, offer: PlanOffer { plan, first_approver } }
+            }
+            (Some(approved), None, Some(first_approver)) => {
+                RoundPlanState::ChangeAbandoned { approved, first_approver }
+            }
+        };
+        let status = match (stored.end, stored.stop, stored.halt) {
+            (None, None, None) => RoundStatus::Running,
+            (None, None, Some(halt)) => RoundStatus::Halted(halt),
+            (None, Some(request), halt) => RoundStatus::Stopping { request, halt },
+            (Some(end), stop_request, _) => RoundStatus::Ended { end, stop_request },
+        };
+        Self {
+            file: stored.file,
+            by: stored.by,
+            started_at: stored.started_at,
+            yes: stored.yes,
+            nodes: stored.nodes,
+            plan,
+            status,
+            wait: stored.wait,
+            known_faults: stored.known_faults,
+            journal: stored.story,
+        }
+    }
+}
+
+impl From<Round> for StoredRound {
+    fn from(round: Round) -> Self {
+        let (approved, offer, first_approver) = match round.plan {
+            RoundPlanState::Planning => (None, None, None),
+            RoundPlanState::Offered(offer) => (None, Some(offer.plan), offer.first_approver),
+            RoundPlanState::Approved(approved) => (Some(approved), None, None),
+            RoundPlanState::ChangeOffered { approved, offer } => {
+                (Some(approved), Some(offer.plan), offer.first_approver)
+            }
+            RoundPlanState::ChangeAbandoned { approved, first_approver } => {
+                (Some(approved), None, Some(first_approver))
+            }
+        };
+        Self {
+            file: round.file,
+            by: round.by,
+            started_at: round.started_at,
+            yes: round.yes,
+            nodes: round.nodes,
+            offer,
+            first_approver,
+            approved,
+            halt: round.status.halt().cloned(),
+            stop: round.status.stop_request().cloned(),
+            end: round.status.end().cloned(),
+            wait: round.wait,
+            known_faults: round.known_faults,
+            story: round.journal,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
