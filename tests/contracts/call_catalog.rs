@@ -87,11 +87,11 @@ fn every_call_is_in_the_list() {
     assert_eq!(made, listed);
     let kinds: BTreeSet<String> =
         CephCommand::all_examples().iter().map(|c| format!("{:?}", std::mem::discriminant(c))).collect();
-    assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "pub enum Command {"));
+    assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "pub enum CephCommand {"));
     for (system, file, head, words) in [
-        (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "pub enum Verb<'a> {", 2),
-        (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "pub enum ApiCall<'a> {", 9),
-        (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "pub enum ApiCall<'a> {", 9),
+        (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "pub enum HelperVerb<'a> {", 2),
+        (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "pub enum AlertmanagerCall<'a> {", 9),
+        (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "pub enum RtCall<'a> {", 9),
     ] {
         let word = |call: &ExternalCall| {
             format!("{} {}", call.method, call.path.replace("work-begin ID ", ""))
@@ -108,7 +108,7 @@ fn every_call_is_in_the_list() {
 /// An unused call would ask for a privilege that pitlane does not need.
 #[test]
 fn every_listed_proxmox_call_is_used() {
-    let own = |name: &str| name.starts_with("src/adapters/pve/") && !name.ends_with("/statement.rs");
+    let own = |name: &str| name.starts_with("src/adapters/pve/") && !name.ends_with("/call_list.rs");
     let code: String = program_sources().into_iter().filter(|(name, _)| own(name)).map(|(_, code)| code).collect();
     for call in example_calls(PveMajorVersion::Nine) {
         let made = code.contains(&format!("calls::{}(", call.name));
@@ -118,7 +118,7 @@ fn every_listed_proxmox_call_is_used() {
 
 #[test]
 fn no_code_calls_proxmox_outside_the_list() {
-    let makers = files_containing(&["Call::get(", "Call::on(", "Call::<", "Method::"], |name| {
+    let makers = files_containing(&["Call::get(", "Call::on_node(", "Call::<", "Method::"], |name| {
         name.starts_with("src/adapters/pve/")
     });
     assert_eq!(makers, string_set(&["src/adapters/pve/calls.rs", "src/adapters/pve/request.rs"]));
@@ -148,7 +148,6 @@ fn only_listed_files_make_http_writes() {
         "src/adapters/pve/request.rs", // encodes the parameters for each method
         "src/adapters/tickets/http/client.rs",
         "src/adapters/tickets/rt/calls.rs",
-        "src/adapters/tickets/rt/mod.rs", // has its own method of that name
     ];
     assert_eq!(files_containing(&changing, |name| name.starts_with("src/adapters/")), string_set(&wanted));
     let clients = files_containing(&["reqwest"], |name| !name.starts_with("src/adapters/"));

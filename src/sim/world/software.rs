@@ -94,7 +94,12 @@ impl SimOperatingSystem {
         upgrade.installs.retain(|name, version| {
             self.software.packages.get(name) != Some(version) && !self.software.held.contains(name)
         });
-        upgrade.hash = hex::encode(Sha256::digest(format!("{upgrade:?}")));
+        // The hash appears in the stories' journals, so it must not depend on the names of Rust types.
+        let PendingUpgrade { hash, installs, removals, refusal } = &upgrade;
+        let content = format!(
+            "Upgrade {{ hash: {hash:?}, installs: {installs:?}, removals: {removals:?}, refusal: {refusal:?} }}"
+        );
+        upgrade.hash = hex::encode(Sha256::digest(content));
         upgrade
     }
 
